@@ -65,6 +65,28 @@ void raft_publish_log_range(struct raft_shm_node *record, const struct raft_node
     record->durable = status->core.durable;
 }
 
+struct raft_shm_event raft_publish_role(enum raft_role from, enum raft_role to, raft_term term,
+                                        bool knows_term)
+{
+    return (struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_ROLE,
+        .role = {.from = from, .to = to, .term = term, .lacks_term = !knows_term}};
+}
+
+struct raft_shm_event raft_publish_leader(raft_id leader, raft_term term, bool knows_term)
+{
+    return (struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_LEADER,
+        .leader = {.id = leader, .term = term, .lacks_term = !knows_term}};
+}
+
+struct raft_shm_event raft_publish_substate(enum raft_substate substate, enum raft_role role,
+                                            raft_term term)
+{
+    return (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
+                                   .substate = {.state = substate, .role = role, .term = term}};
+}
+
 struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
                                          const struct raft_node *node)
 {

@@ -19,6 +19,13 @@ void raft_publish_status(struct raft_shm_node *record, const struct raft_node_st
 /* Sets only the range of the log. */
 void raft_publish_log_range(struct raft_shm_node *record, const struct raft_node_status *status);
 
+/* The events of the callbacks with these names. The caller adds the node. */
+struct raft_shm_event raft_publish_role(enum raft_role from, enum raft_role to, raft_term term,
+                                        bool knows_term);
+struct raft_shm_event raft_publish_leader(raft_id leader, raft_term term, bool knows_term);
+struct raft_shm_event raft_publish_substate(enum raft_substate substate, enum raft_role role,
+                                            raft_term term);
+
 /* The arguments of the callback `trace`, and what the host knows about that moment. */
 struct raft_publish_trace {
     enum raft_trace_code code;

@@ -67,15 +67,19 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     return raft_shm_event_write(publisher->shm, publisher->slot, &own_event);
 }
 
-/* Returns false if the term is unknown: a probe may show a role or a leader without one. */
-static bool set_term(struct raft_shm_node *record, raft_term term)
+/* A probe may show a role or a leader without a term. */
+static bool knows_term(const struct raft_shm_node *record, raft_term term)
 {
-    bool zero_means_unknown = record->term != 0 || (record->unknown & RAFT_SHM_POLLED) != 0;
-    if (term == 0 && zero_means_unknown) {
+    return term != 0 ||
+           (record->term == 0 && (record->unknown & (RAFT_SHM_POLLED | RAFT_KNOWN_TERM)) == 0);
+}
+
+static void set_term(struct raft_shm_node *record, raft_term term)
+{
+    if (!knows_term(record, term)) {
         record->unknown |= RAFT_KNOWN_TERM;
     }
     record->term = term;
-    return term != 0 || (record->unknown & RAFT_KNOWN_TERM) == 0;
 }
 
 /* Call it before the record gets the change that the event reports. */
@@ -88,8 +92,8 @@ static void add_contact(const struct raft_server_publisher *publisher, struct ra
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
-                                   .role = {.from = from, .to = to, .term = term}};
+    struct raft_shm_event event =
+        raft_publish_role(from, to, term, knows_term(&publisher->record, term));
     add_contact(publisher, &event);
     if (to == RAFT_ROLE_LEADER && publisher->elected != 0) {
         raft_time ago = raft_shm_now(publisher->shm) - publisher->elected;
@@ -100,7 +104,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
         publisher->record.substate = RAFT_SUBSTATE_SENT_HEARTBEAT; /* A program reports none. */
     }
-    event.role.lacks_term = !set_term(&publisher->record, term);
+    set_term(&publisher->record, term);
     (void)raft_server_publish_event(publisher, &event);
 }
 
@@ -116,11 +120,9 @@ static void note_substate(void *context, enum raft_substate substate)
 {
     struct raft_server_publisher *publisher = context;
     uint64_t *skipped = &publisher->skipped[substate];
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_SUBSTATE,
-                                   .substate = {.state = substate,
-                                                .role = publisher->record.role,
-                                                .term = publisher->record.term,
-                                                .omitted = *skipped}};
+    struct raft_shm_event event = raft_publish_substate(
+        substate, (enum raft_role)publisher->record.role, publisher->record.term);
+    event.substate.omitted = *skipped;
     publisher->record.substate = substate;
     if (!try_use_quota(publisher, substate)) {
         (*skipped)++;
@@ -134,8 +136,8 @@ static void note_substate(void *context, enum raft_substate substate)
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_LEADER,
-                                   .leader = {.id = leader, .term = term}};
+    struct raft_shm_event event =
+        raft_publish_leader(leader, term, knows_term(&publisher->record, term));
     add_contact(publisher, &event);
     if (leader != 0) {
         publisher->has_led = leader == publisher->record.id;
@@ -145,7 +147,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
         (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
         publisher->record.substate = leader != 0 ? RAFT_SUBSTATE_JOINED : RAFT_SUBSTATE_STARTING;
     }
-    event.leader.lacks_term = !set_term(&publisher->record, term);
+    set_term(&publisher->record, term);
     (void)raft_server_publish_event(publisher, &event);
 }
 

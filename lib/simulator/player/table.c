@@ -220,21 +220,20 @@ static void write_process_changes(struct raft_player *player)
     }
 }
 
+static void add_node_event(const struct raft_player_node *shown, struct raft_shm_event event)
+{
+    event.node = shown->id;
+    add_event(shown->player, event);
+}
+
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     const struct raft_player_node *shown = context;
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE,
-                                   .role = {.from = from, .to = to, .term = term}};
-    event.node = shown->id;
-    event.role.lacks_term = term == 0 && to == RAFT_ROLE_LEADER; /* A lone program shows no term. */
-    add_event(shown->player, event);
+    bool knows_term = term != 0 || to != RAFT_ROLE_LEADER; /* A lone program shows no term. */
+    add_node_event(shown, raft_publish_role(from, to, term, knows_term));
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
-        add_event(shown->player,
-                  (struct raft_shm_event){
-                      .type = RAFT_SHM_EVENT_SUBSTATE,
-                      .node = shown->id,
-                      .substate = {.state = RAFT_SUBSTATE_VOTING, .role = to, .term = term}});
+        add_node_event(shown, raft_publish_substate(RAFT_SUBSTATE_VOTING, to, term));
     }
 }
 
@@ -254,10 +253,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     if (leader != 0) {
         shown->has_led = leader == shown->id;
     }
-    add_event(shown->player, (struct raft_shm_event){
-                                 .type = RAFT_SHM_EVENT_LEADER,
-                                 .node = shown->id,
-                                 .leader = {.id = leader, .term = term, .lacks_term = term == 0}});
+    add_node_event(shown, raft_publish_leader(leader, term, term != 0));
 }
 
 /* raft_shm_add_next_timer() reads the other nodes' timers from the table. */
@@ -307,11 +303,7 @@ static void note_substate(void *context, enum raft_substate substate)
     struct raft_node_status status;
     if (!shown->player->is_quiet) {
         raft_node_status(shown->player->story.sim->processes[shown->id - 1].node, &status);
-        add_event(shown->player, (struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
-                                                         .node = shown->id,
-                                                         .substate = {.state = substate,
-                                                                      .role = status.core.role,
-                                                                      .term = status.core.term}});
+        add_node_event(shown, raft_publish_substate(substate, status.core.role, status.core.term));
     }
 }
 
