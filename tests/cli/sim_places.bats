@@ -84,6 +84,13 @@ play() {
   assert_line --regexp "^CRASHED .*KeyError: 'too'"
 }
 
+@test "sim: a program that ends at every cas is told so" {
+  sed 's/command\["from"\]/command["form"]/' "$root/clusters/own/raft.py" > my.py
+  run -0 raftctl sim --nodes 3 --seed 8 -- "$python" my.py
+  assert_line --regexp "searching without cas, because .*KeyError: 'form'"
+  assert_line --regexp '^Not checked: .*cas \(a node crashes at it\)'
+}
+
 @test "sim: old replies reach a leader that is asked to read" {
   plant old_replies
   play 10 3 'ask n1 write' 'run for 110ms' 'hold *>n1' 'run for 110ms' 'elect n2 voters=n3' 'ask n2 write' \

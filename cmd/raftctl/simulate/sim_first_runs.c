@@ -217,6 +217,10 @@ static bool answers_cas(struct sim_search *search, const char *steps_before)
            "nodes %u T=1s beat=250ms\nstart all\nverify\n%sask leader? cas\nrun for 1s\n",
            search->plan.nodes, steps_before);
     sim_play(search, story, NULL, &run);
+    if (run.verdict == SIM_CRASHED) {
+        raft_text_format(search->cas_crash, sizeof search->cas_crash, "%.*s",
+                         (int)strcspn(run.text, "\n"), run.text);
+    }
     return run.has_cas;
 }
 
@@ -233,6 +237,10 @@ bool sim_first_runs(struct sim_search *search, int *code)
         return false;
     }
     search->plan.has_cas = knows_cas(search);
+    if (!search->plan.has_cas && search->cas_crash[0] != '\0') {
+        call_warn(search->call, "searching without cas, because a run with it fails: %s",
+                  search->cas_crash);
+    }
     if (search->plan.draws_five) {
         try_more_nodes(search);
     }

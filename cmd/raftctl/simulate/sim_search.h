@@ -124,6 +124,7 @@ struct sim_search {
     const char *missing_step;   /* hint: the first step of Raft missing in that run; NULL = none */
     char without_four[300];     /* why no run has four nodes; "" = there is no such reason */
     char without_five[300];     /* the same */
+    char cas_crash[300];        /* how a node has ended at a cas; "" = none has */
     struct sim_unfinished cut_off;   /* the seeds that were still playing at the time limit */
     struct sim_unfinished cut_short; /* the first seeds with the verdict CUT */
     bool lacks_first_seed;           /* it was cut off, so there is no verdict */

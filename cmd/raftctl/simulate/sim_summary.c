@@ -110,6 +110,19 @@ static void add_size(const struct unchecked_list *list, const struct sim_search 
     }
 }
 
+static void add_cas(const struct unchecked_list *list, const struct sim_search *search)
+{
+    bool is_left_out = search->is_search && !search->plan.has_cas;
+    if (is_left_out && search->cas_crash[0] != '\0') {
+        add_item(list, list->has_reasons ? "cas" : "cas (a node crashes at it)", search->cas_crash);
+    } else if (is_left_out) {
+        add_item(list, list->has_reasons ? "cas" : "cas (the program lacks it)",
+                 "the program does not answer it with cas_ok or error 22");
+    } else if (!search->has_cas) {
+        add_item(list, "cas", "none got a result");
+    }
+}
+
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons)
 {
     const struct unchecked_list list = {raft_json_array(), has_reasons};
@@ -150,13 +163,8 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     if (search->plan.has_files && !search->plan.tears_writes) {
         add_item(&list, "torn writes", "--faults all,torn tries them");
     }
-    if (search->guest != NULL && search->is_search && !search->plan.has_cas) {
-        add_item(&list, has_reasons ? "cas" : "cas (the program lacks it)",
-                 "the program does not answer it with cas_ok or error 22");
-    } else if (search->guest != NULL && !search->has_cas) {
-        add_item(&list, "cas", "none got a result");
-    }
     if (search->guest != NULL) {
+        add_cas(&list, search);
         add_item(&list,
                  has_reasons ? "races between threads that make no system call" : "data races",
                  NULL);
