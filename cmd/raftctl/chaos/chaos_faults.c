@@ -4,6 +4,8 @@
  */
 #include "chaos/chaos_faults.h"
 
+#include <string.h>
+
 #include "chaos/chaos_watch.h"
 
 int chaos_revive_nodes(struct chaos *chaos, bool is_all)
@@ -23,6 +25,25 @@ int chaos_revive_nodes(struct chaos *chaos, bool is_all)
             }
         }
     }
+    return code;
+}
+
+int chaos_start_together(struct chaos *chaos)
+{
+    char line[520] = "start ";
+    uint64_t killed = 0;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->nodes[i].until_ms != 0 && chaos->nodes[i].is_killed) {
+            chaos->nodes[i].until_ms = 0;
+            killed |= UINT64_C(1) << i;
+        }
+    }
+    if (killed == 0) {
+        return EXIT_DONE;
+    }
+    chaos_write_nodes(&chaos->before, killed, line + strlen(line), sizeof line - strlen(line));
+    int code = chaos_act(chaos, line);
+    chaos_tell_clients(chaos, chaos_answers_demand);
     return code;
 }
 

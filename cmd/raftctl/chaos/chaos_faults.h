@@ -11,6 +11,10 @@
  * not wait for this end. */
 int chaos_revive_nodes(struct chaos *chaos, bool is_all);
 
+/* Starts all killed nodes with one command. A node that runs alone reaches no peer, so its
+ * elections are not seen. They could raise a forgotten term above the old one. */
+int chaos_start_together(struct chaos *chaos);
+
 /* Makes the fault chaos->next. */
 int chaos_make_next(struct chaos *chaos);
 

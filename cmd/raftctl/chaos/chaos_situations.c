@@ -69,10 +69,9 @@ static const struct planned_situation {
                  "sleep 1; raftctl resume $old; wait\nraftctl heal\n" AWAIT_ALL},
     {"crash_of_all", "term and writes survive a crash of all nodes", RAFT_FAULT_CRASH,
      NEEDS_NOTHING, chaos_play_crash_of_all,
-     WRITE
-     "raftctl status  # note the term\nraftctl kill all\n"
-     "for node in $(raftctl status all -o id); do raftctl start $node; done\nraftctl wait leader\n"
-     "raftctl status  # the term must not be lower\n" READ_BACK},
+     WRITE "raftctl status  # note the term\nraftctl kill all\n"
+           "raftctl start all\nraftctl wait leader\n"
+           "raftctl status  # the term must not be lower\n" READ_BACK},
     {.name = "rejoin", .title = "after each repair every node follows"}};
 
 enum { REJOIN = CHAOS_SITUATIONS - 1 };

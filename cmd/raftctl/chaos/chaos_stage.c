@@ -531,7 +531,10 @@ bool chaos_stage_revive(struct chaos_stage *stage)
         return true;
     }
     stage->halted = 0;
-    stage->code = chaos_revive_nodes(stage->chaos, true);
+    stage->code = chaos_start_together(stage->chaos);
+    if (stage->code == EXIT_DONE) {
+        stage->code = chaos_revive_nodes(stage->chaos, true);
+    }
     return end_command(stage);
 }
 

@@ -179,7 +179,7 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
     assert_string_equal(world.commands,
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
                         "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
-                        "start n2;start n4;start n5;start n7;start n9;");
+                        "start n2,n4,n5,n7,n9;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
     expect_output("PASSED: 6 of 10 situations; 4 were not tried\n");
 }
