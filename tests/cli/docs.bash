@@ -89,19 +89,33 @@ reduce_to_form() {
     s/([a-z])s\b/\1/g; s/ +/ /g; s/#( ?#)+/#/g; s/^ | $//g'
 }
 
-# expect_shown PAGE: the examples have printed a line of the same form as each line of its blocks "output". A line ".."
-# stands for lines that the page leaves out. LUCKY matches the lines that not every run prints, and LONG those of the
-# examples that only the whole run has.
-expect_shown() {
-  local line
-  reduce_to_form < ~/printed > ~/forms
-  # shellcheck disable=SC2016 # The backticks are Markdown.
+# expect_forms SHOWN PRINTED: each shown line has the form of a printed one. ".." stands for lines or words that are
+# left out.
+expect_forms() {
+  local line pattern forms
+  forms=$(reduce_to_form <<< "$2")
   while IFS= read -r line; do
-    [[ ! $line =~ ^\ *(\.\.)?$ && ! $line =~ ${LUCKY:-^$} ]] || continue
-    is_whole || [[ ! $line =~ ${LONG:-^$} ]] || continue
-    grep -qxF -- "$(reduce_to_form <<< "$line")" ~/forms ||
-      { cat ~/printed; fail "$1 shows a line of a form that its examples have not printed: $line"; return 1; }
-  done < <(sed -n '/^```output$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md" 2> /dev/null)
+    [[ ! $line =~ ^\ *(\.\.)?$ ]] || continue
+    pattern=$(reduce_to_form <<< "$line" | sed -E 's/[.*^$\\]/\\&/g; s/ \\\.\\\.( |$)/.*/g')
+    grep -qx -- "$pattern" <<< "$forms" ||
+      { echo "$2"; fail "the manual shows a line of a form that was not printed: $line"; return 1; }
+  done <<< "$1"
+}
+
+# expect_block PAGE SECTION NUMBER: the last `run` has printed what this block shows.
+# shellcheck disable=SC2154 # bats sets output.
+expect_block() {
+  assert [ -n "$(read_program "$@")" ]
+  expect_forms "$(read_program "$@")" "$output"
+}
+
+# expect_shown PAGE: the examples have printed what its blocks "output" show. LUCKY matches the lines that not every run
+# prints, and LONG those that only the whole run has.
+expect_shown() {
+  local skipped=${LUCKY:-^$}
+  is_whole || skipped+="|${LONG:-^$}"
+  # shellcheck disable=SC2016 # The backticks are Markdown.
+  expect_forms "$(sed -n '/^```output$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md" 2> /dev/null | grep -vE "$skipped")" "$(cat ~/printed)"
 }
 
 # run_on_cluster PAGE [SED_SCRIPT]: runs its shell blocks. Afterwards the reader's cluster must have its data, and be

@@ -51,7 +51,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-faults(7)" {
-  local LUCKY='^ +[0-9.]+ s  |^ok |^PASSED'
+  local LUCKY='^ +[0-9.]+ s  ' LONG='^ok |^PASSED'
   run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for [13]0/--for 3/'
   if is_whole; then assert_line 2; fi
 }
@@ -78,7 +78,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 @test "shown output may have other values than the printed one, but no other words or columns" {
   mkdir man
   ROOT=.
-  printf '%s\n' '```output' 'ID  STATE  TERM' 'n1  LEADER  2  16 ms' .. '2 kills; none was lost' '```' > man/page.md
+  printf '%s\n' '```output' 'ID  STATE  TERM' 'n1  LEADER  2  16 ms' .. '2 kills; .. was lost' '```' > man/page.md
   printf '%s\n' 'ID STATE TERM' 'n12 follower 30 -' '1 kill; none was lost' > ~/printed
   expect_shown page
   for change in 's/STATE TERM/TERM STATE/' 's/lost/missing/' 's/ 30 / term 30 /'; do
@@ -118,13 +118,18 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   if is_whole; then # The reader has found and mended a mistake, and has solved the lab.
     cp clusters/own/find_the_mistake.py my_raft.py
     run -10 raftctl sim -- python3 my_raft.py
-    echo "$output" >> ~/printed
     cp clusters/own/raft.py my_raft.py
     cp -r "$ROOT/tests/own/lab" 6.5840
     mv 6.5840/solution/raft.go 6.5840/raft
   fi
-  local LUCKY='^UNSAFE|^  (rule|causes):' LONG=my_raft
   run_page raftctl-own-nodes.7 "$PATIENT; /my_raft/d; /-lab/d"
+}
+
+@test "a finding has the form that raftctl-own-nodes(7) shows" {
+  cp clusters/own/find_the_mistake.py my_raft.py
+  run raftctl sim --nodes 3 --seed 3925994798 --for 600 -- python3 my_raft.py
+  [[ $output != *"this machine cannot"* ]] || skip "$output"
+  expect_block raftctl-own-nodes.7 "Find bugs with sim" 1
 }
 
 @test "page: raftctl-servers(7)" {

@@ -3,6 +3,7 @@
 # Named clients of etcd, in situations that its users have reported.
 # bats file_tags=tester
 load cli.bash
+load docs.bash
 
 setup() {
   cluster_home && cd "$BATS_TEST_TMPDIR" || return
@@ -45,8 +46,7 @@ run_example() {
 
 @test "the tests of the example client find its two bugs" {
   run -1 run_example 1
-  assert_line --partial '"lost the lock" ]'"' failed"
-  assert_line --partial '= pizza ]'"' failed"
+  expect_block raftctl-servers.7 "Test your application" 3
 }
 
 @test "the holder of a lock loses a healthy cluster, and its lease ends" {

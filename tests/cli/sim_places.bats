@@ -3,6 +3,7 @@
 # Each place of the search shows its mistake of the catalogue. test_hunt.c checks that a short search has these places.
 # bats file_tags=tester
 load cli.bash
+load docs.bash
 
 setup() {
   cluster_home
@@ -29,6 +30,7 @@ play() {
   plant refusals_flood
   play 12 '3 flood=1000' "${steps[@]}"
   assert_line --regexp '^NOT LIVE: the nodes flood each other: 1000 messages in [0-9]+ ms .*; n1 got '
+  expect_block raftctl-own-nodes.7 Verdicts 1
   assert_equal "$(grep -c '^  message: {"src": "n3", "dest": "n1".*"prev_log_index": 151' <<< "$output")" 3
   assert_equal "$(grep -c '^  message: {"src": "n1".*"go_on_at": 152' <<< "$output")" 3
   sed -i 's/body\["prev_log_index"\] + 1}/body["prev_log_index"]}/' refusals_flood.py

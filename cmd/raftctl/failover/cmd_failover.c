@@ -65,7 +65,7 @@ const struct command command_failover = {
                "  raftctl bench failover --vary like=raftctl,etcd\n"
                "  raftctl bench failover --vary by=kill,pause,partition\n"
                "\n"
-               "The client writes keys above 2000000000 and reads them back at the end. After\n"
+               "The client writes keys above 1000000 and reads them back at the end. After\n"
                "^C the result so far is printed and the cluster is repaired.\n"
                "Exit codes: 5 the cluster is not fit for this, 10 an acknowledged write was\n"
                "lost, 12 the cluster does not settle.",
