@@ -235,7 +235,7 @@ static bool let_long_log_campaign(struct situation_clients *clients, enum raft_f
 {
     struct chaos_stage *stage = clients->stage;
     return split_logs(clients, kind) && chaos_stage_cut_successor(stage) &&
-           chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 1) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
            judge_split_logs(clients);
 }
 
@@ -250,7 +250,7 @@ static bool let_short_log_campaign(struct situation_clients *clients, enum raft_
            chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) !=
                CHAOS_ENDED &&
            chaos_stage_move_cut(stage, stage->leader) &&
-           chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 1) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
            repair(stage) && judge_writes(clients);
 }
 

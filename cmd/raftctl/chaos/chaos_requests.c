@@ -135,23 +135,48 @@ static void demand_write(struct situation_clients *clients)
     }
 }
 
+static enum chaos_wait write_within(struct situation_clients *clients, uint64_t key,
+                                    struct client_request *put, uint64_t ms)
+{
+    uint64_t end_ms = raft_clock_ms() + ms;
+    do {
+        *put = chaos_requests_make_put(clients, key);
+        if (try_put(clients, put, find_answer_ms(clients->stage))) {
+            return CHAOS_MET;
+        }
+        if (!chaos_stage_look(clients->stage)) {
+            return CHAOS_ENDED;
+        }
+    } while (raft_clock_ms() < end_ms);
+    return CHAOS_MISSED;
+}
+
 bool chaos_requests_write(struct situation_clients *clients, uint64_t key,
                           struct client_request *put)
 {
     struct chaos_stage *stage = clients->stage;
-    uint64_t end_ms = raft_clock_ms() + chaos_stage_patience_ms(stage);
-    do {
-        *put = chaos_requests_make_put(clients, key);
-        if (try_put(clients, put, find_answer_ms(stage))) {
-            return true;
-        }
-        if (!chaos_stage_look(stage)) {
-            return false;
-        }
-    } while (raft_clock_ms() < end_ms);
-    (void)chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)", clients->said);
-    demand_write(clients);
-    return false;
+    enum chaos_wait wait = write_within(clients, key, put, chaos_stage_patience_ms(stage));
+    if (wait == CHAOS_MISSED) {
+        (void)chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)",
+                               clients->said);
+        demand_write(clients);
+    }
+    return wait == CHAOS_MET;
+}
+
+bool chaos_requests_try_write(struct situation_clients *clients)
+{
+    struct chaos_row *row = clients->stage->row;
+    struct client_request put;
+    uint64_t ms = 3 * find_answer_ms(clients->stage);
+    enum chaos_wait wait = write_within(clients, 0, &put, ms);
+    if (wait == CHAOS_MET) {
+        chaos_requests_note_acked(clients, &put);
+    } else if (wait == CHAOS_MISSED) {
+        append(row->text, sizeof row->text, "the new leader took no write in %.3g s",
+               (double)ms / 1000);
+    }
+    return wait != CHAOS_ENDED;
 }
 
 bool chaos_requests_write_new(struct situation_clients *clients, uint32_t count)

@@ -43,6 +43,8 @@ bool chaos_requests_write(struct situation_clients *clients, uint64_t key,
                           struct client_request *put);
 /* Writes so many new keys, and notes them. */
 bool chaos_requests_write_new(struct situation_clients *clients, uint32_t count);
+/* The same for one key that the verdict does not need. The row says if it was not written. */
+bool chaos_requests_try_write(struct situation_clients *clients);
 /* Sends clients->waiting to stage->leader, and does not wait for the answers. */
 void chaos_requests_start_waiting(struct situation_clients *clients);
 

@@ -594,6 +594,9 @@ static bool judge_rejoin(struct chaos_stage *stage, const struct chaos_row *repa
         chaos_catch_up_await(stage);
         stage->row->ms = MAX(stage->row->ms, raft_clock_ms() - begin_ms);
         stage->repairs++;
+        if (stage->row->result == CHAOS_FAILED) {
+            return false;
+        }
         return stage->followers != 0 ||
                !chaos_stage_skip(stage, "no node is seen to follow (a probe can show it)");
     }

@@ -302,7 +302,7 @@ static int miss_writes_and_repair(struct chaos *of)
     }
     stage.written.leader = missed->written;
     stage.written.term = servers.term;
-    assert_true(chaos_stage_repair(&stage));
+    assert_int_equal(chaos_stage_repair(&stage), missed->result != CHAOS_FAILED);
     return stage.code;
 }
 
@@ -365,7 +365,7 @@ static void a_cluster_that_stops_taking_writes_fails(void **state)
 static void one_that_takes_them_after_the_repair_does_not(void **state)
 {
     (void)state;
-    expect_short_log(has_first_leader_or_no_cut, CHAOS_NOT_TRIED, "no write was acknowledged (");
+    expect_short_log(has_first_leader_or_no_cut, CHAOS_NOT_TRIED, "no rule was broken");
 }
 
 static void one_that_has_never_taken_a_write_does_not(void **state)
