@@ -37,6 +37,26 @@ play() {
   play 0 '3 flood=200' "${steps[@]}"
 }
 
+@test "sim: a loop with one message at a time is a flood" {
+  plant refusals_flood
+  # Only the first refusal begins a loop.
+  sed -i '/body\["go_on_at"\])$/{n; s/.*/            if getattr(self, "chain", 0) in (0, body["in_reply_to"]):\n                self.chain = self.next_id\n    &/}' refusals_flood.py
+  play 12 '3 flood=2000' 'isolate n1' 'ask n1 write count=3' 'elect n2 voters=n3' 'run for 100ms' 'elect n3 voters=n2' 'verify all'
+  assert_line --regexp '^NOT LIVE: the nodes flood each other: n1 has refused 1000 appends in a row in [12].[0-9] s, and n3 '
+}
+
+@test "sim: many messages are no flood while entries are committed" {
+  sed 's/^BATCH_ENTRIES = .*/BATCH_ENTRIES = 1/; /self.next_index\[peer\] += len(entries)/d' "$root/clusters/own/raft.py" > my.py
+  node=(-- "$python" my.py)
+  play 0 '3 flood=2000' 'ask n1 write count=130' 'run for 150ms'
+}
+
+@test "sim: a search sends a cas to a deposed leader" {
+  plant cas_refused_locally
+  run -10 raftctl sim --nodes 3 --seed 8 "${node[@]}"
+  assert_line --regexp '^  causes: +a node compares a cas with its own store'
+}
+
 @test "sim: a search shows the last messages of a node that stays behind" {
   sed 's/if prev >= len(self.log):/if prev >= len(self.log) or self.id == "n3":/' "$root/clusters/own/raft.py" > my.py
   run -12 raftctl sim --seed 1 -- "$python" my.py

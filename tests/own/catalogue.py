@@ -158,6 +158,11 @@ PLACES = {
          "                self.reads.remove((read, heard))\n"
          '                self.reply(read, self.apply(read["body"]))\n'
          '        if body["success"]:\n')),
+    "cas_refused_locally": (PY, "a leader refuses a cas by its own store", (
+        "        # Reads go through",
+        '        value = self.store.get(json.dumps(body["key"]))\n'
+        '        if body["type"] == "cas" and value not in (None, body["from"]):\n'
+        '            return self.reply(message, error(22, "another value"))\n        #')),
     "refusals_flood": (
         PY, "a useless hint, and a leader that answers each refusal at once",
         ('"go_on_at": prev}', '"go_on_at": body["prev_log_index"] + 1}'),

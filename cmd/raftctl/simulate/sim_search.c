@@ -485,7 +485,18 @@ static void end_worker(struct sim_search *search, struct workers *workers, uint3
     raft_file_close(&results->fd);
 }
 
-/* Notes the seeds that were playing when the time was up. */
+static int compare_seeds(const void *one, const void *other)
+{
+    const uint64_t *a = one;
+    const uint64_t *b = other;
+    if (*a == *b) {
+        return 0;
+    }
+    return *a < *b ? -1 : 1;
+}
+
+/* Notes the seeds that were playing when the time was up. A seed that is stuck falls behind the
+ * others, so the lowest comes first. */
 static void note_cut_off(struct sim_search *search, const struct workers *workers)
 {
     for (uint32_t i = 0; i < workers->count; i++) {
@@ -494,6 +505,7 @@ static void note_cut_off(struct sim_search *search, const struct workers *worker
                 workers->first + find_next_seed(workers, i);
         }
     }
+    qsort(search->cut_off.list, search->cut_off.count, sizeof(uint64_t), compare_seeds);
     if (workers->played[0] == 0) {
         search->lacks_first_seed = true;
         search->worst = (struct sim_run){.seed = workers->first, .verdict = SIM_CUT};

@@ -198,7 +198,8 @@ static void write_old_replies(struct story_writer *writer)
     raft_hunt_run(writer, 10);
 }
 
-/* Several cas expect one value: at the leader, and then at all nodes while the leader changes. */
+/* Several cas expect one value: at the leader, and then at all nodes while the leader changes.
+ * After a newer write, the old leader must not refuse one by its own store. */
 static void write_rival_cas(struct story_writer *writer)
 {
     raft_id old = writer->order[0];
@@ -210,6 +211,11 @@ static void write_rival_cas(struct story_writer *writer)
     wait_for_event(writer, "confirm");
     raft_hunt_step(writer, "elect n%u voters=!n%u\nask all cas key=%d", writer->order[1], old,
                    CAS_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u write key=%d", writer->order[1], CAS_KEY);
+    run_beats(writer, 1);
+    raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
+    raft_hunt_run(writer, 10);
 }
 
 /* Neither half of an even cluster may commit, or elect a leader. */

@@ -43,6 +43,7 @@ struct raft_sim {
     struct raft_sim_guest_options guest_options;
     const char *rule;      /* the rule that a guest has broken, as a sentence; may be NULL */
     raft_id suspect;       /* the node that a finding of a story is about; 0 = none */
+    bool has_wrong_cas;    /* the answer that fits no order is that of a cas */
     bool has_read_refused; /* a read has returned the value of a refused write */
     struct raft_limits limits;
     raft_time now;
@@ -90,7 +91,7 @@ struct raft_sim {
     raft_time stuck_at;     /* the time of the last step */
     uint64_t stuck_steps;   /* steps at that time; too many are a livelock */
     raft_time storm_at;     /* start of the interval in which packets are counted */
-    uint64_t storm_packets; /* counts.packets at that start */
+    uint64_t storm_packets; /* counts.packets at that start, or at a guest's last progress */
 };
 
 /* world.c */

@@ -328,6 +328,7 @@ static void check_key(const struct asked_request *read)
     if (report.verdict != RAFT_HISTORY_ILLEGAL) {
         return;
     }
+    sim->has_wrong_cas = read->expected != 0;
     /* Lists the calls and answers of the conflict by their moments, since times in ms may be equal.
      * An answer right after its own call continues that phrase: "n1 got .. and answered ..". */
     const struct asked_request *before = NULL;

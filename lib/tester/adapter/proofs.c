@@ -229,7 +229,7 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
     } else if (check == RAFT_LIVE_PROMISES && adapter->unprobed_key[0] != '\0') {
         (void)snprintf(why, why_bytes,
                        "its part about votes: none is tested after a restart, because %s in "
-                       "request_vote may name the candidate; call that field candidate_id",
+                       "request_vote may name the candidate; call it candidate_id in your code",
                        adapter->unprobed_key);
     } else {
         return false;

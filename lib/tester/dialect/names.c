@@ -110,11 +110,16 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
     (void)snprintf(key, sizeof key, "%.*s", (int)(given - word), word);
     enum raft_program_field field = find_nearest(key, &mistakes);
     char *list = names->list[field];
-    if (given[0] == '\0' || mistakes > 1 + strlen(key) / 4) {
+    if (given[0] == '\0') {
         (void)snprintf(why, why_bytes,
                        "expected FIELD=NAME, such as term=currentTerm, got \"%s\" (man "
                        "raftctl-own-nodes lists the fields)",
                        word);
+    } else if (mistakes > 1 + strlen(key) / 4) {
+        (void)snprintf(why, why_bytes,
+                       "raftctl reads no field \"%s\": write FIELD=NAME, such as term=currentTerm "
+                       "(man raftctl-own-nodes)",
+                       key);
     } else if (mistakes > 0) {
         (void)snprintf(why, why_bytes, "there is no field \"%s\": did you mean %s%s?", key,
                        raft_program_field_name(field), given);

@@ -62,7 +62,9 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
     const struct guest_cause causes[] = {
         {sim->has_read_refused,
          "a request is refused but applied later: if that can happen, answer with error 0"},
-        {!guest->report.has_logged_read,
+        {sim->has_wrong_cas,
+         "a node compares a cas with its own store before the commit, or compares wrongly"},
+        {!guest->report.has_logged_read && !sim->has_wrong_cas,
          "a read does not go through the log, so a follower, an old leader or a leader that has "
          "not yet committed an entry answers it"},
         {passes_on,

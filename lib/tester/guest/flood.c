@@ -6,6 +6,9 @@
  * A flood is a number of messages within one virtual second, without progress between them.
  * Progress is a new term, commit or entry. It is also an append after another entry than before,
  * because a correct leader may search for the end of a log one entry at a time.
+ *
+ * A leader that waits for each reply sends too few messages for that. Its loop shows as a long row
+ * of refusals by one follower.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -14,10 +17,12 @@
 #include "guest/internal.h"
 
 enum { SECOND = 1000 * 1000 };
-enum { FLOOD_PER_PEER = 5000 }; /* the default; heartbeats each millisecond make 2000 */
+enum { REFUSALS_US = 8 * SECOND }; /* Heartbeats alone cause far too few refusals in this time. */
+enum { FLOOD_PER_PEER = 5000 };    /* the default; heartbeats each millisecond make 2000 */
 
 void raft_guest_note_progress(struct raft_guest *guest)
 {
+    guest->sim->storm_packets = guest->sim->counts.packets;
     guest->flood.since = guest->sim->now;
     guest->flood.count = 0;
     memset(guest->flood.requests, 0, sizeof guest->flood.requests);
@@ -57,6 +62,41 @@ static void report_flood(struct raft_guest *guest)
                   flood->requests[most - 1]);
 }
 
+static void note_place(struct raft_guest_refusals *refusals, const struct raft_message *append)
+{
+    raft_index prev = append->append.prev_index;
+    if (append->term != refusals->term || prev < refusals->lowest) {
+        *refusals = (struct raft_guest_refusals){.term = append->term, .lowest = prev};
+    }
+}
+
+static void count_reply(struct raft_guest *guest, const struct raft_message *reply, uint32_t limit)
+{
+    struct raft_guest_flood *flood = &guest->flood;
+    struct raft_guest_refusals *refusals = &flood->refusals[reply->from - 1];
+    struct raft_sim *sim = guest->sim;
+    if (reply->append_reply.ok) {
+        flood->has_acceptance = true;
+        *refusals = (struct raft_guest_refusals){.term = 0};
+        return;
+    }
+    if (refusals->count == 0 || sim->now - refusals->since > REFUSALS_US) {
+        refusals->count = 0;
+        refusals->since = sim->now;
+    }
+    /* A burst of requests may cause many refusals, but not for a second. */
+    if (++refusals->count >= limit && sim->now - refusals->since >= SECOND &&
+        flood->has_acceptance) {
+        flood->is_found = true;
+        sim->suspect = reply->from;
+        raft_sim_fail(sim, &raft_check_liveness,
+                      "the nodes flood each other: n%u has refused %u appends in a row in %.1f s, "
+                      "and n%u tries no lower index",
+                      reply->from, refusals->count, (double)(sim->now - refusals->since) / SECOND,
+                      reply->to);
+    }
+}
+
 void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message)
 {
     struct raft_guest *guest = node->guest;
@@ -79,8 +119,16 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
         flood->requests[node->adapter.id - 1]++;
     }
     guest->report.idle_messages = MAX(guest->report.idle_messages, flood->count);
-    bool can_see_progress = guest->report.has_entry;
-    if (flood->count >= limit && can_see_progress && raft_sim_failure(sim) == NULL) {
+    if (!guest->report.has_entry || raft_sim_failure(sim) != NULL) {
+        return; /* Without a known entry, progress cannot be seen. */
+    }
+    bool is_from_peer = message->from != node->adapter.id && message->from >= 1 &&
+                        message->from <= raft_sim_nodes(sim);
+    if (flood->count >= limit) {
         report_flood(guest);
+    } else if (message->type == RAFT_MESSAGE_APPEND) {
+        note_place(&flood->refusals[node->adapter.id - 1], message);
+    } else if (message->type == RAFT_MESSAGE_APPEND_REPLY && is_from_peer) {
+        count_reply(guest, message, limit / (raft_sim_nodes(sim) - 1));
     }
 }

@@ -57,6 +57,14 @@ struct raft_guest_lead {
 
 enum { RAFT_GUEST_PLACES = 1024 };
 
+/* The refusals of one follower in a row, since it got an append with a lower index (flood.c). */
+struct raft_guest_refusals {
+    raft_term term;
+    raft_index lowest; /* previous index of the appends */
+    raft_time since;   /* of the first one */
+    uint32_t count;
+};
+
 /* The messages that have arrived since the cluster last made progress (flood.c). */
 struct raft_guest_flood {
     raft_time second; /* when the present second of counting began */
@@ -67,6 +75,8 @@ struct raft_guest_flood {
     raft_index commit;                 /* the same */
     /* By receiver and previous index: has such an append arrived in this second? */
     bool has_place[RAFT_NODES_MAX][RAFT_GUEST_PLACES];
+    struct raft_guest_refusals refusals[RAFT_NODES_MAX];
+    bool has_acceptance; /* Without one, the results of the replies may be unread. */
     bool is_found;
 };
 
