@@ -34,6 +34,9 @@ int chaos_start_together(struct chaos *chaos)
     uint64_t killed = 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         if (chaos->nodes[i].until_ms != 0 && chaos->nodes[i].is_killed) {
+            char step[32] = ""; /* Scripts may rely on one step for each start. */
+            append(step, sizeof step, "start n%u", chaos->before.nodes.ids[i]);
+            chaos_print_step(chaos, step);
             chaos->nodes[i].until_ms = 0;
             killed |= UINT64_C(1) << i;
         }
@@ -42,7 +45,7 @@ int chaos_start_together(struct chaos *chaos)
         return EXIT_DONE;
     }
     chaos_write_nodes(&chaos->before, killed, line + strlen(line), sizeof line - strlen(line));
-    int code = chaos_act(chaos, line);
+    int code = chaos_run_step(chaos, line);
     chaos_tell_clients(chaos, chaos_answers_demand);
     return code;
 }

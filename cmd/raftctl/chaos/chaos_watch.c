@@ -35,7 +35,7 @@ uint64_t chaos_now_ms(const struct chaos *chaos)
     return raft_clock_ms() - chaos->begin_ms;
 }
 
-int chaos_act(struct chaos *chaos, const char *text)
+void chaos_print_step(const struct chaos *chaos, const char *text)
 {
     uint64_t ms = chaos_now_ms(chaos);
     if (chaos->call->json) {
@@ -47,10 +47,20 @@ int chaos_act(struct chaos *chaos, const char *text)
         printf("%8.3f s  %s\n", (double)ms / 1000, text);
     }
     (void)fflush(stdout); /* Faults are healed even if the output is closed. */
+}
+
+int chaos_run_step(struct chaos *chaos, const char *text)
+{
     chaos->child.guard = &chaos->guard;
     int code = chaos_command(chaos->call, &chaos->child, text);
     chaos->child.guard = NULL;
     return code;
+}
+
+int chaos_act(struct chaos *chaos, const char *text)
+{
+    chaos_print_step(chaos, text);
+    return chaos_run_step(chaos, text);
 }
 
 int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)

@@ -18,6 +18,9 @@ uint64_t chaos_patience_ms(const struct chaos *chaos);
 
 /* Runs a command and prints it. */
 int chaos_act(struct chaos *chaos, const char *text);
+/* Its two parts. */
+void chaos_print_step(const struct chaos *chaos, const char *text);
+int chaos_run_step(struct chaos *chaos, const char *text);
 /* The same for a command that makes a fault. Counts the fault if the command succeeds. */
 int chaos_make(struct chaos *chaos, const struct raft_fault_line *line);
 /* Calls `change` under the lock of the clients, if there are clients. */
