@@ -10,7 +10,7 @@
 
 #include "chaos/chaos_watch.h"
 
-struct catch_up {
+struct lag_wait {
     raft_index goal; /* the commit index of the leader at the beginning */
     uint64_t behind; /* the nodes that have been behind at each look */
     bool is_demanded;
@@ -50,7 +50,7 @@ static uint64_t find_behind(const struct chaos_stage *stage, raft_index goal)
 }
 
 /* Returns how many entries the leader may have to go back for one of these nodes. */
-static raft_index count_steps(const struct chaos_stage *stage, const struct catch_up *wait)
+static raft_index count_steps(const struct chaos_stage *stage, const struct lag_wait *wait)
 {
     raft_index lowest = wait->goal;
     for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
@@ -75,13 +75,13 @@ static bool has_leader_got_write(const struct chaos_stage *stage)
 
 static bool have_caught_up(struct chaos_stage *stage, void *context)
 {
-    struct catch_up *wait = context;
+    struct lag_wait *wait = context;
     wait->behind &=
         wait->is_demanded ? find_behind(stage, wait->goal) : chaos_catch_up_find_refusing(stage);
     return wait->behind == 0;
 }
 
-static void report_node(struct chaos_stage *stage, const struct catch_up *wait, uint64_t ms)
+static void report_node(struct chaos_stage *stage, const struct lag_wait *wait, uint64_t ms)
 {
     const struct raft_view_node *node =
         chaos_stage_node(stage, (uint32_t)__builtin_ctzll(wait->behind));
@@ -104,7 +104,7 @@ void chaos_catch_up_await(struct chaos_stage *stage)
 {
     const struct raft_view *view = stage->chaos->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    struct catch_up wait = {.goal = leader->node.commit};
+    struct lag_wait wait = {.goal = leader->node.commit};
     uint64_t ms = chaos_patience_ms(stage->chaos);
     wait.behind = find_behind(stage, wait.goal);
     /* The time must suffice for one entry in each election timeout. A node that has refused before
