@@ -15,10 +15,12 @@ void *raft_array_reserve(void *array, size_t *capacity, size_t count, size_t ite
     if (count <= *capacity) {
         return array;
     }
+
     size_t room = 2 * *capacity > count ? 2 * *capacity : count;
     room = MAX(room, CAPACITY_MIN);
     char *grown = realloc(array, room * item_bytes);
     ASSERT(grown != NULL);
+
     memset(grown + *capacity * item_bytes, 0, (room - *capacity) * item_bytes);
     *capacity = room;
     return grown;
@@ -28,6 +30,8 @@ void *raft_array_grow_ring(void *ring, size_t *capacity, size_t head, size_t ite
 {
     size_t former = *capacity;
     char *grown = raft_array_reserve(ring, capacity, former + 1, item_bytes);
-    memcpy(grown + former * item_bytes, grown, head * item_bytes); /* the items that had wrapped */
+
+    /* Moves the items that had wrapped around, so that they follow the others. */
+    memcpy(grown + former * item_bytes, grown, head * item_bytes);
     return grown;
 }

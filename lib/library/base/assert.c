@@ -26,9 +26,11 @@ const char *raft_assert_lack(const char *text)
     if (errno == ENOMEM && is_pointer) {
         return "out of memory";
     }
+
     if ((errno == EMFILE || errno == ENFILE) && (is_pointer || strstr(text, ">= 0") != NULL)) {
         return "too many open files (ulimit -n limits them)";
     }
+
     return NULL;
 }
 

@@ -59,6 +59,7 @@ void raft_clock_text(uint64_t realtime_ns, bool is_utc, char *text, size_t bytes
         (void)strftime(without_ms, sizeof without_ms, is_utc ? "%Y-%m-%dT%H:%M:%S" : "%H:%M:%S",
                        &parts);
     }
+
     (void)snprintf(text, bytes, "%s.%03u%s", without_ms, (unsigned)(realtime_ns / NS_PER_MS % 1000),
                    is_utc ? "Z" : "");
 }

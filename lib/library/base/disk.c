@@ -25,6 +25,7 @@ bool raft_disk_is_remote(const char *folder, char *text, size_t bytes)
     if (statfs(folder, &disk) != 0) {
         return false;
     }
+
     for (int i = 0; i < KINDS; i++) {
         if ((uint32_t)disk.f_type == kinds[i].magic) {
             (void)snprintf(text, bytes,
@@ -35,5 +36,6 @@ bool raft_disk_is_remote(const char *folder, char *text, size_t bytes)
             return true;
         }
     }
+
     return false;
 }

@@ -15,11 +15,13 @@ static uint64_t find_unit(const char *name)
         const char *name;
         uint64_t us;
     } units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600000000}};
+
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcmp(name, units[i].name) == 0) {
             return units[i].us;
         }
     }
+
     return 0;
 }
 
@@ -30,26 +32,34 @@ bool raft_duration_read(const char *text, uint64_t unit_us, uint64_t *us)
     if (!raft_text_digits(&text, &whole)) {
         return false;
     }
+
+    /* The fraction, as in "1.5s". Digits after the ninth add nothing. */
     if (*text == '.') {
         text++;
         for (uint64_t place = BILLION / 10; *text >= '0' && *text <= '9'; text++, place /= 10) {
             billionths += place * (uint64_t)(*text - '0');
         }
     }
+
     if (*text != '\0') {
         unit_us = find_unit(text);
     }
     if (unit_us == 0) {
         return false;
     }
+
     if (whole >= UINT64_MAX / unit_us) {
         *us = UINT64_MAX;
         return true;
     }
+
     *us = whole * unit_us + billionths * unit_us / BILLION;
+
+    /* A time above 0 is not rounded down to 0. */
     if (*us == 0 && billionths > 0) {
         *us = 1;
     }
+
     return true;
 }
 
@@ -58,9 +68,11 @@ struct raft_duration_text raft_duration_text(uint64_t us)
     struct raft_duration_text time = {""};
     raft_text_append(time.text, sizeof time.text, "%" PRIu64 "%s", us / 1000,
                      us % 1000 != 0 ? "." : "");
+
     for (uint64_t left = us % 1000; left != 0; left = left % 100 * 10) {
         raft_text_append(time.text, sizeof time.text, "%" PRIu64, left / 100);
     }
+
     raft_text_append(time.text, sizeof time.text, "ms");
     return time;
 }

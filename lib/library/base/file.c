@@ -16,6 +16,7 @@ size_t raft_file_read(const char *path, char *text, size_t bytes)
     ssize_t got = fd < 0 ? -1 : read(fd, text, bytes - 1);
     size_t length = got > 0 ? (size_t)got : 0;
     raft_file_close(&fd);
+
     text[length] = '\0';
     return length;
 }
@@ -54,12 +55,16 @@ static bool write_and_close(int fd, struct raft_span content, bool syncs)
     if (fd < 0) {
         return false;
     }
+
     ssize_t written = 0;
     for (size_t done = 0; written >= 0 && done < content.bytes; done += (size_t)written) {
         written = write(fd, (const char *)content.data + done, content.bytes - done);
     }
+
     bool has_failed = written < 0 || (syncs && fsync(fd) != 0);
     int reason = has_failed ? errno : 0;
+
+    /* Reports the first error: close() can fail too, and changes errno. */
     if (close(fd) != 0 && reason == 0) {
         reason = errno;
     }
@@ -73,17 +78,21 @@ bool raft_file_replace(const char *path, struct raft_span content, unsigned flag
     bool is_durable = (flags & RAFT_FILE_DURABLE) != 0;
     bool is_secret = (flags & RAFT_FILE_SECRET) != 0;
     (void)snprintf(temporary, sizeof temporary, "%s.new", path);
+
     if (is_secret) {
         (void)unlink(temporary); /* A file left by a crash may have another mode. */
     }
+
     int fd = open(temporary, O_WRONLY | O_CREAT | O_CLOEXEC | (is_secret ? O_EXCL : O_TRUNC),
                   is_secret ? 0600 : 0666);
+
     if (!write_and_close(fd, content, is_durable) || rename(temporary, path) != 0) {
         int reason = errno;
         (void)unlink(temporary); /* It may not be there. */
         errno = reason;
         return false;
     }
+
     /* Syncs the folder, so that the rename is durable. */
     return !is_durable ||
            write_and_close(open(dirname(temporary), O_RDONLY | O_DIRECTORY | O_CLOEXEC),

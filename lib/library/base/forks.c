@@ -35,11 +35,13 @@ static void close_in_child(void)
 {
     struct stat file;
     for (size_t i = 0; i < count; i++) {
+        /* The number may belong to another file by this time. */
         if (fstat(list[i].fd, &file) == 0 && file.st_dev == list[i].device &&
             file.st_ino == list[i].inode) {
             (void)close(list[i].fd); /* The child has written nothing. */
         }
     }
+
     count = 0;
     unlock_list();
 }
@@ -57,6 +59,7 @@ void raft_forks_add(int fd)
 {
     struct stat file;
     raft_forks_remove(fd); /* A closed socket may have had this number. */
+
     lock_list();
     if (is_watching && fstat(fd, &file) == 0) {
         list = raft_array_reserve(list, &room, count + 1, sizeof *list);

@@ -41,6 +41,7 @@ static inline uint64_t load_last_bytes(const unsigned char *byte, size_t bytes, 
     if (bytes > 0 && whole >= 8) {
         return load_word(byte + bytes - 8) >> (64 - 8 * bytes);
     }
+
     uint64_t rest = 0;
     for (size_t i = 0; i < bytes; i++) {
         rest |= (uint64_t)byte[i] << (8 * i);
@@ -67,6 +68,7 @@ uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes)
 {
     const unsigned char *byte = data;
     const size_t whole = bytes; /* `bytes` counts down */
+
     uint64_t a = hash;
     uint64_t b = hash + 1;
     uint64_t c = hash + 2;
@@ -77,12 +79,15 @@ uint64_t raft_hash_words(uint64_t hash, const void *data, size_t bytes)
         c = mix_word(c, load_word(byte + 16));
         d = mix_word(d, load_word(byte + 24));
     }
+
     if (whole >= 32) {
         hash = raft_hash_word(raft_hash_word(a, b), raft_hash_word(c, d));
     }
+
     for (; bytes >= 8; bytes -= 8, byte += 8) {
         hash = mix_word(hash, load_word(byte));
     }
+
     uint64_t rest = load_last_bytes(byte, bytes, whole);
     /* The length is mixed in, so that trailing zero bytes change the hash. */
     return raft_hash_word(hash, rest ^ ((uint64_t)whole << 56) ^ whole);

@@ -42,9 +42,11 @@ bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault)
                        wide);
         return false;
     }
+
     if (text->bytes >= sizeof bom && memcmp(at, bom, sizeof bom) == 0) {
         *text = (struct raft_span){at + sizeof bom, text->bytes - sizeof bom};
     }
+
     return check_utf8(text->data, text->bytes, fault);
 }
 
@@ -52,9 +54,11 @@ size_t raft_input_unify_lines(char *text, size_t bytes)
 {
     size_t used = 0;
     for (size_t i = 0; i < bytes; i++) {
+        /* Of CR LF only the LF is kept. */
         if (text[i] == '\r' && i + 1 < bytes && text[i + 1] == '\n') {
             continue;
         }
+
         text[used++] = text[i] == '\r' ? '\n' : text[i];
     }
     return used;
@@ -68,11 +72,13 @@ enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text,
     const char *why = NULL;
     struct buffer buffer = {.bytes_max = bytes_max};
     struct raft_input_fault fault;
+
     /* O_NONBLOCK: otherwise open() waits for the writer of a named pipe. */
     int fd =
         is_stdin ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
     enum raft_error error =
         fd < 0 ? raft_error_of_errno(errno) : read_file(fd, is_stdin, &buffer, &why);
+
     struct raft_span span = {buffer.text, buffer.bytes};
     if (error == RAFT_TOO_LARGE) {
         (void)snprintf(message, message_bytes, "%s: it is larger than %zu KiB", name,
@@ -89,11 +95,13 @@ enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text,
         buffer.bytes = raft_input_unify_lines(buffer.text, span.bytes);
         buffer.text[buffer.bytes] = '\0';
     }
+
     raft_file_close(&fd);
     if (error != RAFT_OK) {
         free(buffer.text);
         buffer = (struct buffer){.text = NULL};
     }
+
     *text = buffer.text;
     *bytes = buffer.bytes;
     return error;
@@ -113,15 +121,18 @@ static const char *detect_wide_encoding(const uint8_t *text, size_t bytes)
         {"UTF-16", 2, {0xff, 0xfe}},
         {"UTF-16", 2, {0xfe, 0xff}},
     };
+
     for (size_t i = 0; i < sizeof boms / sizeof boms[0]; i++) {
         if (bytes >= boms[i].bytes && memcmp(text, boms[i].bom, boms[i].bytes) == 0) {
             return boms[i].name;
         }
     }
+
     /* Without a mark: "x000" or "000x" is UTF-32, and "x0" or "0x" is UTF-16. */
     if (bytes >= 4 && text[1] == 0 && text[2] == 0 && (text[0] == 0) != (text[3] == 0)) {
         return "UTF-32";
     }
+
     return bytes >= 2 && (text[0] == 0) != (text[1] == 0) ? "UTF-16" : NULL;
 }
 
@@ -140,6 +151,7 @@ static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_faul
                            i - line_start + 1, text[i]);
             return false;
         }
+
         bool ends_line =
             text[i] == '\n' || (text[i] == '\r' && (i + 1 == bytes || text[i + 1] != '\n'));
         i += character_bytes;
@@ -148,6 +160,7 @@ static bool check_utf8(const uint8_t *text, size_t bytes, struct raft_input_faul
             fault->line++;
         }
     }
+
     return true;
 }
 
@@ -158,17 +171,21 @@ static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, c
     if (fstat(fd, &status) != 0) {
         return raft_error_of_errno(errno);
     }
+
     if (S_ISDIR(status.st_mode)) {
         *why = "it is a directory; name a file in it";
         return RAFT_INVALID;
     }
+
     if (!is_stdin && S_ISFIFO(status.st_mode) && !has_writer(fd, buffer)) {
         *why = "it is a pipe without a writer";
         return RAFT_INVALID;
     }
+
     if (!is_stdin && fcntl(fd, F_SETFL, O_RDONLY) != 0) { /* Clears O_NONBLOCK. */
         return raft_error_of_errno(errno);
     }
+
     ssize_t got = 1;
     while (got != 0 && buffer->bytes <= buffer->bytes_max) {
         got = read_more(fd, buffer);
@@ -176,6 +193,7 @@ static enum raft_error read_file(int fd, bool is_stdin, struct buffer *buffer, c
             return raft_error_of_errno(errno);
         }
     }
+
     return got == 0 ? RAFT_OK : RAFT_TOO_LARGE;
 }
 
@@ -192,6 +210,7 @@ static ssize_t read_more(int fd, struct buffer *buffer)
 {
     buffer->text = raft_array_reserve(buffer->text, &buffer->room, buffer->bytes + READ_BYTES,
                                       sizeof *buffer->text);
+
     ssize_t got = read(fd, buffer->text + buffer->bytes, buffer->room - buffer->bytes - 1);
     if (got > 0) {
         buffer->bytes += (size_t)got;

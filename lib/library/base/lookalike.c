@@ -33,12 +33,15 @@ const char *raft_text_lookalike(const char *at)
         {"\u2014", "the dash \u2014 (U+2014) is not --"},
         {"\u2212", "the minus sign \u2212 (U+2212) is not -"},
     };
+
+    /* All of them are outside ASCII, so most bytes need no search. */
     for (size_t i = 0; (uint8_t)at[0] >= 0x80 && i < sizeof lookalikes / sizeof lookalikes[0];
          i++) {
         if (strncmp(at, lookalikes[i].character, strlen(lookalikes[i].character)) == 0) {
             return lookalikes[i].text;
         }
     }
+
     return NULL;
 }
 

@@ -16,6 +16,7 @@ enum raft_error raft_port_check(const struct raft_port *port, const void *ops, c
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s: it has no functions",
                               port->name);
     }
+
     uint32_t version;
     memcpy(&version, ops, sizeof version);
     if (version != port->version) {
@@ -23,6 +24,7 @@ enum raft_error raft_port_check(const struct raft_port *port, const void *ops, c
                               "%s: made for version %u of the port, this library has %u",
                               port->name, version, port->version);
     }
+
     for (uint32_t i = 0; i < port->ops_count; i++) {
         function op;
         memcpy(&op, (const char *)ops + port->ops[i].offset, sizeof op);
@@ -31,5 +33,6 @@ enum raft_error raft_port_check(const struct raft_port *port, const void *ops, c
                                   "%s: its function %s is missing", port->name, port->ops[i].name);
         }
     }
+
     return RAFT_OK;
 }

@@ -31,6 +31,7 @@ void raft_quote(struct raft_span bytes, char *text, size_t room)
     enum { END_BYTES = 5 }; /* "'...", NUL */
     enum style style = choose_style(bytes);
     ASSERT(room >= 32);
+
     size_t used = (size_t)snprintf(text, room, "%s", styles[style].open);
     size_t at = 0;
     while (at < bytes.bytes) {
@@ -40,9 +41,11 @@ void raft_quote(struct raft_span bytes, char *text, size_t room)
         if (used + strlen(shown) + END_BYTES > room) {
             break;
         }
+
         used += (size_t)snprintf(text + used, room - used, "%s", shown);
         at += taken;
     }
+
     (void)snprintf(text + used, room - used, "%s%s", styles[style].close,
                    at < bytes.bytes ? "..." : ""); /* END_BYTES are left for it */
 }
@@ -65,6 +68,7 @@ static enum style choose_style(struct raft_span bytes)
         if (piece[0] == '\\') {
             return DOLLAR;
         }
+
         /* A non-ASCII character needs no quotes unless its first byte is 0xc2 (as for the no-break
          * space) or 0xe2 (other spaces, curly quotes). */
         bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == NULL;
@@ -73,6 +77,7 @@ static enum style choose_style(struct raft_span bytes)
             style = SINGLE;
         }
     }
+
     return style;
 }
 
@@ -85,6 +90,7 @@ static size_t read_piece(struct raft_span bytes, size_t at, char piece[PIECE_BYT
     if (taken == 0) {
         taken = 1; /* A byte that is not UTF-8 is escaped alone. */
     }
+
     raft_text_escape((struct raft_span){from, taken}, piece, PIECE_BYTES);
     return taken;
 }

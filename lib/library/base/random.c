@@ -22,6 +22,7 @@ uint64_t raft_random_next(struct raft_random *random)
     uint64_t *s = random->state;
     uint64_t result = rotate_left(s[1] * 5, 7) * 9;
     uint64_t shifted = s[1] << 17;
+
     s[2] ^= s[0];
     s[3] ^= s[1];
     s[1] ^= s[2];
@@ -36,10 +37,12 @@ uint64_t raft_random_below(struct raft_random *random, uint64_t bound)
 {
     ASSERT(bound > 0);
     uint64_t threshold = (0 - bound) % bound; /* 2^64 mod bound */
+
     uint64_t value;
     do {
         value = raft_random_next(random);
     } while (value < threshold);
+
     return value % bound;
 }
 
@@ -50,6 +53,7 @@ uint64_t raft_random_system(void)
     do {
         got = getrandom(&value, sizeof value, 0);
     } while (got < 0 && errno == EINTR);
+
     ASSERT(got == (ssize_t)sizeof value); /* getrandom(2) never splits 256 bytes or less. */
     return value;
 }

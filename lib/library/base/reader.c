@@ -15,6 +15,7 @@ const uint8_t *raft_reader_take(struct raft_reader *reader, uint64_t bytes)
     if (reader->bad) {
         return NULL;
     }
+
     const uint8_t *taken = reader->next;
     if (bytes > 0) { /* An empty span may have no address. */
         reader->next += bytes;

@@ -14,9 +14,12 @@ void raft_rto_add_sample(struct raft_rto *rto, uint64_t round_trip)
         rto->trip_us = trip + 1; /* never 0, which means unknown */
         rto->variation_us = trip / 2;
     }
+
+    /* The weights 1/4 and 1/8 are beta and alpha of RFC 6298, 2.3. */
     uint32_t deviation = trip > rto->trip_us ? trip - rto->trip_us : rto->trip_us - trip;
     rto->variation_us = (3 * rto->variation_us + deviation) / 4;
     rto->trip_us = (7 * rto->trip_us + trip) / 8 + 1; /* never 0 */
+
     uint32_t wait = raft_rto_estimate(rto);
     rto->wait_us = wait > RAFT_RTO_MIN_US ? wait : RAFT_RTO_MIN_US;
 }

@@ -24,6 +24,7 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
     size_t used = 0;
     size_t cut = 0; /* the longest beginning that leaves room for the dots */
     ASSERT(room >= sizeof dots);
+
     for (size_t i = 0; i < bytes.bytes;) {
         char escape[8];
         size_t printable_bytes = measure_printable(from + i, bytes.bytes - i);
@@ -32,13 +33,16 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
             memcpy(text + cut, dots, sizeof dots);
             return;
         }
+
         memcpy(text + used, printable_bytes != 0 ? (const char *)from + i : escape, length);
         used += length;
         i += printable_bytes != 0 ? printable_bytes : 1;
+
         if (used + sizeof dots <= room) {
             cut = used;
         }
     }
+
     text[used] = '\0';
 }
 
@@ -48,6 +52,7 @@ bool raft_text_digits(const char **text, uint64_t *number)
     if (**text < '0' || **text > '9') { /* strtoull() accepts a sign and blanks in front. */
         return false;
     }
+
     errno = 0;
     *number = strtoull(*text, &end, 10);
     *text = end;
@@ -78,6 +83,7 @@ void raft_text_print_bytes(FILE *file, struct raft_span text)
             (void)fwrite(escape, 1, escape_byte(from[0], escape), file);
             printable_bytes = 1;
         }
+
         from += printable_bytes;
         left -= printable_bytes;
     }
@@ -93,15 +99,18 @@ size_t raft_text_mistakes(const char *a, const char *b)
     if (a_bytes > LONGEST || b_bytes > LONGEST) {
         return LONGEST;
     }
+
     for (size_t i = 0; i <= a_bytes; i++) {
         for (size_t j = 0; j <= b_bytes; j++) {
             if (i == 0 || j == 0) {
                 d[i][j] = i + j;
                 continue;
             }
+
             size_t best = d[i - 1][j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
             best = MIN(best, d[i - 1][j] + 1);
             best = MIN(best, d[i][j - 1] + 1);
+
             bool is_swap = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
             if (is_swap && d[i - 2][j - 2] + 1 < best) {
                 best = d[i - 2][j - 2] + 1;
@@ -109,19 +118,23 @@ size_t raft_text_mistakes(const char *a, const char *b)
             d[i][j] = best;
         }
     }
+
     return d[a_bytes][b_bytes];
 }
 
 size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
 {
     static const uint32_t lowest_code[] = {0, 0, 0x80, 0x800, 0x10000}; /* for each length */
+
     if (left == 0) {
         return 0;
     }
+
     *code = at[0];
     if (at[0] < 0x80) {
         return 1;
     }
+
     bool is_lead_byte = at[0] >= 0xc0 && at[0] < 0xf8;
     size_t bytes = 4;
     if (at[0] < 0xe0) {
@@ -132,6 +145,7 @@ size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
     if (!is_lead_byte || bytes > left) {
         return 0;
     }
+
     *code = at[0] & (0x7fU >> bytes);
     for (size_t i = 1; i < bytes; i++) {
         if (!is_continuation(at[i])) {
@@ -139,6 +153,8 @@ size_t raft_text_decode(const uint8_t *at, size_t left, uint32_t *code)
         }
         *code = *code << 6 | (at[i] & 0x3fU);
     }
+
+    /* Overlong forms, surrogates and codes above 10FFFF are malformed. */
     bool surrogate = *code >= 0xd800 && *code < 0xe000;
     return *code < lowest_code[bytes] || surrogate || *code > 0x10ffff ? 0 : bytes;
 }
@@ -154,10 +170,12 @@ size_t raft_text_encode(uint32_t code, char bytes[4])
     } else if (code < 0x10000) {
         continuation_bytes = 2;
     }
+
     for (size_t i = continuation_bytes; i > 0; i--) {
         bytes[i] = (char)(0x80 | (code & 0x3f));
         code >>= 6;
     }
+
     bytes[0] = (char)(leads[continuation_bytes] | code);
     return continuation_bytes + 1;
 }
@@ -181,11 +199,13 @@ static bool is_visible(uint32_t code)
                   {0x200b, 0x200f},   {0x2028, 0x202e},   {0x2060, 0x206f},  {0x3164, 0x3164},
                   {0xfe00, 0xfe0f},   {0xfeff, 0xfeff},   {0xffa0, 0xffa0},  {0xfff0, 0xfffb},
                   {0x1bca0, 0x1bca3}, {0x1d173, 0x1d17a}, {0xe0000, 0xe0fff}};
+
     for (size_t i = 0; i < sizeof hidden / sizeof hidden[0]; i++) {
         if (code >= hidden[i].first && code <= hidden[i].last) {
             return false;
         }
     }
+
     return true;
 }
 
@@ -225,15 +245,20 @@ void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t
 void raft_text_cut(char *text, size_t end, const char *mark)
 {
     enum { WORD_BYTES_MAX = 32 };
+
+    /* Does not cut inside a character. */
     while (end > 0 && is_continuation((uint8_t)text[end])) {
         end--;
     }
+
+    /* Does not cut inside a word either, unless the word is long. */
     for (size_t back = 0; back < end && back < WORD_BYTES_MAX; back++) {
         if (strspn(text + end - back, " \n,") > 0) {
             end -= back;
             break;
         }
     }
+
     memcpy(text + end, mark, strlen(mark) + 1);
 }
 
@@ -284,9 +309,11 @@ size_t raft_text_wrap(const char *text, size_t room)
     while (text[bytes] != '\0' && bytes > 1 && text[bytes] != ' ') {
         bytes--;
     }
+
     if (bytes <= 1 && text[bytes] != '\0') { /* There is no space: break inside the word. */
         bytes = strnlen(text, room);
     }
+
     while (bytes > 1 && is_continuation((uint8_t)text[bytes])) {
         bytes--;
     }

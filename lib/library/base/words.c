@@ -36,20 +36,25 @@ bool raft_words_split(const char *line, const struct raft_words_rules *rules,
     struct splitting splitting = {
         .at = line, .rules = rules, .message = message, .message_bytes = message_bytes};
     words->count = 0;
+
     for (;;) {
         while (is_blank(*splitting.at) || strncmp(splitting.at, "\\\n", 2) == 0 ||
                (rules->is_folded && strncmp(splitting.at, "\\ ", 2) == 0)) {
             splitting.at++;
         }
+
         if (*splitting.at == 0 || (*splitting.at == '#' && rules->has_comments)) {
             return true;
         }
+
         if (words->count == RAFT_WORDS_MAX) {
             snprintf(message, message_bytes, "more than %d words", RAFT_WORDS_MAX);
             return false;
         }
+
         const char *special = rules->value != NULL ? "'\"\\$" : "'\"\\"; /* $ if it has variables */
         words->is_quoted[words->count] = strchr(special, *splitting.at) != NULL;
+
         bool is_rest = words->count + 1 == rules->words_max;
         bool is_good = add_word(&splitting, is_rest);
         words->words[words->count++] = splitting.word;
@@ -74,6 +79,7 @@ static bool add_word(struct splitting *splitting, bool is_rest)
     splitting->word = NULL;
     splitting->used = splitting->room = 0;
     add_bytes(splitting, "", 0); /* Allocates an empty string. */
+
     while (is_good && *splitting->at != 0 && (is_rest || !is_blank(*splitting->at))) {
         is_good = add_piece(splitting);
     }
@@ -104,6 +110,7 @@ static bool add_plain(struct splitting *splitting)
                  "%s; put the word in plain quotes if you mean that character", lookalike);
         return false;
     }
+
     add_bytes(splitting, splitting->at++, 1);
     return true;
 }
@@ -118,6 +125,7 @@ static bool add_quoted(struct splitting *splitting)
                      quote);
             return false;
         }
+
         if (quote == '"' && *splitting->at == '\\') {
             is_good = add_escaped(splitting);
         } else if (quote == '"' && *splitting->at == '$') {
@@ -129,6 +137,7 @@ static bool add_quoted(struct splitting *splitting)
             return false;
         }
     }
+
     splitting->at++;
     return true;
 }
@@ -139,6 +148,7 @@ static bool add_escaped(struct splitting *splitting)
         snprintf(splitting->message, splitting->message_bytes, "the line ends after a \\");
         return false;
     }
+
     add_bytes(splitting, splitting->at + 1, 1);
     splitting->at += 2;
     return true;
@@ -153,11 +163,13 @@ static bool add_variable(struct splitting *splitting)
     while (is_letter(*end) || (end > start && *end >= '0' && *end <= '9')) {
         end++;
     }
+
     if (splitting->rules->value == NULL || (end == start && !has_brace)) {
         add_bytes(splitting, "$", 1);
         splitting->at++;
         return true;
     }
+
     char name[RAFT_WORDS_NAME_BYTES];
     snprintf(name, sizeof name, "%.*s", (int)(end - start), start);
     const char *value = splitting->rules->value(splitting->rules->context, name);
@@ -165,12 +177,14 @@ static bool add_variable(struct splitting *splitting)
         snprintf(splitting->message, splitting->message_bytes, "${ needs a name: ${NAME}");
         return false;
     }
+
     if (value == NULL) {
         snprintf(splitting->message, splitting->message_bytes,
                  "$%s is not set: let %s = COMMAND above this line sets it, '$' is a plain $", name,
                  name);
         return false;
     }
+
     add_bytes(splitting, value, strlen(value));
     splitting->at = end + (has_brace ? 1 : 0);
     return true;

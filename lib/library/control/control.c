@@ -32,20 +32,24 @@ static int make_address(const char *path, struct sockaddr_un *address, int *fold
     memset(address, 0, sizeof *address);
     address->sun_family = AF_UNIX;
     *folder = -1;
+
     if (strlen(path) < sizeof address->sun_path) {
         memcpy(address->sun_path, path, strlen(path) + 1);
         return 0;
     }
+
     if (slash == NULL || slash == path || (size_t)(slash - path) >= sizeof parent ||
         strlen(slash) > 64) { /* The file name must fit behind /proc/self/fd/N. */
         errno = ENAMETOOLONG;
         return -1;
     }
+
     snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
     *folder = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (*folder < 0) {
         return -1;
     }
+
     snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d%.64s", *folder, slash);
     return 0;
 }
@@ -58,9 +62,11 @@ static int connect_path(const char *path, int fd, uint32_t timeout_ms)
     struct sockaddr_un address;
     int folder;
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+
     if (make_address(path, &address, &folder) != 0) {
         return -1;
     }
+
     int failed = connect(fd, (struct sockaddr *)&address, sizeof address);
     raft_file_close(&folder);
     return failed;
@@ -77,6 +83,7 @@ static int bind_path(const char *path, int fd)
         failed = bind(fd, (struct sockaddr *)&address, sizeof address);
         umask(mask);
     }
+
     raft_file_close(&folder);
     return failed;
 }
@@ -87,6 +94,7 @@ enum raft_error raft_control_listen(const char *path, int *fd, char *message, si
     if (*fd >= 0 && bind_path(path, *fd) == 0 && listen(*fd, BACKLOG) == 0) {
         return RAFT_OK;
     }
+
     int reason = errno;
     snprintf(message, message_bytes, "cannot serve %s: %s", path, strerror(reason));
     raft_file_close(fd);
@@ -103,11 +111,13 @@ enum raft_error raft_control_accept(int listener, int *fd)
         bool has_no_client = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
         return has_no_client ? RAFT_NOT_FOUND : raft_error_of_errno(errno);
     }
+
     if (getsockopt(*fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0 ||
         (peer.uid != getuid() && peer.uid != 0)) {
         raft_file_close(fd);
         return RAFT_NOT_FOUND; /* Another user is turned away, as if no client had come. */
     }
+
     return RAFT_OK;
 }
 
@@ -121,9 +131,11 @@ static enum raft_error wait_ready(int fd, short events, uint64_t deadline_ms)
         if (ready > 0) {
             return RAFT_OK;
         }
+
         if (ready == 0 && timeout == 0) {
             return RAFT_TIMEOUT;
         }
+
         if (ready < 0 && errno != EINTR) {
             return RAFT_IO;
         }
@@ -136,6 +148,7 @@ static enum raft_error send_line(int fd, const struct raft_json *request, uint64
     size_t bytes = strlen(text);
     enum raft_error error = RAFT_OK;
     text[bytes++] = '\n'; /* in place of the terminator: it is sent by length */
+
     for (size_t sent = 0; error == RAFT_OK && sent < bytes;) {
         ssize_t done = send(fd, text + sent, bytes - sent, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (done > 0) {
@@ -144,6 +157,7 @@ static enum raft_error send_line(int fd, const struct raft_json *request, uint64
             error = errno == EAGAIN ? wait_ready(fd, POLLOUT, deadline_ms) : RAFT_CLOSED;
         }
     }
+
     free(text);
     return error;
 }
@@ -157,14 +171,17 @@ static enum raft_error receive_line(int fd, uint64_t deadline_ms, char line[LINE
         if (error != RAFT_OK) {
             return error;
         }
+
         ssize_t done = recv(fd, line + *bytes, LINE_BYTES_MAX - *bytes, MSG_DONTWAIT);
         if (done == 0 || (done < 0 && errno != EAGAIN && errno != EINTR)) {
             return RAFT_CLOSED;
         }
+
         if (done > 0) {
             *bytes += (size_t)done;
         }
     }
+
     return RAFT_OK;
 }
 
@@ -177,11 +194,13 @@ static enum raft_error exchange(int fd, const struct raft_json *request, uint64_
     if (error == RAFT_OK) {
         error = receive_line(fd, deadline_ms, line, &bytes);
     }
+
     if (error == RAFT_OK) {
         error = raft_json_parse(line, bytes, answer, message, message_bytes);
     } else {
         snprintf(message, message_bytes, "%s", raft_error_text(error));
     }
+
     free(line);
     return error;
 }
@@ -194,6 +213,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     enum raft_error error;
     *answer = NULL;
+
     if (fd < 0 || connect_path(path, fd, timeout_ms) != 0) {
         bool has_no_server = errno == ENOENT || errno == ECONNREFUSED;
         if (has_no_server) {
@@ -209,6 +229,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     } else {
         error = exchange(fd, request, deadline, answer, message, message_bytes);
     }
+
     raft_file_close(&fd);
     return error;
 }
@@ -220,6 +241,7 @@ enum raft_error raft_control_send(const char *path, const struct raft_json *requ
     if (*fd >= 0 && connect_path(path, *fd, 0) == 0) {
         error = send_line(*fd, request, 1); /* Deadline 1 is in the past: no waiting. */
     }
+
     if (error != RAFT_OK) {
         raft_file_close(fd);
     }
@@ -242,6 +264,7 @@ struct raft_json *raft_control_error(int exit_code, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
+
     raft_json_add_bool(answer, "ok", false);
     raft_json_add_integer(answer, "exit", exit_code);
     raft_json_add_string(answer, "error", text);
@@ -255,6 +278,7 @@ struct raft_json *raft_control_fail(const char *verb, int exit_code, const char 
     va_start(arguments, format);
     raft_text_vformat(reason, sizeof reason, format, arguments);
     va_end(arguments);
+
     struct raft_json *answer = raft_control_error(exit_code, "%s: %s", verb, reason);
     raft_json_add_string(answer, "verb", verb);
     raft_json_add_string(answer, "reason", reason);

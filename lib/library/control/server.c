@@ -81,6 +81,7 @@ enum raft_error raft_control_server_open(const char *path, raft_control_handler 
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         opened->clients[i].fd = -1;
     }
+
     opened->epoll = epoll_create1(EPOLL_CLOEXEC);
     opened->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     enum raft_error error = RAFT_OK;
@@ -90,14 +91,17 @@ enum raft_error raft_control_server_open(const char *path, raft_control_handler 
     } else if (path != NULL) {
         error = raft_control_listen(path, &opened->listener, message, message_bytes);
     }
+
     if (error != RAFT_OK) {
         raft_control_server_free(&opened, 0);
         return error;
     }
+
     watch(opened, EPOLL_CTL_ADD, opened->timer, TIMER, EPOLLIN);
     if (opened->listener >= 0) {
         watch(opened, EPOLL_CTL_ADD, opened->listener, LISTENER, EPOLLIN);
     }
+
     *server = opened;
     return RAFT_OK;
 }
@@ -118,6 +122,7 @@ void raft_control_server_run(struct raft_control_server *server)
     if (epoll_wait(server->epoll, &event, 1, 0) != 1) {
         return;
     }
+
     if (event.data.u32 == LISTENER) {
         accept_client(server);
     } else if (event.data.u32 == TIMER) {
@@ -137,10 +142,13 @@ static void close_client(struct raft_control_server *server, struct client *clie
         if (client->events != 0) {
             watch(server, EPOLL_CTL_DEL, client->fd, 0, 0);
         }
+
         (void)close(client->fd); /* Nothing is left to send. */
         free(client->in);
         free(client->out);
         *client = (struct client){.fd = -1};
+
+        /* A slot is free again, so waiting clients can be accepted. */
         watch_listener(server, EPOLLIN);
     }
 }
@@ -154,10 +162,12 @@ static struct client *find_slot(struct raft_control_server *server)
         if (client->fd < 0) {
             return client;
         }
+
         if (!client->awaits_handler && (oldest == NULL || client->active_at < oldest->active_at)) {
             oldest = client;
         }
     }
+
     return oldest;
 }
 
@@ -167,6 +177,7 @@ static void accept_client(struct raft_control_server *server)
         watch_listener(server, 0); /* until an answer is ready */
         return;
     }
+
     int fd = -1;
     enum raft_error error = raft_control_accept(server->listener, &fd);
     if (error == RAFT_OK) {
@@ -185,6 +196,7 @@ void raft_control_server_add(struct raft_control_server *server, int fd)
     struct client *client = find_slot(server);
     ASSERT(client != NULL);
     close_client(server, client); /* the idle one, if the slot was not free */
+
     client->fd = fd;
     client->active_at = ++server->activity;
     client->events = EPOLLIN;
@@ -204,10 +216,12 @@ static void watch_client(struct raft_control_server *server, struct client *clie
         close_client(server, client);
         return;
     }
+
     /* A socket is usually writable, so EPOLLOUT also triggers the next buffered line. A client that
      * waits for its answer is removed from the set: its hangup would keep waking the loop. */
     uint32_t wanted = has_work ? EPOLLOUT : EPOLLIN;
     uint32_t events = client->awaits_handler ? 0 : wanted;
+
     if (events != client->events) {
         int add_or_modify = client->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
         int operation = events == 0 ? EPOLL_CTL_DEL : add_or_modify;
@@ -235,6 +249,8 @@ void raft_control_server_answer(struct raft_control_server *server, uint32_t cli
 {
     queue_answer(&server->clients[client], answer);
     watch_client(server, &server->clients[client]);
+
+    /* This client waits no more, so a new one can replace it. */
     watch_listener(server, EPOLLIN);
 }
 
@@ -246,8 +262,10 @@ static void receive(struct raft_control_server *server, struct client *client)
         queue_answer(client, raft_control_error(EXIT_USAGE, "a request is at most 1 MiB"));
         return;
     }
+
     client->in = raft_array_reserve(client->in, &client->in_room, client->in_bytes + READ_BYTES,
                                     sizeof *client->in);
+
     ssize_t got = recv(client->fd, client->in + client->in_bytes, READ_BYTES, MSG_DONTWAIT);
     if (got > 0) {
         client->in_bytes += (size_t)got;
@@ -265,12 +283,15 @@ static void send_answer(struct client *client)
         if (sent < 0 && (errno == EAGAIN || errno == EINTR)) {
             return;
         }
+
         if (sent < 0) {
             client->has_input_ended = true; /* It is gone; its remaining requests still run. */
             break;
         }
+
         client->out_sent += (size_t)sent;
     }
+
     free(client->out);
     client->out = NULL;
 }
@@ -282,6 +303,7 @@ static void start_request(struct raft_control_server *server, struct client *cli
     if (end == NULL) {
         return;
     }
+
     size_t bytes = (size_t)(end - client->in);
     struct raft_json *request = NULL;
     struct raft_json *answer;
@@ -293,8 +315,10 @@ static void start_request(struct raft_control_server *server, struct client *cli
         answer = raft_control_error(EXIT_USAGE, "the request is not JSON: %s", why);
     }
     raft_json_free(&request);
+
     client->in_bytes -= bytes + 1;
     memmove(client->in, client->in + bytes + 1, client->in_bytes);
+
     if (answer != NULL) { /* NULL: the handler answers later. */
         queue_answer(client, answer);
     }
@@ -305,12 +329,15 @@ static void serve_client(struct raft_control_server *server, struct client *clie
     if (client->out == NULL && !client->has_input_ended && find_line_end(client) == NULL) {
         receive(server, client);
     }
+
     if (client->out == NULL) {
         start_request(server, client);
     }
+
     if (client->out != NULL) {
         send_answer(client);
     }
+
     watch_client(server, client);
 }
 
@@ -320,6 +347,7 @@ void raft_control_server_free(struct raft_control_server **server, uint32_t time
     if (ended == NULL) {
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct client *client = &ended->clients[i];
         struct pollfd ready = {.fd = client->fd, .events = POLLOUT};
@@ -328,6 +356,7 @@ void raft_control_server_free(struct raft_control_server **server, uint32_t time
         }
         close_client(ended, client);
     }
+
     raft_file_close(&ended->listener);
     raft_file_close(&ended->timer);
     raft_file_close(&ended->epoll);

@@ -25,10 +25,12 @@ static bool is_host(const char *text)
     if (is_bracketed && text[bytes++] != ']') {
         return false;
     }
+
     if (text[bytes] == ':') {
         bytes++;
         bytes += strspn(text + bytes, DIGITS);
     }
+
     return text[bytes] == '\0';
 }
 
@@ -44,10 +46,12 @@ static bool read_version(struct raft_http_reader *reader, const char *version)
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
         return false;
     }
+
     if (version[5] != '1') {
         raft_http_reader_refuse(reader, 505, "only HTTP/1.1 and HTTP/1.0 are supported");
         return false;
     }
+
     reader->is_http_1_0 = version[7] == '0';
     return true;
 }
@@ -59,6 +63,7 @@ static void read_absolute(struct raft_http_reader *reader, const char *authority
     const char *path = authority + bytes;
     int printed = asprintf(&reader->target, "%s%s", path[0] == '/' ? "" : "/", path);
     ASSERT(printed > 0);
+
     reader->host = strndup(authority, bytes);
     ASSERT(reader->host != NULL);
     if (bytes == 0 || !is_host(reader->host)) {
@@ -74,21 +79,25 @@ static void read_target(struct raft_http_reader *reader, const char *target)
         raft_http_reader_refuse(reader, 400, "the path holds a blank (write %20)");
         return;
     }
+
     for (size_t i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
         if (strncasecmp(target, schemes[i], strlen(schemes[i])) == 0) {
             read_absolute(reader, target + strlen(schemes[i]));
             return;
         }
     }
+
     if (target[0] != '/' && strcmp(target, "*") != 0 && strcmp(reader->method, "CONNECT") != 0) {
         raft_http_reader_refuse(reader, 400, "the path does not begin with /");
         return;
     }
+
     reader->target = raft_strdup(target);
 }
 
 void raft_http_read_start(struct raft_http_reader *reader, char *line)
 {
+    /* The line is "GET /kv/colour HTTP/1.1". */
     char *target = strchr(line, ' ');
     char *version = strrchr(line, ' ');
     size_t method_bytes = strspn(line, TOKEN);
@@ -97,6 +106,7 @@ void raft_http_read_start(struct raft_http_reader *reader, char *line)
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
         return;
     }
+
     *target++ = '\0';
     *version++ = '\0';
     if (read_version(reader, version)) {
@@ -114,6 +124,7 @@ static void read_host(struct raft_http_reader *reader, const char *value)
         raft_http_reader_refuse(reader, 400, "the Host header is repeated or malformed");
         return;
     }
+
     reader->has_host = true;
     if (reader->host == NULL) {
         reader->host = raft_strdup(value);
@@ -127,9 +138,12 @@ static void read_content_length(struct raft_http_reader *reader, const char *val
         raft_http_reader_refuse(reader, 400, "the Content-Length is repeated or not a number");
         return;
     }
+
     reader->has_length = true;
     for (size_t i = 0; i < digits; i++) {
         reader->left = reader->left * 10 + (size_t)(value[i] - '0');
+
+        /* The check after each digit also prevents an overflow. */
         if (reader->left > RAFT_HTTP_BODY_BYTES_MAX) {
             raft_http_reader_refuse(reader, 413, "the body has more than 2 MiB");
             return;
@@ -148,6 +162,7 @@ static void read_transfer_encoding(struct raft_http_reader *reader, const char *
             raft_http_reader_refuse(reader, 400, NOT_CHUNKED);
             return;
         }
+
         size_t name_bytes = strspn(at, TOKEN);
         reader->is_chunked = name_bytes == strlen("chunked") &&
                              strncasecmp(at, "chunked", name_bytes) == 0 &&
@@ -163,6 +178,7 @@ static void read_expect(struct raft_http_reader *reader, const char *value)
         raft_http_reader_refuse(reader, 417, "the only expectation supported is 100-continue");
         return;
     }
+
     reader->expects_continue = !reader->is_http_1_0; /* RFC 9110, 10.1.1 */
 }
 
@@ -189,21 +205,27 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line)
                 {"Transfer-Encoding", read_transfer_encoding},
                 {"Connection", read_connection},
                 {"Expect", read_expect}};
+
+    /* The line is "Content-Length: 5". */
     size_t name_bytes = strspn(line, TOKEN);
     if (name_bytes == 0 || line[name_bytes] != ':') {
         raft_http_reader_refuse(reader, 400,
                                 "a header is not NAME: VALUE, without a blank before the colon");
         return;
     }
+
     if (reader->part == RAFT_HTTP_TRAILERS) {
         return; /* No header that matters here may come after the body. */
     }
+
+    /* Blanks around the value are no part of it. */
     char *value = line + name_bytes + 1;
     value += strspn(value, " \t");
     size_t bytes = strlen(value);
     while (bytes > 0 && (value[bytes - 1] == ' ' || value[bytes - 1] == '\t')) {
         value[--bytes] = '\0';
     }
+
     line[name_bytes] = '\0';
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcasecmp(line, rows[i].name) == 0) {
@@ -211,6 +233,7 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line)
             return;
         }
     }
+
     /* Other headers are stored as name and value, each with its terminating 0. */
     raft_http_text_add(&reader->headers, line, name_bytes + 1);
     raft_http_text_add(&reader->headers, value, bytes + 1);
@@ -238,6 +261,7 @@ int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
     if (match != NULL && strcmp(match, "*") != 0) {
         return 412;
     }
+
     const char *none_match = raft_http_find_header(reader, "If-None-Match", NULL);
     return none_match != NULL && strcmp(none_match, "*") == 0 ? 304 : 200;
 }
@@ -269,6 +293,7 @@ void raft_http_check_headers(struct raft_http_reader *reader)
     } else if ((reader->is_chunked || reader->left > 0) && !may_have_body(reader->method)) {
         wrong = "a request with this method cannot have a body";
     }
+
     if (wrong != NULL) {
         raft_http_reader_refuse(reader, 400, wrong);
     } else if (reader->has_other_coding) { /* RFC 9112, 6.1 */

@@ -14,13 +14,16 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
     if (sent == NULL || strncasecmp(sent, scheme, sizeof scheme - 1) != 0) {
         return false;
     }
+
     sent += sizeof scheme - 1;
     sent += strspn(sent, " "); /* RFC 9110, 11.4: one or more blanks follow the scheme. */
     token += strspn(token, " ");
+
     size_t bytes = strlen(token);
     if (strlen(sent) != bytes) {
         return false;
     }
+
     unsigned different = 0; /* Compares all bytes, so that the time does not show which differs. */
     for (size_t i = 0; i < bytes; i++) {
         different |= (unsigned)(sent[i] ^ token[i]);
@@ -31,10 +34,14 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
 bool raft_http_is_from_page(const struct raft_http_reader *reader)
 {
     static const char scheme[] = "http://";
+
+    /* The value "none" means that the user made the request, for example by typing the address. */
     const char *site = raft_http_find_header(reader, "Sec-Fetch-Site", NULL);
     if (site != NULL && strcasecmp(site, "none") != 0 && strcasecmp(site, "same-origin") != 0) {
         return true;
     }
+
+    /* A browser that does not send Sec-Fetch-Site may still send Origin. */
     const char *origin = raft_http_find_header(reader, "Origin", NULL);
     const char *host = reader->host;
     bool is_own_origin = origin != NULL && host != NULL &&
@@ -49,9 +56,11 @@ bool raft_http_is_local_name(const char *host)
     if (host == NULL) {
         return true;
     }
+
     bool is_bracketed = host[0] == '[';
     const char *name = is_bracketed ? host + 1 : host;
     size_t bytes = strcspn(name, is_bracketed ? "]" : ":");
+
     struct raft_endpoint endpoint = {.port = 0};
     union raft_socket_address address;
     if (bytes < sizeof endpoint.host) {
@@ -65,9 +74,11 @@ bool raft_http_is_local_name(const char *host)
                              !IN6_IS_ADDR_V4MAPPED(&address.v6.sin6_addr);
         }
     }
+
     if (bytes > 0 && name[bytes - 1] == '.') {
         bytes--; /* the dot of the root domain */
     }
+
     bool is_local = memchr(name, '.', bytes) == NULL; /* No web site has a name without a dot. */
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         size_t ending = strlen(endings[i]);

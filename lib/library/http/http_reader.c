@@ -53,6 +53,7 @@ void raft_http_reader_refuse(struct raft_http_reader *reader, int code, const ch
     if (reader->part == RAFT_HTTP_REFUSED) {
         return; /* Keeps the first reason. */
     }
+
     reader->part = RAFT_HTTP_REFUSED;
     reader->refusal = (struct raft_http_refusal){code, reason};
 }
@@ -73,6 +74,7 @@ static size_t take_data(struct raft_http_reader *reader, const char *data, size_
     size_t taken = bytes < reader->left ? bytes : reader->left;
     raft_http_text_add(&reader->body, data, taken);
     reader->left -= taken;
+
     if (reader->left == 0) {
         reader->part = reader->part == RAFT_HTTP_BODY ? RAFT_HTTP_WHOLE : RAFT_HTTP_CHUNK_END;
     }
@@ -100,6 +102,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
     const char *end = memchr(data, '\n', bytes);
     size_t taken = end != NULL ? (size_t)(end - data) + 1 : bytes;
     raft_http_text_add(&reader->line, data, taken);
+
     if (reader->head_bytes + reader->line.bytes > RAFT_HTTP_HEADER_BYTES_MAX) {
         refuse_too_long(reader);
     } else if (end != NULL && trim_and_check_line(reader)) {
@@ -121,14 +124,17 @@ static bool trim_and_check_line(struct raft_http_reader *reader)
         line->bytes--;
     }
     line->data[line->bytes] = '\0';
+
     if (reader->part == RAFT_HTTP_START && !reader->has_blank_line) {
         reader->has_bare_lf = has_bare_lf; /* The first line sets the style for all. */
     }
+
     if (reader->part != RAFT_HTTP_CHUNK_SIZE && reader->part != RAFT_HTTP_CHUNK_END) {
         reader->head_bytes += size;
     } else if (size > CHUNK_LINE_BYTES) {
         reader->head_bytes += size - CHUNK_LINE_BYTES;
     }
+
     for (size_t i = 0; i < line->bytes; i++) {
         unsigned char character = (unsigned char)line->data[i];
         if ((character < ' ' && character != '\t') || character == 0x7f) {
@@ -139,10 +145,12 @@ static bool trim_and_check_line(struct raft_http_reader *reader)
             return false;
         }
     }
+
     if (has_bare_lf != reader->has_bare_lf) {
         raft_http_reader_refuse(reader, 400, "only some lines end with CR LF");
         return false;
     }
+
     return true;
 }
 
@@ -188,6 +196,7 @@ static int hex_value(char character)
 /* Reads hexadecimal digits, and skips the extensions that may follow. */
 static void read_chunk_size(struct raft_http_reader *reader)
 {
+    /* The line is "1a" or "1a;name=value". */
     const char *at = reader->line.data;
     size_t size = 0;
     for (; hex_value(*at) >= 0; at++) {
@@ -197,6 +206,7 @@ static void read_chunk_size(struct raft_http_reader *reader)
             return;
         }
     }
+
     const char *rest = at + strspn(at, " \t");
     bool has_digits = at != reader->line.data;
     bool is_end_valid = *at == '\0' || *rest == ';'; /* Blanks are allowed only before a ';'. */
@@ -204,6 +214,7 @@ static void read_chunk_size(struct raft_http_reader *reader)
         raft_http_reader_refuse(reader, 400, "the size of a chunk is not a hexadecimal number");
         return;
     }
+
     reader->left = size;
     reader->part = size > 0 ? RAFT_HTTP_CHUNK_DATA : RAFT_HTTP_TRAILERS;
 }

@@ -41,6 +41,7 @@ static char *repair_utf8(const char *text, size_t count, size_t *repaired_bytes)
     static const char replacement[] = "\xef\xbf\xbd";
     char *repaired = raft_malloc(count * 3 + 1);
     size_t end = 0;
+
     for (size_t i = 0; i < count;) {
         uint32_t code;
         size_t bytes = raft_text_decode((const uint8_t *)text + i, count - i, &code);
@@ -50,6 +51,7 @@ static char *repair_utf8(const char *text, size_t count, size_t *repaired_bytes)
         end += written;
         i += is_valid ? bytes : 1;
     }
+
     repaired[end] = 0;
     *repaired_bytes = end;
     return repaired;
@@ -65,6 +67,7 @@ static json_t *make_string(const void *bytes, size_t count)
         value = json_stringn(repaired, repaired_bytes);
         free(repaired);
     }
+
     ASSERT(value != NULL); /* out of memory */
     return value;
 }
@@ -163,6 +166,7 @@ struct raft_json *raft_json_take(struct raft_json *object, const char *key)
     if (value == NULL) {
         return NULL;
     }
+
     json_incref(value);
     (void)json_object_del(unwrap_value(object), key); /* it is there */
     return wrap_value(value);
@@ -248,10 +252,12 @@ static bool is_too_deep(const char *text, size_t bytes)
         } else if (text[i] == '}' || text[i] == ']') {
             depth--;
         }
+
         if (depth > DEPTH_MAX) {
             return true;
         }
     }
+
     return false;
 }
 
@@ -260,15 +266,18 @@ enum raft_error raft_json_read(struct raft_span text, bool keeps_integers, struc
 {
     *json = NULL;
     *mistake = (struct raft_json_mistake){.line = 0};
+
     if (text.bytes > TEXT_BYTES_MAX) {
         snprintf(mistake->text, sizeof mistake->text, "%zu bytes of JSON, at most %d are read",
                  text.bytes, TEXT_BYTES_MAX);
         return RAFT_TOO_LARGE;
     }
+
     if (is_too_deep(text.data, text.bytes)) {
         snprintf(mistake->text, sizeof mistake->text, "nested deeper than %d levels", DEPTH_MAX);
         return RAFT_MALFORMED;
     }
+
     size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_ANY;
     json_error_t error;
     json_t *value = json_loadb(text.data, text.bytes,
@@ -281,6 +290,7 @@ enum raft_error raft_json_read(struct raft_span text, bool keeps_integers, struc
                  code == json_error_null_character ? "a text with a NUL byte in it" : error.text);
         return code == json_error_numeric_overflow ? RAFT_TOO_LARGE : RAFT_MALFORMED;
     }
+
     *json = wrap_value(value);
     return RAFT_OK;
 }
