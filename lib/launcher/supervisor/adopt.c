@@ -38,6 +38,7 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
     if (record->incarnation == 0) {
         return false;
     }
+
     if (pid <= 0 && raft_child_read(supervisor, child, &node)) {
         pid = (pid_t)node.pid;
         char state;
@@ -45,10 +46,12 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
             return false;
         }
     }
+
     int pidfd = raft_process_find(pid, ticks);
     if (pidfd < 0) {
         return false;
     }
+
     char text[24];
     char incarnation[24];
     snprintf(incarnation, sizeof incarnation, "%016" PRIx64, record->incarnation);
@@ -57,6 +60,7 @@ static bool open_process(struct raft_supervisor *supervisor, struct raft_child *
         close(pidfd);
         return false;
     }
+
     child->process =
         (struct raft_process){.pid = pid, .pidfd = pidfd, .ready = -1, .start_ticks = ticks};
     return true;
@@ -77,6 +81,7 @@ bool raft_supervisor_poll_adopted(struct raft_supervisor *supervisor)
         if (child->ours || child->state != RAFT_SHM_PROCESS_STARTING) {
             continue;
         }
+
         is_waiting = true;
         if (has_published(supervisor, child)) {
             raft_child_unmark_new(supervisor, child->id);
@@ -104,6 +109,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     if (!raft_shm_service_read(supervisor->shm, child->slot, &record) || record.id != child->id) {
         return;
     }
+
     child->desired_up = record.desired_up != 0;
     child->end_asked = record.exit_asked != 0;
     child->incarnation = record.incarnation;
@@ -113,6 +119,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
     child->exit_code = record.exit_code;
     child->exit_signal = record.exit_signal;
     memcpy(child->failure, record.failure, sizeof child->failure - 1);
+
     if (open_process(supervisor, child, &record)) {
         if (record.process == RAFT_SHM_PROCESS_STARTING && !has_published(supervisor, child)) {
             child->state = RAFT_SHM_PROCESS_STARTING;
@@ -124,6 +131,7 @@ static void adopt_child(struct raft_supervisor *supervisor, struct raft_child *c
             child->ready_since = raft_clock_ms();
             raft_child_unmark_new(supervisor, child->id);
         }
+
         child->end_asked = !child->desired_up;
         raft_child_report(supervisor, child, "adopted");
         if (!child->desired_up) { /* The killed supervisor was about to stop it. */
@@ -157,14 +165,17 @@ static bool copy_environment(const struct raft_child *child)
     if (file == NULL) {
         return false;
     }
+
     bool is_ours = fstat(fileno(file), &about) == 0 && about.st_uid == geteuid();
     size_t bytes = is_ours ? fread(text, 1, sizeof text, file) : 0;
     fclose(file);
     bool is_complete = bytes > 0 && bytes < sizeof text && text[bytes - 1] == 0;
+
     /* If the node has ended meanwhile, the pid may belong to another process. */
     if (!is_complete || raft_process_state(child->process.pid, child->process.start_ticks) == 0) {
         return false;
     }
+
     bool is_set = clearenv() == 0;
     for (char *entry = text; entry < text + bytes; entry += strlen(entry) + 1) {
         is_set &= putenv(entry) == 0;
@@ -183,6 +194,7 @@ static void inherit_environment(struct raft_supervisor *supervisor)
         }
         has_adopted |= supervisor->children[i].process.pidfd >= 0;
     }
+
     if (has_adopted) {
         raft_supervisor_report(supervisor, &event,
                                "new processes may get another environment than the adopted ones");
@@ -209,6 +221,7 @@ static void end_stray(struct raft_supervisor *supervisor,
     if (pidfd < 0) {
         return;
     }
+
     if (raft_process_signal(pidfd, SIGKILL)) {
         (void)poll(&watched, 1, STRAY_MS); /* If it does not end, its port stays taken. */
         raft_supervisor_report(supervisor, &event,
@@ -238,8 +251,10 @@ void raft_supervisor_adopt(struct raft_supervisor *supervisor)
         adopt_child(supervisor, child);
         raft_child_publish(supervisor, child);
     }
+
     inherit_environment(supervisor);
     raft_ports_inherit(supervisor);
+
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -248,6 +263,7 @@ void raft_supervisor_adopt(struct raft_supervisor *supervisor)
             raft_shm_slot_clear(supervisor->shm, slot);
         }
     }
+
     raft_members_announce(supervisor);
     raft_members_expect(supervisor);
     end_strays(supervisor);

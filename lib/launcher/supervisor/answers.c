@@ -91,6 +91,7 @@ static void fail_late_node(struct raft_supervisor *supervisor, struct raft_clien
         snprintf(why, sizeof why, "is %s still: the signal was not seen to work",
                  raft_shm_process_name(child->state));
     }
+
     raft_request_fail_node(request, child, why);
 }
 
@@ -102,6 +103,7 @@ void raft_request_fail_if_ended(struct raft_client_request *request, const struc
         may_be_down) {
         return;
     }
+
     char why[3 * RAFT_CHILD_TEXT];
     if (request->goal == RAFT_GOAL_UP && child->end_asked && !child->desired_up) {
         snprintf(why, sizeof why, RAFT_STOPPED_MEANWHILE);
@@ -139,10 +141,12 @@ static bool is_finished(struct raft_supervisor *supervisor, struct raft_client_r
         if (child != NULL && raft_request_is_about_pause(request)) {
             raft_child_poll(supervisor, child); /* An adopted process sends no SIGCHLD. */
         }
+
         if (child == NULL || raft_request_has_failed(request, child) ||
             is_wait_over(supervisor, request, child)) {
             continue;
         }
+
         if (request->deadline == 0 || raft_clock_ms() < request->deadline) {
             return false;
         }
@@ -171,16 +175,20 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     if (!is_finished(supervisor, request) || !raft_request_finish_cut(supervisor, request)) {
         return NULL;
     }
+
     if (request->restart && supervisor->leaving) {
         return raft_control_fail("restart", EXIT_FALSE, "cluster %s is going down",
                                  supervisor->spec.name);
     }
+
     if (request->restart) {
         start_again(supervisor, request);
     }
     if (!is_finished(supervisor, request)) { /* Checks again, because a start may fail at once. */
         return NULL;
     }
+
+    /* Only a request that needs its nodes fails because one has left or ended. */
     bool may_be_gone = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
                        request->want == RAFT_SPEC_GONE;
     for (uint32_t i = 0; i < request->count; i++) {
@@ -190,13 +198,19 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         }
         raft_request_fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
+
     raft_ports_advise(supervisor, request);
+
     bool is_ok = request->refused[0] == 0;
+
+    /* A node that was made for this request does not stay if it has not started. */
     char why[RAFT_CHILD_TEXT];
     if (request->is_add && !is_ok &&
         raft_members_remove(supervisor, request->ids[0], why, sizeof why) != RAFT_OK) {
         raft_request_fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
     }
+
+    /* Tell the client what has happened in spite of the failure. */
     bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
     bool goes_on = request->goal == RAFT_GOAL_MEMBER; /* A change outlasts the deadline. */
     const char *rest = "";
@@ -205,6 +219,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     } else if (is_partly_sent) {
         rest = "; the other nodes got the signal";
     }
+
     struct raft_json *answer;
     if (is_ok) {
         answer = raft_control_ok(request->seq);
@@ -212,6 +227,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         answer = raft_control_fail(request->verb, goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s%s",
                                    request->refused, rest);
     }
+
     if (!is_ok) {
         raft_json_add_count(answer, "seq", request->seq);
     }
@@ -222,6 +238,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
     if (request->cut_deadline != 0) {
         raft_json_add(answer, "lost", raft_request_render_cut(supervisor, request));
     }
+
     return answer;
 }
 
@@ -232,6 +249,7 @@ void raft_requests_answer(struct raft_supervisor *supervisor)
         if (request->verb == NULL || request->is_down) { /* `down` is answered at the exit. */
             continue;
         }
+
         struct raft_json *answer = is_about_time(request) ? raft_time_finish(supervisor, request)
                                                           : finish_request(supervisor, request);
         if (answer != NULL) {
@@ -243,6 +261,7 @@ void raft_requests_answer(struct raft_supervisor *supervisor)
 
 uint64_t raft_request_next(const struct raft_client_request *request, uint64_t now, bool has_frozen)
 {
+    /* No descriptor reports that these goals are reached, so the loop must look often. */
     bool polls = raft_request_is_about_pause(request) || is_about_time(request) ||
                  (request->goal == RAFT_GOAL_UP && has_frozen) || request->uncut != 0;
     return polls ? now + POLL_MS : request->deadline;

@@ -28,6 +28,7 @@ static void apply_change(struct raft_supervisor *supervisor, const struct raft_b
                                    .data.change = change};
     snprintf(event.data.detail, sizeof event.data.detail, "%s", breakpoint->text);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
+
     if (change != RAFT_SHM_CHANGE_ADDED) {
         (void)raft_breaks_remove(&supervisor->breaks, breakpoint->id); /* It is there. */
     }
@@ -47,15 +48,18 @@ void raft_supervisor_break_slot(struct raft_supervisor *supervisor, uint32_t slo
     uint64_t others = ~(UINT64_C(1) << slot);
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
         struct raft_break *breakpoint = &breaks->list[i];
+
         /* Removes a breakpoint that names only this node: an empty mask would mean all nodes. */
         bool is_only_node = (breakpoint->nodes != 0 && (breakpoint->nodes & others) == 0) ||
                             (breakpoint->peers != 0 && (breakpoint->peers & others) == 0);
+
         breakpoint->nodes = update_mask(breakpoint->nodes, slot, id);
         breakpoint->peers = update_mask(breakpoint->peers, slot, id);
         if (breakpoint->id != 0 && is_only_node) {
             apply_change(supervisor, breakpoint, RAFT_SHM_CHANGE_NODE_LEFT);
         }
     }
+
     breaks->ids[slot] = id;
     raft_shm_breaks_write(supervisor->shm, breaks);
 }
@@ -70,6 +74,7 @@ void raft_supervisor_end_once_breaks(struct raft_supervisor *supervisor)
             apply_change(supervisor, breakpoint, RAFT_SHM_CHANGE_REMOVED_BY_THAW);
         }
     }
+
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
 }
 
@@ -91,12 +96,14 @@ static bool read_texts(const struct raft_json *json, struct raft_break *breakpoi
         {"type", raft_break_read_types, NULL},
         {"if", raft_break_read_terms, NULL},
     };
+
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         const char *text = raft_json_string(json, fields[i].field, fields[i].fallback);
         if (text == NULL && raft_json_get(json, fields[i].field) != NULL) {
             snprintf(message, MESSAGE_BYTES, "%s must be a text", fields[i].field);
             return false;
         }
+
         if (text != NULL && fields[i].read(breakpoint, text, message, MESSAGE_BYTES) != RAFT_OK) {
             return false;
         }
@@ -112,6 +119,7 @@ static bool read_number(const struct raft_json *json, const char *field, uint64_
         snprintf(message, MESSAGE_BYTES, "%s must not be negative", field);
         return false;
     }
+
     *number = (uint64_t)value;
     return true;
 }
@@ -122,6 +130,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
 {
     struct raft_break breakpoint = {.id = 0};
     char message[MESSAGE_BYTES] = "";
+
     struct raft_json *error =
         raft_request_slots(supervisor, request, json, "nodes", &breakpoint.nodes);
     if (error == NULL) {
@@ -130,24 +139,30 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+
     if (raft_json_bool(json, "nodes_later", false)) {
         breakpoint.nodes |= RAFT_FAULT_LATER_BIT;
     }
     if (raft_json_bool(json, "peers_later", false)) {
         breakpoint.peers |= RAFT_FAULT_LATER_BIT;
     }
+
     if (!read_texts(json, &breakpoint, message) ||
         !read_number(json, "skip", &breakpoint.skip, message) ||
         !read_number(json, "count", &breakpoint.count, message)) {
         return raft_control_fail("break", EXIT_USAGE, "%s", message);
     }
+
     if (raft_json_bool(json, "once", false)) {
         breakpoint.is_once = raft_shm_is_frozen(supervisor->shm) ? ONCE_ADDED : ONCE_ARMED;
     }
+
+    /* The list of breakpoints shows the command without its first two words. */
     const char *text = raft_json_string(json, "text", raft_json_string(json, "point", ""));
     size_t prefix_bytes =
         strncmp(text, "break add ", strlen("break add ")) == 0 ? strlen("break add ") : 0;
     raft_text_format(breakpoint.text, sizeof breakpoint.text, "%s", text + prefix_bytes);
+
     breakpoint.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
     enum raft_error added =
         raft_breaks_add(&supervisor->breaks, &breakpoint, &breakpoint.id, message, sizeof message);
@@ -155,9 +170,11 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
         return raft_control_fail("break", added == RAFT_LIMIT ? EXIT_FALSE : EXIT_USAGE, "%s",
                                  message);
     }
+
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     raft_shm_breaks_write(supervisor->shm, &supervisor->breaks);
     apply_change(supervisor, &breakpoint, RAFT_SHM_CHANGE_ADDED);
+
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_id(answer, "break", 'b', breakpoint.id);
     raft_json_add_count(answer, "id", breakpoint.id);
@@ -173,6 +190,7 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     if (id < 0) {
         return raft_control_fail("break", EXIT_USAGE, "give the id of a breakpoint, or 0 for all");
     }
+
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = RAFT_BREAKS_MAX; i-- > 0;) {
         const struct raft_break *breakpoint = &breaks->list[i];
@@ -181,10 +199,12 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
             removed++;
         }
     }
+
     if (removed == 0 && id != 0) {
         return raft_control_fail("break", EXIT_NO_SUCH, "no breakpoint b%lld in cluster %s",
                                  (long long)id, supervisor->spec.name);
     }
+
     raft_shm_breaks_write(supervisor->shm, breaks);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "removed", removed);

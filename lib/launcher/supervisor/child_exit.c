@@ -49,6 +49,7 @@ void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_ch
     if (child->state == RAFT_SHM_PROCESS_STOPPING) {
         return; /* A stop is in progress, and will kill it. */
     }
+
     child->desired_up = true;
     child->end_asked = false;
     child->survived_signal = signal;
@@ -61,6 +62,7 @@ void raft_child_check_late_end(struct raft_child *child)
     bool is_unknown = child->exit_code < 0 || child->exit_code == RAFT_SHM_EXIT_PROGRAM;
     bool may_have_obeyed = child->exit_signal != 0 ? child->exit_signal == child->survived_signal
                                                    : child->exit_code == 0 || is_unknown;
+
     if (child->survived_signal != 0 && may_have_obeyed) {
         child->desired_up = false;
         child->end_asked = true;

@@ -28,6 +28,7 @@ void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_ch
     snprintf(record.http_host, sizeof record.http_host, "%.45s", node->http.host);
     snprintf(record.name, sizeof record.name, "%s", node->name);
     snprintf(record.failure, sizeof record.failure, "%s", child->failure);
+
     raft_shm_service_write(supervisor->shm, child->slot, &record);
     raft_child_keep_verdict(supervisor, child);
 }
@@ -48,18 +49,23 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
                                                .exit_code = child->exit_code,
                                                .exit_signal = (uint64_t)child->exit_signal},
                                    .data.change = is_watcher ? RAFT_SHM_CHANGE_WATCHER : 0};
+
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
         event.data.down =
             raft_child_is_end_wanted(child) ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED;
+
+        /* An exit is noticed some time after the kill. Readers need the time of the kill. */
         raft_time ago_us = raft_shm_now(supervisor->shm) - child->killed_us;
         if (child->killed_us != 0 && ago_us <= UINT32_MAX) {
             event.data.killed_ago_us = (uint32_t)ago_us;
         }
     }
+
     struct raft_shm_service former; /* The new state is published after this event. */
     if (raft_shm_service_read(supervisor->shm, child->slot, &former) &&
         former.process == RAFT_SHM_PROCESS_PAUSED) {
         event.data.process_was = RAFT_SHM_PROCESS_PAUSED;
     }
+
     raft_supervisor_report(supervisor, &event, "%s%s", is_watcher ? "watcher: " : "", text);
 }

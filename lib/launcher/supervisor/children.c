@@ -46,9 +46,11 @@ struct raft_child *raft_child_make(struct raft_supervisor *supervisor,
                                  .process = {.pidfd = -1, .ready = -1},
                                  .exit_code = -1,
                                  .next_event = -1};
+
     for (int i = 0; i < RAFT_RESERVES; i++) {
         child->reserved[i] = -1;
     }
+
     char socket_name[24];
     snprintf(socket_name, sizeof socket_name, "n%u.sock", child->id);
     raft_supervisor_link(supervisor, socket_name, false);
@@ -60,9 +62,11 @@ void raft_child_start(struct raft_supervisor *supervisor, struct raft_child *chi
     if (raft_members_find(supervisor, child->id) == RAFT_SPEC_GONE) {
         return;
     }
+
     child->desired_up = true;
     child->survived_signal = 0;
     child->backoff_ms = 0;
+
     if (raft_child_is_ending(child)) {
         raft_child_publish(supervisor, child); /* note_exit() starts it again. */
     } else {
@@ -83,6 +87,7 @@ void raft_children_stop(struct raft_supervisor *supervisor, uint64_t slots, uint
             raft_child_publish(supervisor, child);
         }
     }
+
     for (struct raft_child *child = supervisor->children; child < end; child++) {
         if ((slots >> child->slot & 1) != 0) {
             raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_STOP);
@@ -106,12 +111,15 @@ void raft_child_deliver(struct raft_supervisor *supervisor, struct raft_child *c
         enum raft_service_event current = (enum raft_service_event)child->next_event;
         struct raft_service_edge edge = raft_service_edge(child->state, current);
         ASSERT(edge.legal);
+
         child->next_event = -1; /* none */
         child->state = edge.next;
+
         /* Tells the open requests that it was down: it may start again before they look. */
         for (int i = 0; edge.next == RAFT_SHM_PROCESS_DOWN && i < RAFT_CONTROL_CLIENTS_MAX; i++) {
             supervisor->requests[i].ended |= UINT64_C(1) << child->slot;
         }
+
         act(supervisor, child, edge.action); /* It may set next_event. */
         raft_child_publish(supervisor, child);
     }
@@ -147,15 +155,19 @@ static void make_command_line(const struct raft_supervisor *supervisor,
     raft_paths_node_socket(paths, child->id, add_option(line, "--socket"), PATH_MAX);
     snprintf(add_option(line, "--incarnation"), PATH_MAX, "%016" PRIx64, child->incarnation);
     raft_paths_key(paths, add_option(line, "--key"), PATH_MAX);
+
     if (child->reserved[RAFT_RESERVE_UDP] >= 0) {
         snprintf(add_option(line, "--udp-fd"), PATH_MAX, "%d", RAFT_SPAWN_READY_FD + 1);
     }
+
     raft_paths_node_new(paths, child->id, path, sizeof path); /* exists until it was ready once */
     if (access(path, F_OK) != 0) {
         return;
     }
+
     line->argv[line->count++] = "--fresh";
     raft_paths_start(paths, path, sizeof path);
+
     if (access(path, F_OK) == 0) {
         raft_paths_start(paths, add_option(line, "--start"), PATH_MAX);
     }
@@ -173,10 +185,12 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     child->exit_signal = 0;
     raft_shm_power_set(supervisor->shm, child->slot, true);
     raft_supervisor_follow_rename(supervisor);
+
     if (raft_store_is_lost(supervisor, child)) {
         child->exit_code = RAFT_SHM_EXIT_CORRUPT;
         return false;
     }
+
     raft_ports_reserve(supervisor, child);
     if (raft_store_is_unusable(supervisor, child) ||
         raft_program_is_missing(supervisor, child->failure, sizeof child->failure) ||
@@ -184,12 +198,15 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
         child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
         return false;
     }
+
     child->ours = true; /* not adopted from a former supervisor */
     child->ready_since = 0;
     child->started = raft_shm_wall(supervisor->shm);
     child->deadline = raft_clock_ms() + RAFT_CHILD_START_MS;
     child->used_ms = 0;
+
     raft_child_publish(supervisor, child); /* A later supervisor finds it by its incarnation. */
+
     struct raft_child_line line;
     char log[PATH_MAX];
     make_command_line(supervisor, child, &line);
@@ -199,6 +216,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
                                    .log = log,
                                    .sockets = &child->reserved[RAFT_RESERVE_UDP],
                                    .sockets_count = child->reserved[RAFT_RESERVE_UDP] >= 0 ? 1 : 0};
+
     struct raft_process process;
     raft_ports_share(child, true); /* The node may bind its ports while it starts. */
     raft_ports_accept(child);
@@ -208,6 +226,7 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
         raft_ports_reserve(supervisor, child);
         return false;
     }
+
     child->process = process;
     raft_child_publish(supervisor, child);
     raft_child_report(supervisor, child, "starting");
@@ -223,6 +242,7 @@ enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, ra
     if (fd < 0) {
         return raft_paths_fail("make", path, message, message_bytes);
     }
+
     close(fd);
     return RAFT_OK;
 }
@@ -241,10 +261,12 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
+
     raft_file_close(&child->process.ready);
     if (bytes <= 0) { /* Closed without a line: the exit code will tell why. */
         return;
     }
+
     line[bytes] = 0;
     line[strcspn(line, "\n")] = 0;
     if (strcmp(line, "ok") != 0) {
@@ -252,8 +274,10 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
                          strncmp(line, "error ", 6) == 0 ? line + 6 : line);
         return;
     }
+
     raft_ports_share(child, false);
     raft_child_unmark_new(supervisor, child->id);
+
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_READY);
         raft_child_poll(supervisor, child);
@@ -270,9 +294,11 @@ static void read_exit_reason(struct raft_supervisor *supervisor, struct raft_chi
     bool has_record = raft_child_read(supervisor, child, &record);
     child->is_killed_by_break = has_record && record.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
     bool is_known = has_record && record.exit_reason != 0 && !child->is_killed_by_break;
+
     if (!child->ours) {
         child->exit_code = is_known ? (int)record.exit_reason : -1;
     }
+
     if (is_known && child->failure[0] == 0) {
         snprintf(child->failure, sizeof child->failure, "%s", record.exit_text);
     }
@@ -283,21 +309,26 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
     if (!raft_spawn_reap(child->process.pidfd, &child->exit_code, &child->exit_signal)) {
         return;
     }
+
     if (child->process.ready >= 0) {
         raft_child_ready(supervisor, child); /* Its error may still be in the pipe. */
     }
+
     read_exit_reason(supervisor, child);
     raft_child_check_late_end(child);
+
     if (child->exit_code == RAFT_SHM_EXIT_REMOVED) { /* It is no member any more. */
         child->exit_code = 0;
         child->end_asked = true;
         child->desired_up = false;
         raft_members_leave(supervisor, child->id);
     }
+
     raft_file_close(&child->process.pidfd);
     raft_file_close(&child->process.ready);
     raft_ports_share(child, false); /* It may not have been ready. */
     raft_ports_reserve(supervisor, child);
+
     raft_child_deliver(supervisor, child, RAFT_SERVICE_EXITED);
 }
 
@@ -306,6 +337,7 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
 {
     char text[2 * RAFT_CHILD_TEXT + 64];
     bool was_asked = raft_child_is_end_wanted(child);
+
     /* The adapter exits with this code if the program did not start; `failure` says why. */
     bool is_adapter_code =
         supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
@@ -320,13 +352,18 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
         snprintf(text, sizeof text, "%s%s%s%s", exit, child->failure[0] != 0 ? ": " : "",
                  child->failure, child->is_killed_by_break ? " (by a breakpoint)" : remark);
     }
+
     child->ended = raft_shm_wall(supervisor->shm);
     child->deadline = 0;
     raft_child_report(supervisor, child, text);
+
     child->process.pid = 0;
     child->process.start_ticks = 0;
+
+    /* A wrong configuration or corrupt data would end the next process too. */
     bool is_permanent =
         child->exit_code == RAFT_SHM_EXIT_CONFIG || child->exit_code == RAFT_SHM_EXIT_CORRUPT;
+
     if (supervisor->leaving) {
         return;
     }
@@ -343,9 +380,11 @@ static void schedule_restart(struct raft_supervisor *supervisor, struct raft_chi
     bool was_healthy = child->ready_since != 0 && now - child->ready_since >= HEALTHY_MS;
     uint64_t pause = was_healthy || child->backoff_ms == 0 ? BACKOFF_MS : child->backoff_ms * 2;
     child->backoff_ms = pause < BACKOFF_MAX_MS ? pause : BACKOFF_MAX_MS;
+
     child->ready_since = 0;
     child->restarts++;
     child->deadline = now + child->backoff_ms;
+
     char text[RAFT_CHILD_TEXT];
     snprintf(text, sizeof text, "starts again in %" PRIu64 " ms", child->backoff_ms);
     raft_child_report(supervisor, child, text);
@@ -357,6 +396,7 @@ static void terminate(struct raft_supervisor *supervisor, struct raft_child *chi
     if (child->deadline == 0 || child->process.ready >= 0) { /* none, or that of its start */
         child->deadline = raft_clock_ms() + RAFT_STOP_MS;
     }
+
     /* SIGCONT comes first. After SIGTERM it would resume a node that LeakSanitizer or a debugger
      * has stopped while it ends, and both would wait forever. */
     raft_process_signal(child->process.pidfd, SIGCONT);
@@ -424,6 +464,7 @@ void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *chil
     if (child->process.pidfd < 0 || !raft_process_read_state(child->process.pid, &state, &ticks)) {
         return;
     }
+
     bool is_stopped = state == 'T' || state == 't'; /* by a signal, or by a debugger */
     bool was_stopped = child->state == RAFT_SHM_PROCESS_PAUSED;
     if (is_stopped != was_stopped && state != 'Z') { /* Z: it has exited. */
@@ -437,14 +478,17 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
     if (child->deadline == 0 || child->deadline > now) {
         return;
     }
+
     child->deadline = 0;
     if (child->state == RAFT_SHM_PROCESS_BACKOFF) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_BACKOFF_OVER);
         return;
     }
+
     if (child->process.pidfd < 0 || child->state == RAFT_SHM_PROCESS_UP) {
         return;
     }
+
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
         /* A user's program may compile itself first, so its start has no time limit. */
         bool may_build =
@@ -456,5 +500,6 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
         snprintf(child->failure, sizeof child->failure, "not ready after %d s",
                  RAFT_CHILD_START_MS / 1000);
     }
+
     raft_child_deliver(supervisor, child, RAFT_SERVICE_OVERDUE);
 }

@@ -21,12 +21,14 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
     if (!raft_spec_is_node_name(name) || raft_spec_find_name(&supervisor->spec, name) != NULL) {
         return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
     }
+
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);
     uint64_t known = raft_fault_clients_find(&clients, name);
     if (known != 0) {
         return answer_slot(raft_shm_seq(supervisor->shm), (uint32_t)__builtin_ctzll(known));
     }
+
     for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) { /* Nodes take the lowest free slot. */
         if (supervisor->faults.ids[slot] == 0 && (clients.slots >> slot & 1) == 0) {
             const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
@@ -36,6 +38,7 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
                                slot);
         }
     }
+
     return raft_control_error(EXIT_FALSE,
                               "no room for client %s: cluster %s has %d nodes and clients. Use a "
                               "name again; raftctl down forgets all names",

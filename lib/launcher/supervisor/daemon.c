@@ -11,11 +11,12 @@
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 
-/* Reads the readiness line of a new supervisor. */
+/* Reads the readiness line of a new supervisor: "ok", "busy TEXT" or "error TEXT". */
 static enum raft_error read_ready_line(int fd, char *message, size_t message_bytes)
 {
     char line[1024];
     raft_spawn_read_ready(fd, -1, line, sizeof line);
+
     if (strcmp(line, "ok") == 0) {
         return RAFT_OK;
     }
@@ -45,24 +46,29 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
                              .sockets = start->sockets,
                              .sockets_count = start->sockets_count};
     struct raft_process process;
+
     if (raftctl == NULL && !raft_process_program(self, sizeof self)) {
         return raft_text_fail(message, message_bytes, RAFT_IO,
                               "cannot find the path of this program in /proc/self/exe");
     }
+
     if (start->start_all) {
         argv[words++] = "--start-all";
     }
     if (start->frozen) {
         argv[words++] = "--frozen";
     }
+
     snprintf(name, sizeof name, "%s", paths->name);
     snprintf(sockets, sizeof sockets, "%u", start->sockets_count);
     snprintf(ready, sizeof ready, "%d", RAFT_SPAWN_READY_FD);
     raft_paths_supervisor_log(paths, log, sizeof log);
+
     enum raft_error error = raft_spawn_daemon(&how, &process, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     error = read_ready_line(process.ready, message, message_bytes);
     close(process.ready);
     return error;

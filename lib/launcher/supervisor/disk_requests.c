@@ -29,6 +29,7 @@ struct raft_json *raft_request_sync(struct raft_supervisor *supervisor,
                                       folder, strerror(errno));
         }
     }
+
     return error != NULL ? error
                          : raft_control_ok(raft_supervisor_report_command(supervisor, json));
 }
@@ -49,11 +50,13 @@ void raft_request_begin_cut(struct raft_supervisor *supervisor, struct raft_clie
     struct raft_disk disk;
     raft_paths_node_data(&supervisor->paths, child->id, folder, sizeof folder);
     child->loss.text[0] = 0;
+
     if (raft_disk_open(&disk, folder) && raft_power_request(&disk, request->is_torn)) {
         request->uncut |= UINT64_C(1) << child->slot;
     } else if (errno != ENOENT) { /* A node without a folder has nothing to lose. */
         fail_cut(request, child);
     }
+
     raft_disk_close(&disk);
 }
 
@@ -65,10 +68,12 @@ static bool cut_disk(struct raft_supervisor *supervisor, struct raft_child *chil
     if (!raft_power_is_pending(disk)) { /* Another request or a start has made the cut. */
         return true;
     }
+
     struct raft_disk_loss loss;
     if (!is_locked || !raft_power_cut(disk, folder, supervisor->spec.recipe[0] != 0, &loss)) {
         return false;
     }
+
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
                                          .node = child->id,
                                          .power_cut = {.files = loss.files,
@@ -92,6 +97,7 @@ bool raft_request_finish_cut(struct raft_supervisor *supervisor,
         if ((request->uncut >> child->slot & 1) == 0) {
             continue;
         }
+
         raft_paths_node_data(&supervisor->paths, child->id, folder, sizeof folder);
         bool is_cut = raft_disk_open(&disk, folder) && cut_disk(supervisor, child, &disk, folder);
         if (!is_cut && errno == EWOULDBLOCK && raft_clock_ms() < request->cut_deadline) {
@@ -101,6 +107,7 @@ bool raft_request_finish_cut(struct raft_supervisor *supervisor,
         }
         raft_disk_close(&disk);
     }
+
     request->uncut = waiting;
     return waiting == 0;
 }
@@ -120,6 +127,7 @@ struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
             raft_json_add_string(loss, "text", child->loss.text);
         }
     }
+
     return losses;
 }
 

@@ -38,6 +38,7 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
             report_fault(supervisor, &former->list[i], change);
         }
     }
+
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
@@ -78,17 +79,20 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
             match_former_fault(&supervisor->faults, &spec->faults[i], &unmatched)) {
             continue; /* All its nodes have left, or it is active. */
         }
+
         snprintf(fault.target, sizeof fault.target, "%s", spec->faults[i].links);
         const struct raft_fault_line line = {RAFT_FAULT_LINK, fault.link, .count = 1,
                                              .words = {spec->faults[i].links}};
         raft_fault_line_write(&line, fault.rule, sizeof fault.rule);
         forget_truncated_rule(&fault);
+
         fault.made = raft_shm_now(supervisor->shm);
         fault.since = raft_shm_seq(supervisor->shm) + 1; /* the next event */
         if (raft_faults_add(&supervisor->faults, &fault, false, &fault.id) == RAFT_OK) {
             report_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
         }
     }
+
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
@@ -106,6 +110,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
     memcpy(ids, faults->ids, sizeof ids);
     ids[slot] = id;
     raft_faults_follow(faults, ids);
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if (fault->id != 0 && raft_fault_is_over(fault)) {
@@ -113,6 +118,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
             (void)raft_faults_heal(faults, fault->id, 0); /* The count is always 1. */
         }
     }
+
     /* Reports each fault that affects the added node. */
     for (uint32_t i = 0; id != 0 && i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
@@ -124,6 +130,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
             raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
         }
     }
+
     raft_shm_faults_write(supervisor->shm, faults);
 }
 
@@ -158,6 +165,7 @@ raft_time raft_fault_next_expiry(const struct raft_supervisor *supervisor)
             next = fault->until;
         }
     }
+
     return next;
 }
 
@@ -173,6 +181,7 @@ static bool read_link(const struct raft_json *json, struct raft_link *shape)
         }
         shape->quality[i] = (uint32_t)value;
     }
+
     struct raft_link bounded = {.quality = {0}};
     raft_link_combine(&bounded, shape); /* Copies the values and limits each to its maximum. */
     return memcmp(&bounded, shape, sizeof bounded) == 0 &&
@@ -189,6 +198,7 @@ static void follow_members(const struct raft_supervisor *supervisor, const struc
         int64_t id = raft_json_integer_at(members, slot, 0);
         seen[slot] = id > 0 && id <= UINT32_MAX ? (raft_id)id : 0;
     }
+
     if (members != NULL) {
         raft_fault_follow(fault, seen, supervisor->faults.ids);
     }
@@ -200,19 +210,23 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
 {
     const struct raft_json *rows = raft_json_get(json, "rows");
     size_t count = raft_json_count(rows);
+
     memset(fault, 0, sizeof *fault);
     snprintf(fault->kind, sizeof fault->kind, "%.15s", raft_json_string(json, "kind", ""));
     snprintf(fault->target, sizeof fault->target, "%.127s", raft_json_string(json, "target", ""));
     snprintf(fault->rule, sizeof fault->rule, "%.127s", raft_json_string(json, "rule", ""));
     forget_truncated_rule(fault);
+
     if (count == 0 || count > RAFT_NODES_MAX + 1 || fault->kind[0] == 0) {
         return false;
     }
+
     for (size_t i = 0; i < count; i++) {
         const char *text = raft_json_string_at(rows, i);
         if (text == NULL) {
             return false;
         }
+
         char *end;
         errno = 0;
         fault->row[i] = strtoull(text, &end, 16);
@@ -220,6 +234,7 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
             return false;
         }
     }
+
     return read_link(json, &fault->link);
 }
 
@@ -233,6 +248,7 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     if (!read_fault(json, &fault) || for_ms < 0) {
         return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
     }
+
     follow_members(supervisor, json, &fault);
     former = supervisor->faults;
     fault.made = raft_shm_now(supervisor->shm);
@@ -243,8 +259,10 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
         return raft_control_fail(request->verb, EXIT_FALSE,
                                  "%d faults are active already; heal some", RAFT_FAULTS_MAX);
     }
+
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_REPLACED);
     report_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
+
     struct raft_json *answer = raft_control_ok(fault.since);
     raft_json_add_id(answer, "fault", 'f', fault.id);
     raft_json_add_count(answer, "id", fault.id);
@@ -262,6 +280,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+
     mask |= (uint64_t)raft_json_integer(json, "client_slots", 0);
     if (id > 0 && (uint64_t)id >= supervisor->faults.next_id) {
         return raft_control_fail("heal", EXIT_NO_SUCH, "there never was a fault f%lld",
@@ -270,12 +289,14 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     if (id <= 0 && mask == 0 && !raft_json_bool(json, "all", false)) {
         return raft_control_fail("heal", EXIT_USAGE, "give a fault, nodes or all");
     }
+
     former = supervisor->faults;
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     uint32_t healed = raft_faults_heal(&supervisor->faults, id > 0 ? (uint64_t)id : 0, mask);
     if (healed > 0 && raft_json_bool(json, "reset", false)) {
         raft_shm_reset_announce(supervisor->shm);
     }
+
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);

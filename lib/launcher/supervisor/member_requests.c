@@ -24,6 +24,7 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
     if (raft_members_add(supervisor, &request->ids[0], message, sizeof message) != RAFT_OK) {
         return raft_control_error(EXIT_FALSE, "%s", message);
     }
+
     request->goal = RAFT_GOAL_UP;
     request->is_add = true;
     return NULL;
@@ -40,6 +41,7 @@ static struct raft_json *expel(struct raft_supervisor *supervisor, raft_id id)
     } else if (raft_members_remove(supervisor, id, message, sizeof message) != RAFT_OK) {
         return raft_control_error(EXIT_FALSE, "%s", message);
     }
+
     return raft_control_ok(raft_shm_seq(supervisor->shm));
 }
 
@@ -50,6 +52,7 @@ static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
 {
     int64_t timeout = raft_json_integer(json, "timeout_ms", 0);
     const char *want = raft_json_string(json, "want", "");
+
     /* Looks up the kind of member by its name; request->want begins at 0. */
     while ((int)request->want < RAFT_SPEC_MEMBER_KINDS &&
            strcmp(raft_spec_member_name(request->want), want) != 0) {
@@ -58,6 +61,7 @@ static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
     if ((int)request->want == RAFT_SPEC_MEMBER_KINDS || timeout < 1) {
         return raft_control_fail("member", EXIT_USAGE, "no such kind of member or timeout");
     }
+
     request->goal = RAFT_GOAL_MEMBER;
     request->seq = raft_shm_seq(supervisor->shm);
     request->deadline = raft_clock_ms() + (uint64_t)timeout;
@@ -70,29 +74,35 @@ struct raft_json *raft_request_member(struct raft_supervisor *supervisor,
 {
     const char *op = raft_json_string(json, "op", "");
     int64_t id = raft_json_integer(json, "id", 0);
+
     bool is_add = strcmp(op, "add") == 0;
     bool is_touch = strcmp(op, "touch") == 0;
     bool is_expel = strcmp(op, "expel") == 0;
     if (!is_add && !is_touch && !is_expel && strcmp(op, "settle") != 0) {
         return raft_control_fail("member", EXIT_USAGE, "no such request");
     }
+
     if ((is_add || is_touch) && raft_shm_is_frozen(supervisor->shm)) {
         return raft_control_error(EXIT_REFUSED,
                                   "the cluster is frozen, so its members cannot change; let "
                                   "time go on first (raftctl thaw)");
     }
+
     request->count = 1; /* of request->ids */
     if (is_add) {
         return begin_add(supervisor, request, json);
     }
+
     if (id <= 0 || id >= supervisor->spec.next_id) {
         return raft_control_error(EXIT_NO_SUCH, "no node n%lld in cluster %s", (long long)id,
                                   supervisor->spec.name);
     }
+
     if (is_touch) {
         raft_members_expect(supervisor); /* polls the members for a while */
         return raft_control_ok(raft_supervisor_report_command(supervisor, json));
     }
+
     request->ids[0] = (raft_id)id;
     return is_expel ? expel(supervisor, (raft_id)id) : begin_settle(supervisor, request, json);
 }

@@ -82,6 +82,7 @@ static raft_id find_unused_id(const struct raft_supervisor *supervisor)
             is_used = raft_child_read(supervisor, &supervisor->children[i], &record) &&
                       raft_config_flags(&record.config, id) != 0;
         }
+
         if (!is_used || id == UINT32_MAX) {
             return id;
         }
@@ -96,6 +97,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
+
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);
     if (spec.nodes_count < RAFT_NODES_MAX &&
@@ -105,11 +107,13 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
                               "raftctl down forgets their names",
                               spec.name);
     }
+
     /* raft_spec_add() gives out next_id. For a watched member it is set to that member's id, which
      * may be lower, so it is raised again afterwards. */
     spec.next_id = watched != NULL ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id = MAX(spec.next_id, supervisor->spec.next_id);
+
     if (error == RAFT_OK && watched != NULL) {
         spec.nodes[spec.nodes_count - 1].server = *watched;
         /* Ids must ascend, and a member on another host may have any. */
@@ -117,6 +121,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
     } else if (error == RAFT_OK) {
         error = raft_child_mark_new(supervisor, *id, message, message_bytes);
     }
+
     if (error == RAFT_OK) {
         error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     }
@@ -125,12 +130,16 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
         raft_spec_sockets_close(&sockets);
         return error;
     }
+
     struct raft_child *child = raft_child_make(supervisor, raft_spec_find(&spec, *id));
     raft_ports_take(supervisor, child, &sockets);
+
+    /* Prepare the slot before the process starts in it. */
     raft_supervisor_fault_slot(supervisor, child->slot, child->id);
     raft_supervisor_break_slot(supervisor, child->slot, child->id);
     raft_shm_slot_clear(supervisor->shm, child->slot);
     raft_child_publish(supervisor, child);
+
     raft_members_announce(supervisor);
     raft_members_expect(supervisor);
     raft_child_start(supervisor, child);
@@ -155,12 +164,15 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     struct raft_shm_node record;
     char message[256];
     snprintf(server.host, sizeof server.host, "%s", http->host);
+
     bool has_failed = node == NULL && add_node(supervisor, &server, &(raft_id){http->id}, message,
                                                sizeof message) != RAFT_OK;
     if (has_failed && is_config_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
+
+    /* Only a silent host is given up: while it answers, the old address is good. */
     struct raft_child *child = node != NULL ? raft_child_find(supervisor, http->id) : NULL;
     if (child != NULL && memcmp(&node->server, &server, sizeof server) != 0 &&
         raft_child_read(supervisor, child, &record) && (record.unknown & RAFT_SHM_SILENT) != 0) {
@@ -200,6 +212,7 @@ enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id 
     if (raft_members_find(supervisor, id) == RAFT_SPEC_GONE) {
         return RAFT_OK;
     }
+
     spec.nodes[raft_spec_find(&spec, id) - spec.nodes].member = RAFT_SPEC_GONE;
     enum raft_error error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     if (error == RAFT_OK) {
@@ -220,20 +233,25 @@ static void free_place(struct raft_supervisor *supervisor, uint32_t at)
     if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
         return;
     }
+
     raft_ports_release(&child);
     supervisor->children_count--;
     memmove(&supervisor->children[at], &supervisor->children[at + 1],
             (supervisor->children_count - at) * sizeof supervisor->children[0]);
+
     char path[PATH_MAX];
     raft_paths_node_socket(&supervisor->paths, child.id, path, sizeof path);
     (void)unlink(path); /* The node usually does this. */
     raft_child_unmark_new(supervisor, child.id);
+
+    /* The next node in this slot must inherit nothing. */
     raft_supervisor_fault_slot(supervisor, child.slot, 0);
     raft_supervisor_break_slot(supervisor, child.slot, 0);
     raft_shm_freeze_slots(supervisor->shm,
                           raft_shm_frozen_slots(supervisor->shm) & ~(UINT64_C(1) << child.slot));
     raft_shm_slot_clear(supervisor->shm, child.slot);
     raft_members_announce(supervisor);
+
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .node = child.id};
     raft_supervisor_report(supervisor, &event, "n%u has left: its place (slot %u) is free",
                            child.id, child.slot);
@@ -247,6 +265,7 @@ static void remove_gone(struct raft_supervisor *supervisor)
         if (raft_members_find(supervisor, child->id) != RAFT_SPEC_GONE) {
             continue;
         }
+
         bool is_in_backoff = child->state == RAFT_SHM_PROCESS_BACKOFF;
         child->desired_up = false;
         if (child->process.pidfd < 0 && !is_in_backoff) {
@@ -280,6 +299,7 @@ static bool looks_recovered(const struct raft_spec *spec, const struct raft_shm_
             return false;
         }
     }
+
     return !raft_spec_is_foreign(spec) && record->config_committed != 0 &&
            raft_config_flags(config, record->id) == RAFT_MEMBER_VOTER &&
            raft_config_count(config, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER) == 1;
@@ -302,6 +322,7 @@ static bool lower_index_after_restore(const struct raft_supervisor *supervisor, 
             newest = MAX(newest, record.config_index);
         }
     }
+
     if (may_be_restored && newest < *index) {
         *index = newest;
     }
@@ -319,6 +340,7 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
     bool is_found = false;
     *index = supervisor->spec.members_index;
     bool may_be_restored = lower_index_after_restore(supervisor, index);
+
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         struct raft_shm_node record;
@@ -326,6 +348,7 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
             (may_be_restored && record.leader == 0)) {
             continue;
         }
+
         bool is_recent = record.config_index > *index ||
                          (record.config_index == *index &&
                           (may_be_restored || raft_spec_is_watched(&supervisor->spec)));
@@ -337,6 +360,7 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
             is_found = true;
         }
     }
+
     return is_found;
 }
 
@@ -362,6 +386,7 @@ void raft_members_report_begin(struct raft_supervisor *supervisor, const char *t
         const struct raft_spec_node *node = &supervisor->spec.nodes[i];
         (void)raft_config_set(&config, node->id, member_flags[node->member]); /* All fit. */
     }
+
     raft_shm_set_members(&event, &config);
     raft_supervisor_report(supervisor, &event, "%s", text);
 }
@@ -391,10 +416,12 @@ void raft_members_copy(struct raft_supervisor *supervisor)
     if (!find_committed(supervisor, &config, &index, &slot)) {
         return;
     }
+
     bool is_changed = index != supervisor->spec.members_index;
     if (raft_spec_is_watched(&supervisor->spec)) {
         watch_hosts(supervisor, slot, &config, is_changed);
     }
+
     const struct raft_spec former = supervisor->spec;
     struct raft_spec spec = former;
     spec.members_index = index;
@@ -408,6 +435,7 @@ void raft_members_copy(struct raft_supervisor *supervisor)
         }
         is_changed |= node->member != former.nodes[i].member;
     }
+
     if (is_changed && raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
         report_changes(supervisor, &former);
     }
@@ -416,6 +444,7 @@ void raft_members_copy(struct raft_supervisor *supervisor)
 void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
 {
     raft_members_copy(supervisor); /* Else the next poll may copy an older list with this node. */
+
     const struct raft_spec former = supervisor->spec;
     uint32_t others = 0;
     for (uint32_t i = 0; i < former.nodes_count; i++) {
@@ -423,6 +452,7 @@ void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
             others++;
         }
     }
+
     /* Servers other than etcd can join again, so they stay. A cluster file needs one node. */
     if (others > 0 && raft_recipe_is_etcd(&former) &&
         raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
@@ -450,6 +480,7 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
             return true;
         }
     }
+
     return now < supervisor->expects_change_until || is_awaited(supervisor) ||
            raft_spec_is_watched(&supervisor->spec);
 }
@@ -459,6 +490,7 @@ void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now)
     if (supervisor->leaving || !is_expected(supervisor, now)) {
         return;
     }
+
     if (now >= supervisor->next_members_poll || is_awaited(supervisor)) {
         supervisor->next_members_poll = now + SLOW_POLL_MS;
         raft_members_copy(supervisor);
@@ -471,6 +503,7 @@ uint64_t raft_members_next(const struct raft_supervisor *supervisor, uint64_t no
     if (supervisor->leaving || !is_expected(supervisor, now)) {
         return 0;
     }
+
     if (is_awaited(supervisor)) {
         return now + POLL_MS;
     }

@@ -62,6 +62,7 @@ void raft_ports_reserve(struct raft_supervisor *supervisor, struct raft_child *c
     for (enum raft_reserve what = 0; is_needed && (int)what < RAFT_RESERVES; what++) {
         (void)reserve(supervisor, child, what);
     }
+
     if (child->process.pidfd < 0) {
         refuse_datagrams(child, true);
     }
@@ -78,6 +79,7 @@ enum raft_error raft_ports_move(struct raft_spec *spec, uint16_t base_port,
         moved.nodes[i].endpoint.port = 0;
         moved.nodes[i].http.port = 0;
     }
+
     enum raft_error error = raft_spec_complete(&moved, &ports, message, message_bytes);
     if (error == RAFT_OK) {
         *spec = moved;
@@ -89,6 +91,7 @@ uint16_t raft_ports_find_base(const struct raft_spec *spec)
 {
     struct raft_random random;
     raft_random_seed(&random, raft_random_system());
+
     for (int i = 0; i < BASE_PORT_TRIES; i++) {
         struct raft_spec moved = *spec;
         struct raft_spec_sockets sockets = {.count = 0};
@@ -129,6 +132,7 @@ void raft_ports_advise(struct raft_supervisor *supervisor, struct raft_client_re
             count++;
         }
     }
+
     if (count > 0) {
         snprintf(request->refused + used, sizeof request->refused - used,
                  ": end %s, or give the cluster other ports (its data stays): raftctl -c %s down, "
@@ -174,6 +178,7 @@ void raft_ports_take(struct raft_supervisor *supervisor, struct raft_child *chil
             close(sockets->fds[i]);
         }
     }
+
     sockets->count = 0;
     refuse_datagrams(child, true);
 }
@@ -186,12 +191,14 @@ void raft_ports_inherit(struct raft_supervisor *supervisor)
         for (uint32_t j = 0; !is_used && j < supervisor->children_count; j++) {
             is_used = adopt_socket(supervisor, &supervisor->children[j], fd);
         }
+
         if (!is_used) {
             close(fd);
         } else if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) {
             fprintf(stderr, "supervisor: nodes inherit descriptor %d\n", fd);
         }
     }
+
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         raft_ports_reserve(supervisor, &supervisor->children[i]);
     }

@@ -49,10 +49,12 @@ void raft_process_log_start(void)
     if (bytes <= 0 || fstat(STDERR_FILENO, &about) != 0 || !S_ISREG(about.st_mode)) {
         return;
     }
+
     process_log.path[bytes] = 0;
     process_log.bytes = (uint64_t)about.st_size;
     snprintf(process_log.former, sizeof process_log.former, "%s" RAFT_PROCESS_LOG_FORMER,
              process_log.path);
+
     FILE *stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_lines});
     if (stream != NULL && setvbuf(stream, NULL, _IOLBF, BUFSIZ) == 0) {
         stderr = stream; /* glibc allows this assignment. */
@@ -81,11 +83,14 @@ static bool must_omit(const char *line, size_t bytes, uint32_t *omitted)
     if (kind->hash != hash) {
         *kind = (struct kind){.hash = hash};
     }
+
+    /* A leaky bucket: each written line adds INTERVAL_MS, and it holds BURST lines. */
     kind->refilled_ms = MAX(kind->refilled_ms, now);
     if (kind->refilled_ms - now > (uint64_t)(BURST - 1) * INTERVAL_MS) {
         kind->omitted++;
         return true;
     }
+
     kind->refilled_ms += INTERVAL_MS;
     *omitted = kind->omitted;
     kind->omitted = 0;
@@ -100,6 +105,7 @@ static void rotate(void)
     if (fd < 0) {
         return;
     }
+
     if (dup2(fd, STDERR_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0) {
         process_log.bytes = 0;
     }
@@ -134,9 +140,11 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
         const char *newline = memchr(line, '\n', (size_t)(end - line));
         size_t length = (size_t)((newline != NULL ? newline : end) - line);
         uint32_t omitted = 0;
+
         if (process_log.bytes >= RAFT_PROCESS_LOG_BYTES) {
             rotate();
         }
+
         if (newline == NULL) { /* An incomplete line is never omitted. */
             write_text(line, length, "");
         } else if (!must_omit(line, length, &omitted)) {
@@ -146,6 +154,7 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
             }
             write_text(line, length, more);
         }
+
         line += length + (newline != NULL ? 1 : 0);
     }
     return (ssize_t)bytes;

@@ -44,6 +44,7 @@ void raft_supervisor_record_start(struct raft_supervisor_record *record,
         .writer = raft_archive_writer_create(paths->data, shm, RAFT_ARCHIVE_BYTES),
         .fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
         .deadline = raft_clock_ms()};
+
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, STACK_BYTES);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
@@ -51,6 +52,7 @@ void raft_supervisor_record_start(struct raft_supervisor_record *record,
         raft_file_close(&record->fd); /* Then a deadline causes each write. */
     }
     pthread_attr_destroy(&attributes);
+
     raft_supervisor_record_poll(record);
 }
 
@@ -60,6 +62,8 @@ static void store(struct raft_supervisor_record *record, bool is_last)
     char spec[PATH_MAX];
     raft_paths_spec(record->paths, spec, sizeof spec);
     bool has_failed = access(spec, F_OK) != 0 || !raft_archive_write(record->writer, is_last);
+
+    /* Log only the first of a series of failures. */
     if (has_failed && !record->has_failed) {
         fprintf(stderr, "supervisor: cannot store events in %s/record: %s\n", record->paths->data,
                 strerror(errno));
@@ -71,6 +75,8 @@ void raft_supervisor_record_poll(struct raft_supervisor_record *record)
 {
     eventfd_t count;
     bool has_rung = record->fd >= 0 && eventfd_read(record->fd, &count) == 0;
+
+    /* While a retry is planned, new events do not cause a write. */
     if (record->deadline != 0 ? raft_clock_ms() >= record->deadline : has_rung) {
         store(record, false);
         record->deadline = record->has_failed || record->fd < 0 ? raft_clock_ms() + RETRY_MS : 0;

@@ -71,15 +71,18 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     if (verb == end) {
         return raft_control_error(EXIT_USAGE, "no verb \"%.40s\"", name);
     }
+
     bool needs_nodes = verb->begin == begin_nodes || verb->begin == raft_request_time ||
                        verb->begin == raft_request_member;
     if (needs_nodes && supervisor->leaving) {
         return raft_control_fail(name, EXIT_FALSE, "cluster %s is going down",
                                  supervisor->spec.name);
     }
+
     *request = (struct raft_client_request){
         .verb = verb->name, .goal = verb->goal, .signal = verb->signal};
     raft_supervisor_follow_rename(supervisor);
+
     struct raft_json *answer = verb->begin(supervisor, request, json);
     if (answer != NULL) {
         *request = (struct raft_client_request){.verb = NULL};
@@ -111,6 +114,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         signal_if_up(supervisor, request, child);
         return;
     }
+
     if (request->cut_deadline != 0) {
         raft_shm_power_set(supervisor->shm, child->slot, false);
         raft_request_begin_cut(supervisor, request, child);
@@ -119,6 +123,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
             return;
         }
     }
+
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
         char how[RAFT_CHILD_TEXT];
         char why[RAFT_CHILD_TEXT + 32];
@@ -127,14 +132,17 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         raft_request_fail_node(request, child, why);
         return;
     }
+
     if (raft_child_is_deadly(request->signal)) {
         child->desired_up = false;
         child->end_asked = true;
     }
+
     if (request->signal == SIGKILL || awaits_restart) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_KILL);
         return;
     }
+
     raft_child_publish(supervisor, child);
     raft_child_signal(supervisor, child, request->signal);
     if (raft_child_is_deadly(request->signal) && child->state == RAFT_SHM_PROCESS_PAUSED) {
@@ -152,6 +160,7 @@ static struct raft_json *read_nodes(struct raft_supervisor *supervisor,
     if (count < 1 || count > RAFT_NODES_MAX) {
         return raft_control_fail(request->verb, EXIT_USAGE, "no nodes given");
     }
+
     for (request->count = 0; request->count < count; request->count++) {
         request->ids[request->count] = (raft_id)raft_json_integer_at(nodes, request->count, 0);
     }
@@ -165,11 +174,13 @@ static bool read_signal(struct raft_client_request *request, const struct raft_j
     if (signal < 1 || signal >= NSIG) {
         return false;
     }
+
     request->signal = (int)signal;
     request->is_torn = raft_json_bool(json, "torn", false);
     bool cuts_power =
         signal == SIGKILL && (request->is_torn || raft_json_bool(json, "power", false));
     request->cut_deadline = cuts_power ? raft_clock_ms() + CUT_MS : 0;
+
     if (signal == SIGSTOP || signal == SIGCONT) {
         request->goal = signal == SIGSTOP ? RAFT_GOAL_PAUSED : RAFT_GOAL_RESUMED;
     } else {
@@ -210,14 +221,19 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+
     if (timeout < 0 || (request->signal == SIGKILL && !read_signal(request, json))) {
         return raft_control_fail(request->verb, EXIT_USAGE, "no such signal or timeout");
     }
+
     request->restart = strcmp(request->verb, "restart") == 0;
+
+    /* Stop no node that could not start again. */
     char why[2 * RAFT_CHILD_TEXT];
     if (request->restart && !raft_program_fits(supervisor, request->ids[0], why, sizeof why)) {
         return raft_control_error(EXIT_FALSE, "nothing was stopped: %s", why);
     }
+
     request->seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = 0; i < request->count; i++) {
         struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
@@ -234,9 +250,11 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
             cancel_restarts(supervisor, child);
         }
     }
+
     if (request->signal == 0 && request->goal == RAFT_GOAL_DOWN) {
         raft_children_stop(supervisor, request->slots, (uint64_t)timeout);
     }
+
     /* Sets a deadline where the wait could be endless: a process may catch a signal or get a second
      * one that undoes it, and a user's program or a node with a held disk may never become ready.
      */
@@ -268,10 +286,12 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
                                     const struct raft_json *json)
 {
     int64_t timeout = raft_json_integer(json, "timeout_ms", 0);
+
     request->is_down = true;
     request->seq = raft_supervisor_report_command(supervisor, json);
     raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
+
     raft_children_stop(supervisor, UINT64_MAX, timeout > 0 ? (uint64_t)timeout : 0);
     supervisor->record.going_down = 1;
     raft_shm_cluster_write(supervisor->shm, &supervisor->record);
@@ -287,14 +307,17 @@ static struct raft_json *answer_why(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+
     for (uint32_t i = 0; i < request->count; i++) {
         raft_request_fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
     }
+
     raft_ports_advise(supervisor, request);
     if (supervisor->spec.program[0] != 0 && request->failed != 0) { /* Its reason may be cut. */
         raft_text_append(request->refused, sizeof request->refused,
                          " (raftctl logs n%u has its whole output)", request->ids[0]);
     }
+
     struct raft_json *answer = raft_control_ok(raft_shm_seq(supervisor->shm));
     raft_json_add_string(answer, "text", request->refused);
     return answer;

@@ -55,6 +55,7 @@ static bool place_sockets(const struct raft_spawn *spawn, int first_free)
             return false;
         }
     }
+
     for (uint32_t i = 0; i < spawn->sockets_count; i++) {
         if (dup2(moved[i], RAFT_SPAWN_READY_FD + 1 + (int)i) < 0) {
             return false;
@@ -70,15 +71,18 @@ _Noreturn static void exec_program(const struct raft_spawn *spawn, int log, int 
     int null = open("/dev/null", O_RDONLY);
     int ready_copy = fcntl(ready, F_DUPFD, first_free);
     int out = fcntl(log, F_DUPFD, first_free);
+
     /* The sockets move before 1 to 3 are replaced: one of them may be there. */
     if (null < 0 || ready_copy < 0 || out < 0 || dup2(null, 0) < 0 ||
         !place_sockets(spawn, first_free) || dup2(out, 1) < 0 || dup2(out, 2) < 0 ||
         dup2(ready_copy, RAFT_SPAWN_READY_FD) < 0) {
         exit_with_error(ready, "cannot set up descriptors");
     }
+
     raft_process_close(first_free, INT_MAX);
     reset_signals();
     umask(077);
+
     execv(spawn->program, spawn->argv);
     exit_with_error(RAFT_SPAWN_READY_FD, spawn->program);
 }
@@ -95,12 +99,14 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
     if (log < 0) {
         return raft_paths_fail("write", spawn->log, message, message_bytes);
     }
+
     if (pipe2(ready, O_CLOEXEC) != 0) {
         snprintf(message, message_bytes, "no pipe: %s", strerror(errno));
         close(log);
         return RAFT_LIMIT;
     }
     fcntl(ready[0], F_SETFL, O_NONBLOCK);
+
     *process = (struct raft_process){.pid = fork(), .pidfd = -1, .ready = ready[0]};
     if (process->pid == 0) {
         setsid();
@@ -113,6 +119,7 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
         }
         exec_program(spawn, log, ready[1]);
     }
+
     close(log);
     close(ready[1]);
     return RAFT_OK;
@@ -134,6 +141,7 @@ static enum raft_error open_child(struct raft_process *process, char *message, s
         close(process->ready);
         return RAFT_LIMIT;
     }
+
     process->start_ticks = 0;
     raft_process_read_state(process->pid, &state, &process->start_ticks);
     return RAFT_OK;
@@ -153,9 +161,11 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
     if (error != RAFT_OK) {
         return error;
     }
+
     if (process->pid < 0) {
         return open_child(process, message, message_bytes); /* reports the failed fork */
     }
+
     while (waitpid(process->pid, NULL, 0) < 0 && errno == EINTR) {
     }
     process->pid = 0; /* That was the process in between. The pid of the daemon is not known. */
@@ -175,6 +185,7 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
             used += (size_t)got;
         }
     }
+
     line[used] = 0;
     line[strcspn(line, "\n")] = 0;
 }
@@ -185,6 +196,7 @@ _Noreturn static void exec_self(char *const *argv, int output, int kept, pid_t p
     int null = open("/dev/null", O_RDONLY);
     int out = fcntl(output, F_DUPFD, 10); /* out of the way of 0 to 3, which are replaced */
     int copy = fcntl(kept >= 0 ? kept : null, F_DUPFD, 10);
+
     setpgid(0, 0);
     if (null >= 0 && out >= 0 && copy >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 &&
         dup2(out, 2) >= 0 && dup2(copy, KEPT_FD) >= 0) {
@@ -195,6 +207,7 @@ _Noreturn static void exec_self(char *const *argv, int output, int kept, pid_t p
         }
         execv("/proc/self/exe", argv);
     }
+
     dprintf(STDERR_FILENO, "raftctl: cannot run itself: %s\n", strerror(errno));
     _exit(126);
 }
@@ -209,10 +222,12 @@ enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_
         return RAFT_LIMIT;
     }
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
+
     process->pid = fork();
     if (process->pid == 0) {
         exec_self(self->argv, ends[1], self->kept, parent);
     }
+
     close(ends[1]);
     process->ready = ends[0];
     return open_child(process, message, message_bytes);
@@ -291,6 +306,7 @@ _Noreturn static void serve_as_init(pid_t program, const sigset_t *signals)
                 _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
             }
         }
+
         /* SI_KERNEL: the terminal has sent this signal to the program too. */
         if (signal > 0 && signal != SIGCHLD && info.si_code != SI_KERNEL) {
             kill(program, signal);
@@ -305,13 +321,16 @@ void raft_spawn_below_init(void)
     if (getpid() != 1) {
         return;
     }
+
     sigfillset(&signals);
     sigprocmask(SIG_BLOCK, &signals, &former);
+
     pid_t program = fork();
     if (program > 0) {
         raft_process_close(STDERR_FILENO + 1, INT_MAX);
         serve_as_init(program, &signals);
     }
+
     sigprocmask(SIG_SETMASK, &former, NULL); /* In the child, or here if the fork failed. */
 }
 
@@ -321,6 +340,7 @@ bool raft_spawn_reap(int pidfd, int *code, int *signal)
     siginfo_t info;
     *code = -1;
     *signal = 0;
+
     memset(&info, 0, sizeof info);
     if (waitid((idtype_t)WAIT_PIDFD, (id_t)pidfd, &info, WEXITED | WNOHANG) != 0) {
         return poll(&watched, 1, 0) > 0; /* Not our child. */
@@ -328,6 +348,7 @@ bool raft_spawn_reap(int pidfd, int *code, int *signal)
     if (info.si_pid == 0) { /* It still runs. */
         return false;
     }
+
     if (info.si_code == CLD_EXITED) {
         *code = info.si_status;
     } else {
@@ -340,6 +361,7 @@ void raft_spawn_kill(int pidfd)
 {
     struct pollfd end = {.fd = pidfd, .events = POLLIN};
     int unused = 0;
+
     (void)raft_process_signal(pidfd, SIGKILL); /* It may have ended. */
     while (poll(&end, 1, -1) < 0 && errno == EINTR) {
     }
@@ -353,10 +375,12 @@ pid_t raft_spawn_worker(int *fd)
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return -1;
     }
+
     pid_t pid = fork();
     if (pid == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)) {
         _exit(1);
     }
+
     *fd = pid == 0 ? ends[1] : ends[0];
     (void)close(pid == 0 ? ends[0] : ends[1]);
     if (pid < 0) {

@@ -24,6 +24,7 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     if (access(path, F_OK) == 0 || raft_spec_is_watched(&supervisor->spec)) {
         return true;
     }
+
     bool is_program = raft_spec_is_foreign(&supervisor->spec);
     raft_paths_node_data(&supervisor->paths, id, folder, sizeof folder);
     snprintf(path, sizeof path, "%s%s", folder, is_program ? "" : "/data.mdb");
@@ -67,6 +68,7 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
     if (has_store(supervisor, child->id)) {
         return false;
     }
+
     raft_members_copy(supervisor); /* A recovery or a loss changes the voters without a command. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
@@ -82,11 +84,13 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
             intact++;
         }
     }
+
     bool is_program = raft_spec_is_foreign(spec);
     bool has_all_writes = 2 * intact > voters || (voters == 2 && intact == 1);
     if (has_all_writes && !is_program) {
         return false;
     }
+
     const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
     char shown[120]; /* The rest of the failure needs room. */
     raft_text_format(shown, sizeof shown, "%s/n%u", supervisor->paths.data, child->id);
@@ -111,6 +115,7 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
             "mounted?), or begin anew: raftctl down, then up --fresh",
             shown);
     }
+
     return true;
 }
 
@@ -124,6 +129,7 @@ bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raf
     if (access(path, R_OK | W_OK | X_OK) == 0 || errno == ENOENT) {
         return false;
     }
+
     const char *reason = strerror(errno);
     char shown[120];
     raft_text_format(shown, sizeof shown, "%s", path);

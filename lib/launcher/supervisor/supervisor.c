@@ -54,6 +54,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     memset(&supervisor, 0, sizeof supervisor);
     supervisor.options = options;
     supervisor.paths = *options->paths;
+
     enum raft_error error = raft_supervisor_set_up(&supervisor, message, sizeof message);
     if (error != RAFT_OK) {
         char line[1024] = "";
@@ -63,6 +64,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         fprintf(stderr, "supervisor: %s\n", line);
         return error == RAFT_BUSY ? EXIT_FALSE : EXIT_SUPERVISOR_LOST;
     }
+
     char marker[PATH_MAX]; /* exists until the first node was ready once */
     raft_paths_node_new(&supervisor.paths, supervisor.spec.nodes[0].id, marker, sizeof marker);
     raft_supervisor_adopt(&supervisor);
@@ -73,16 +75,19 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                                    ? "supervisor started: cluster created"
                                                    : "supervisor started: cluster resumed");
     }
+
     /* Each run begins with the faults of the cluster file. A successor inherits them. */
     if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {
         raft_fault_begin(&supervisor);
     }
+
     bool is_newly_frozen = options->frozen && !raft_shm_is_frozen(supervisor.shm);
     if (options->frozen) {
         (void)raft_shm_freeze(supervisor.shm); /* It may be frozen already. */
     } else if (!has_processes(&supervisor)) {
         end_freeze(&supervisor);
     }
+
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
         raft_child_start(&supervisor, &supervisor.children[i]);
     }
@@ -92,9 +97,12 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                              .data.change = RAFT_SHM_CHANGE_FROZEN};
         raft_shm_event_write(supervisor.shm, RAFT_SHM_RING_SUPERVISOR, &event);
     }
+
     raft_supervisor_record_start(&supervisor.run_record, &supervisor.paths, supervisor.shm);
     report_ready(options, "ok");
+
     run_loop(&supervisor);
+
     raft_supervisor_follow_rename(&supervisor);
     raft_supervisor_await_tracers(&supervisor);
     raft_supervisor_record_stop(&supervisor.run_record);
@@ -115,6 +123,7 @@ static void end_freeze(struct raft_supervisor *supervisor)
         .type = RAFT_SHM_EVENT_FREEZE,
         .freeze = {.former_slots = raft_shm_frozen_slots(supervisor->shm),
                    .was_running = !raft_shm_is_frozen(supervisor->shm)}};
+
     if (is_any_frozen(supervisor->shm)) {
         raft_shm_freeze_slots(supervisor->shm, 0);
         raft_shm_thaw(supervisor->shm);
@@ -131,6 +140,7 @@ static void answer_down(struct raft_supervisor *supervisor)
                                        raft_control_ok(supervisor->requests[i].seq));
         }
     }
+
     raft_control_server_free(&supervisor->server, ANSWER_MS);
 }
 
@@ -141,6 +151,7 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
     if (supervisor->leaving) {
         return;
     }
+
     raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
     report_cluster(supervisor, why);
@@ -177,9 +188,11 @@ static void handle_data_change(struct raft_supervisor *supervisor)
             at += (ssize_t)(sizeof *event + event->len);
         }
     }
+
     if (!is_moved) {
         raft_supervisor_follow_rename(supervisor);
     }
+
     char spec[PATH_MAX];
     raft_paths_spec(&supervisor->paths, spec, sizeof spec);
     if (access(spec, F_OK) != 0 && errno == ENOENT) {
@@ -257,6 +270,7 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
 {
     uint64_t now = raft_clock_ms();
     bool has_frozen = is_any_frozen(supervisor->shm);
+
     uint64_t earliest = polls_adopted ? now + ADOPTED_MS : UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         lower_to_deadline(&earliest, supervisor->children[i].deadline);
@@ -267,14 +281,18 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
     lower_to_deadline(&earliest, supervisor->run_record.deadline);
     lower_to_deadline(&earliest, raft_members_next(supervisor, now));
     lower_to_deadline(&earliest, has_frozen && !supervisor->spec.edited ? now + EDITS_MS : 0);
+
+    /* Faults expire in cluster time, which may be frozen or run at another rate. */
     raft_time expiry = raft_fault_next_expiry(supervisor);
     if (expiry != 0) {
         uint64_t wait_ns = raft_shm_real_until(supervisor->shm, expiry);
         lower_to_deadline(&earliest, wait_ns == UINT64_MAX ? 0 : now + wait_ns / 1000000 + 1);
     }
+
     if (earliest == UINT64_MAX) {
         return -1;
     }
+
     uint64_t left_ms = earliest > now ? earliest - now : 0;
     return left_ms > WAIT_MAX_MS ? WAIT_MAX_MS : (int)left_ms;
 }
@@ -296,14 +314,18 @@ static void run_loop(struct raft_supervisor *supervisor)
         fill_poll_set(supervisor, &waiting);
         int ready = poll(waiting.fds, waiting.count, find_timeout(supervisor, polls_adopted));
         polls_adopted = raft_supervisor_poll_adopted(supervisor);
+
         for (nfds_t i = 0; ready > 0 && i < waiting.count; i++) {
             if (waiting.fds[i].revents != 0) {
                 handle_descriptor(supervisor, waiting.fds[i].fd, waiting.children[i]);
             }
         }
+
         for (uint32_t i = 0; i < supervisor->children_count; i++) {
             raft_child_deadline(supervisor, &supervisor->children[i], raft_clock_ms());
         }
+
+        /* Answers come after all changes of this turn, so that they see them. */
         raft_members_poll(supervisor, raft_clock_ms());
         raft_time_note_edits(supervisor);
         raft_fault_end_expired(supervisor);

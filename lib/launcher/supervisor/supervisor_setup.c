@@ -65,10 +65,12 @@ static void start_clock(struct raft_supervisor *supervisor)
     if (clock.epoch != 0 && clock.base_real <= now) {
         return;
     }
+
     if (clock.epoch == 0) {
         clock.base_virtual = 1000000;
         clock.rate = UINT64_C(1) << 32; /* 1.0 */
     }
+
     clock.epoch++;
     clock.base_real = now;
     raft_shm_clock_write(supervisor->shm, &clock);
@@ -79,8 +81,10 @@ static void publish_cluster_record(struct raft_supervisor *supervisor)
     struct raft_shm_cluster *record = &supervisor->record;
     struct raft_shm_cluster former;
     char state;
+
     /* A table that has a record already was left by a former supervisor. */
     supervisor->is_successor = raft_shm_cluster_read(supervisor->shm, &former);
+
     memset(record, 0, sizeof *record);
     snprintf(record->name, sizeof record->name, "%s", supervisor->spec.name);
     record->has_program = raft_spec_is_foreign(&supervisor->spec);
@@ -97,6 +101,7 @@ static void publish_cluster_record(struct raft_supervisor *supervisor)
     record->election_timeout = supervisor->spec.election_timeout;
     record->heartbeat_interval = supervisor->spec.heartbeat_interval;
     record->edited = supervisor->spec.edited ? 1 : 0;
+
     raft_shm_cluster_write(supervisor->shm, record);
 }
 
@@ -110,6 +115,7 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
     for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
         ids[supervisor->spec.nodes[i].slot] = supervisor->spec.nodes[i].id;
     }
+
     raft_faults_init(&supervisor->faults);
     raft_shm_faults_read(shm, &(uint64_t){0}, &supervisor->faults);
     if (supervisor->faults.next_id == 0) {
@@ -117,6 +123,7 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
     }
     raft_faults_follow(&supervisor->faults, ids);
     raft_shm_faults_write(shm, &supervisor->faults);
+
     raft_breaks_init(&supervisor->breaks);
     raft_shm_breaks_read(shm, &(uint64_t){0}, &supervisor->breaks);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -125,6 +132,7 @@ static void restore_faults_and_breaks(struct raft_supervisor *supervisor)
         }
     }
     raft_shm_breaks_write(shm, &supervisor->breaks);
+
     if (raft_shm_is_frozen(shm)) {
         (void)raft_shm_freeze(shm); /* Repeats the freeze, so that the nodes confirm it again. */
     }
@@ -145,6 +153,7 @@ static enum raft_error mark_nodes_new(const struct raft_supervisor *supervisor, 
             return RAFT_OK;
         }
     }
+
     enum raft_error error = RAFT_OK;
     for (uint32_t i = 0; i < spec->nodes_count && error == RAFT_OK; i++) {
         error = raft_child_mark_new(supervisor, spec->nodes[i].id, message, message_bytes);
@@ -160,9 +169,11 @@ static enum raft_error lock_data(struct raft_supervisor *supervisor, char *messa
     if (error == RAFT_OK) {
         error = raft_running_lock(paths, &supervisor->lock, message, bytes);
     }
+
     if (error == RAFT_OK && raft_running_check_stores(paths, message, bytes) != RAFT_OK) {
         error = RAFT_PERMISSION; /* RAFT_BUSY would mean another supervisor. */
     }
+
     return error;
 }
 
@@ -184,6 +195,7 @@ static enum raft_error lock_run(struct raft_supervisor *supervisor, char *messag
     char path[PATH_MAX];
     enum raft_error error = RAFT_NOT_FOUND;
     snprintf(path, sizeof path, "%.*s/lock", PATH_MAX - 8, paths->run);
+
     for (int i = 0; i < LOCK_TRIES && error == RAFT_NOT_FOUND; i++) {
         error = raft_paths_make_run(paths, message, bytes);
         if (error == RAFT_OK) {
@@ -209,17 +221,20 @@ static enum raft_error choose_run(struct raft_supervisor *supervisor, char *mess
     char wanted[PATH_MAX];
     char table[PATH_MAX];
     enum raft_error error = RAFT_BUSY;
+
     raft_running_find(paths, running);
     snprintf(table, sizeof table, "%.*s/table", PATH_MAX - 8, running->run);
     if (strcmp(running->table, table) == 0) { /* The former table is still in its directory. */
         set_folder_and_parent(paths->run, paths->runs, running->run);
         return lock_run(supervisor, message, bytes);
     }
+
     snprintf(wanted, sizeof wanted, "%s", paths->run);
     for (int i = 0; i < RUN_NAMES_MAX && error == RAFT_BUSY; i++) {
         if (i > 0) {
             snprintf(paths->run, sizeof paths->run, "%.*s+%d", PATH_MAX - 8, wanted, i);
         }
+
         error = lock_run(supervisor, message, bytes);
         snprintf(table, sizeof table, "%.*s/table", PATH_MAX - 8, paths->run);
         if (error == RAFT_OK && may_have_running_nodes(table)) {
@@ -241,9 +256,11 @@ static enum raft_error open_table(struct raft_supervisor *supervisor, char *mess
     char path[PATH_MAX];
     enum raft_error error = RAFT_NOT_FOUND;
     snprintf(path, sizeof path, "%s", running->table);
+
     if (strncmp(path, "/proc/", strlen("/proc/")) == 0) {
         error = raft_shm_open(path, true, &supervisor->shm, message, bytes);
     }
+
     if (error != RAFT_OK) {
         snprintf(path, sizeof path, "%.*s/table", PATH_MAX - 8, supervisor->paths.run);
         error = raft_shm_create(path, supervisor->spec.cluster, &supervisor->shm, message, bytes);
@@ -251,6 +268,7 @@ static enum raft_error open_table(struct raft_supervisor *supervisor, char *mess
     if (error != RAFT_OK) {
         return error;
     }
+
     if (raft_shm_cluster_read(supervisor->shm, &former) &&
         former.supervisor_pid != (uint32_t)getpid() &&
         raft_process_state(former.supervisor_pid, former.supervisor_start_ticks) != 0) {
@@ -258,6 +276,7 @@ static enum raft_error open_table(struct raft_supervisor *supervisor, char *mess
                  former.supervisor_pid);
         return RAFT_BUSY;
     }
+
     if (stat(path, &about) == 0) {
         running->device = (uint64_t)about.st_dev;
         running->inode = (uint64_t)about.st_ino;
@@ -276,8 +295,10 @@ static enum raft_error prepare_clients(const struct raft_supervisor *supervisor,
     if (raft_running_has_nodes(supervisor->shm, NULL)) {
         return RAFT_OK;
     }
+
     raft_paths_clients(&supervisor->paths, path, sizeof path);
     (void)unlink(path); /* It may not be there. */
+
     enum raft_error error = raft_paths_read_key(&supervisor->paths, &keys, message, bytes);
     explicit_bzero(&keys, sizeof keys);
     raft_paths_key(&supervisor->paths, path, sizeof path);
@@ -293,12 +314,14 @@ static enum raft_error open_control(struct raft_supervisor *supervisor, char *me
     char path[PATH_MAX];
     enum raft_error error = RAFT_IO;
     snprintf(running->run, sizeof running->run, "%s", supervisor->paths.run);
+
     for (size_t i = 0; i < 2 && error != RAFT_OK; i++) {
         snprintf(running->sockets, sizeof running->sockets, "%s", folders[i]);
         snprintf(path, sizeof path, "%.*s/ctl", PATH_MAX - 8, folders[i]);
         error = raft_control_server_open(path, raft_request_start, supervisor, &supervisor->server,
                                          message, bytes);
     }
+
     if (error == RAFT_OK) {
         raft_supervisor_link(supervisor, "ctl", true);
     }
@@ -328,11 +351,13 @@ static enum raft_error acquire(struct raft_supervisor *supervisor, char *message
     if (error != RAFT_OK) {
         return error;
     }
+
     supervisor->signals = watch_signals();
     if (supervisor->signals < 0) {
         snprintf(message, bytes, "cannot watch signals: %s", strerror(errno));
         return RAFT_LIMIT;
     }
+
     raft_paths_spec(&supervisor->paths, path, sizeof path);
     error = raft_spec_read(path, &supervisor->spec, message, bytes);
     snprintf(supervisor->spec.name, sizeof supervisor->spec.name, "%s", supervisor->paths.name);
@@ -351,8 +376,10 @@ static enum raft_error acquire(struct raft_supervisor *supervisor, char *message
     if (error != RAFT_OK) {
         return error;
     }
+
     supervisor->watch = watch_data(&supervisor->paths);
     supervisor->run_folder = open(supervisor->paths.run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
     /* systemd-tmpfiles does not clean a folder that is locked. */
     if (supervisor->run_folder >= 0) {
         (void)flock(supervisor->run_folder, LOCK_SH | LOCK_NB);
@@ -387,20 +414,24 @@ void raft_supervisor_follow_rename(struct raft_supervisor *supervisor)
     if (access(paths->data, F_OK) == 0 || !read_path(supervisor->lock, path)) {
         return;
     }
+
     char *name = strrchr(path, '/'); /* The open lock file shows the new path of its folder. */
     if (name == path || strcmp(name, "/lock") != 0) {
         return;
     }
+
     *name = 0;
     fprintf(stderr, "supervisor: %s is now %s\n", paths->data, path);
     if (strcmp(running->sockets, paths->data) == 0) {
         snprintf(running->sockets, sizeof running->sockets, "%s", path);
     }
     set_folder_and_parent(paths->data, paths->datas, path);
+
     if (access(paths->run, F_OK) != 0 && read_path(supervisor->run_folder, path)) {
         set_folder_and_parent(paths->run, paths->runs, path);
         snprintf(running->run, sizeof running->run, "%s", path);
     }
+
     write_running_file(supervisor);
 }
 
@@ -414,6 +445,7 @@ static void remove_run(struct raft_supervisor *supervisor)
             (void)unlinkat(dirfd(files), name, 0); /* rmdir() fails if a file stays. */
         }
     }
+
     rmdir(supervisor->paths.run);
     rmdir(supervisor->paths.runs);
 }
@@ -423,14 +455,17 @@ void raft_supervisor_clean_up(struct raft_supervisor *supervisor)
     const struct raft_paths *paths = &supervisor->paths;
     char path[PATH_MAX];
     raft_supervisor_follow_rename(supervisor);
+
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         raft_paths_node_socket(paths, supervisor->children[i].id, path, sizeof path);
         unlink(path);
     }
     raft_paths_control(paths, path, sizeof path);
     unlink(path);
+
     remove_run(supervisor);
     raft_running_forget(paths);
+
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         raft_ports_release(&supervisor->children[i]); /* The next supervisor may start now. */
     }
@@ -447,6 +482,7 @@ static void undo_set_up(struct raft_supervisor *supervisor)
         snprintf(path, sizeof path, "%.*s/ctl", PATH_MAX - 8, supervisor->paths.run);
         unlink(path);
     }
+
     if (supervisor->run_lock >= 0) {
         snprintf(path, sizeof path, "%.*s/lock", PATH_MAX - 8, supervisor->paths.run);
         unlink(path);
@@ -461,7 +497,9 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
     supervisor->run_lock = -1;
     supervisor->run_folder = -1;
     supervisor->watch = -1;
+
     (void)!chdir("/"); /* So that the file system can be unmounted. */
+
     enum raft_error error = acquire(supervisor, message, bytes);
     if (error == RAFT_OK) {
         start_clock(supervisor);
@@ -469,6 +507,7 @@ enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char 
         restore_faults_and_breaks(supervisor);
         error = mark_nodes_new(supervisor, message, bytes);
     }
+
     if (error == RAFT_OK) {
         write_running_file(supervisor);
     } else if (supervisor->lock >= 0) {

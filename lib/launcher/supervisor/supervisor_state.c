@@ -35,6 +35,8 @@ void raft_child_keep_verdict(const struct raft_supervisor *supervisor,
                              const struct raft_child *child)
 {
     struct raft_shm_node record;
+
+    /* After kill -9 of the supervisor the exit code is unknown, but the node's record has it. */
     if (child->state == RAFT_SHM_PROCESS_DOWN &&
         (child->exit_code == RAFT_SHM_EXIT_INVARIANT ||
          (raft_child_read(supervisor, child, &record) &&
@@ -73,10 +75,12 @@ uint64_t raft_supervisor_report(struct raft_supervisor *supervisor,
 {
     struct raft_shm_event with_text = *event;
     char text[RAFT_SHM_DETAIL];
+
     va_list arguments;
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
+
     raft_shm_event_set_text(&with_text, text);
     return raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &with_text);
 }
@@ -103,6 +107,7 @@ void raft_supervisor_link(const struct raft_supervisor *supervisor, const char *
     if (strcmp(in_run, in_sockets) == 0) {
         return;
     }
+
     bool is_real_in_run = !is_ours && lstat(in_run, &status) == 0 && S_ISSOCK(status.st_mode);
     const char *link_path = is_real_in_run ? in_sockets : in_run;
     (void)unlink(link_path); /* It may not be there. */

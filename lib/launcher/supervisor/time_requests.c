@@ -51,12 +51,14 @@ static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, ui
                    .former_slots = former}};
     event.freeze.was_running = !is_frozen && !raft_shm_is_frozen(supervisor->shm);
     event.data.change = is_frozen ? RAFT_SHM_CHANGE_FROZEN : RAFT_SHM_CHANGE_THAWED;
+
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         if ((slots >> child->slot & 1) != 0) {
             event.data.nodes.ids[event.data.nodes.nodes_count++] = child->id;
         }
     }
+
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
@@ -86,6 +88,7 @@ static bool freeze(struct raft_supervisor *supervisor, uint64_t slots)
     if (slots != 0) {
         raft_shm_freeze_slots(supervisor->shm, former | slots);
     }
+
     if (is_new) {
         report_freeze(supervisor, true, slots, former);
     }
@@ -102,11 +105,14 @@ static bool thaw(struct raft_supervisor *supervisor, uint64_t slots)
     if (!is_frozen && staying == frozen_slots) {
         return false;
     }
+
     report_freeze(supervisor, false, slots, frozen_slots);
     raft_time_note_edits(supervisor); /* The mark is on disk before an edited node goes on. */
+
     if (is_frozen) {
         raft_supervisor_end_once_breaks(supervisor);
     }
+
     raft_shm_freeze_slots(shm, staying);
     raft_shm_thaw(shm);
     return true;
@@ -122,11 +128,13 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     if (error != NULL) {
         return error;
     }
+
     if (!is_freeze && slots != 0 && raft_shm_is_frozen(supervisor->shm)) {
         return raft_control_fail("thaw", EXIT_FALSE,
                                  "the whole cluster is frozen; raftctl thaw "
                                  "without a node lets it go on");
     }
+
     request->seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         request->slots |= UINT64_C(1) << supervisor->children[i].slot;
@@ -134,6 +142,7 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     if (slots != 0) {
         request->slots = slots;
     }
+
     request->began = raft_clock_ns();
     bool is_changed = is_freeze ? freeze(supervisor, slots) : thaw(supervisor, slots);
     request->already = is_changed ? 0 : request->slots;
@@ -176,11 +185,13 @@ static uint32_t count_done(struct raft_supervisor *supervisor,
         if ((request->slots >> child->slot & 1) == 0 || child->state != RAFT_SHM_PROCESS_UP) {
             continue;
         }
+
         bool is_freeze = request->goal == RAFT_GOAL_PARKED;
         if (is_freeze ? is_parked(supervisor, child) : has_gone_on(supervisor, child)) {
             count++;
             continue;
         }
+
         raft_child_poll(supervisor, child); /* If it is adopted, a pause sends no SIGCHLD. */
         if (child->state == RAFT_SHM_PROCESS_UP) {
             raft_text_append(late, RAFT_CHILD_TEXT, "%sn%u", late[0] != 0 ? ", " : "", child->id);
@@ -230,11 +241,13 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
     const char *late_text =
         is_freeze ? "still works on an input (a slow disk?); the clock stands all the same"
                   : "has not gone on, though time does";
+
     char late[RAFT_CHILD_TEXT];
     uint32_t count = count_done(supervisor, request, late);
     if (late[0] != 0 && !is_overtaken && raft_clock_ms() < request->deadline) {
         return NULL;
     }
+
     struct raft_json *answer;
     if (late[0] == 0) {
         answer = raft_control_ok(request->seq);
@@ -247,12 +260,15 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
     if (late[0] != 0) {
         raft_json_add_count(answer, "seq", request->seq);
     }
+
     raft_json_add_bool(answer, "already", request->already != 0);
     raft_json_add_integer(answer, is_freeze ? "parked" : "thawed", count);
+
     uint64_t total = raft_clock_ns() - request->began;
     uint64_t parking = is_freeze ? measure_parking_ns(supervisor, request) : total;
     raft_json_add_count(answer, "us", parking / 1000);
     raft_json_add_count(answer, "answered_us", total / 1000);
+
     raft_json_add(answer, "nodes", render_nodes(supervisor, request));
     return answer;
 }
@@ -267,6 +283,7 @@ static void mark_edited(struct raft_supervisor *supervisor, raft_id id)
     if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
         return; /* The next poll retries. */
     }
+
     supervisor->record.edited = 1;
     raft_shm_cluster_write(supervisor->shm, &supervisor->record);
     raft_supervisor_report(supervisor, &event, "n%u was edited by hand: the cluster stays marked",
@@ -292,9 +309,12 @@ struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
                                     const struct raft_json *json)
 {
     (void)request;
+
+    /* A faster clock would leave a real machine too little time for an election timeout. */
     uint64_t timeout = supervisor->spec.election_timeout;
     int64_t ppm_max = timeout > TIMEOUT_MIN_US ? (int64_t)(timeout * PPM / TIMEOUT_MIN_US) : PPM;
     int64_t permille_max = ppm_max / 1000;
+
     int64_t ppm = raft_json_integer(json, "ppm", -1);
     if (ppm < PPM_MIN || ppm > ppm_max) {
         return raft_control_fail(
@@ -303,9 +323,11 @@ struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
             "freeze stops time",
             (double)ppm / PPM, (double)permille_max / 1000, (double)timeout / 1000);
     }
+
     struct raft_json *answer = raft_control_ok(raft_supervisor_report_command(supervisor, json));
     raft_json_add_count(answer, "former", raft_shm_rate(supervisor->shm));
     raft_json_add_integer(answer, "ppm", ppm);
+
     raft_shm_set_rate(supervisor->shm, (uint64_t)ppm);
     raft_members_announce(supervisor); /* They set their timers anew. */
     return answer;
