@@ -42,6 +42,7 @@ static void forget_requests(struct raft_facts *facts)
         raft_program_requests_finish(&facts->peers[i].sent);
         facts->peers[i].is_waiting = false;
     }
+
     facts->open_bytes = 0;
 }
 
@@ -106,6 +107,7 @@ void raft_facts_set_term(struct raft_facts *facts, raft_term term, enum raft_rol
         peer->match = peer->next = peer->acked = peer->refused = 0;
         peer->heard = 0;
     }
+
     NOTIFY(facts, term, from, term);
     facts->leader = 0;
     raft_facts_set_role(facts, role);
@@ -128,6 +130,7 @@ static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote,
     if (term == 0 || term < promised->term || is_repeated) {
         return;
     }
+
     if (is_new) {
         *promised = (struct raft_program_promise){.term = term};
     }
@@ -135,6 +138,7 @@ static void note_promise(struct raft_facts *facts, raft_term term, raft_id vote,
         promised->vote = vote;
     }
     promised->last = MAX(promised->last, acked);
+
     NOTIFY(facts, promise, promised->term, promised->vote, promised->last);
 }
 
@@ -143,16 +147,22 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 {
     facts->now = now;
     facts->timing.reset_at = now;
+
     forget_requests(facts);
     if (promised->term > facts->promised.term) {
         facts->promised = *promised;
     }
+
     raft_rules_restart(facts);
+
     if (facts->role == RAFT_ROLE_LEADER) { /* It may have sent entries that it had not stored. */
         facts->claimed_last = MAX(facts->claimed_last, raft_program_log_last(&facts->log));
     }
+
     facts->commit = 0;
     facts->is_commit_doubted = false;
+
+    /* A restarted node is a follower and knows no leader. */
     raft_facts_raise_term(facts, promised->term, RAFT_ROLE_FOLLOWER);
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = 0;
@@ -161,11 +171,14 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
         facts->reported.term = facts->term;
         NOTIFY(facts, leader, 0, 0); /* Its term is not known: it may be above the promised one. */
     }
+
     facts->vote = facts->promised.term == facts->term ? facts->promised.vote : 0;
+
     /* facts->votes is kept: a program may store the votes that it has received, or its role. */
     facts->assumed_last = facts->promised.last;
     facts->known = 0;
     facts->vote_term = 0;
+
     facts->term_seq = UINT64_MAX;
     facts->unanswered_at = 0;
     facts->may_campaign = false;
@@ -180,14 +193,18 @@ static void on_vote_request(struct raft_facts *facts, const struct raft_program_
     const struct raft_message *meaning = &message->meaning;
     bool is_undecided = facts->role != RAFT_ROLE_LEADER && facts->vote == 0 && facts->leader == 0;
     bool is_new = meaning->term > facts->term || (meaning->term == facts->term && is_undecided);
+
     if (meaning->vote.pre) {
         return;
     }
+
     raft_rules_judge_campaign(facts, message);
+
     /* The program may be known as a candidate of this term already. */
     if (is_new && (meaning->term > facts->term || facts->role != RAFT_ROLE_CANDIDATE)) {
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, meaning->term, 0);
     }
+
     /* With fields that we cannot read (unread_hash), the first request may have been a pre-vote,
      * and the log may have changed since. */
     bool may_follow_pre = message->unread_hash != 0 && meaning->term == facts->term &&
@@ -197,6 +214,7 @@ static void on_vote_request(struct raft_facts *facts, const struct raft_program_
         raft_facts_take_claim(
             facts, (struct raft_last){meaning->vote.last_index, meaning->vote.last_term});
     }
+
     if (is_new) {
         raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_CANDIDATE);
         raft_facts_set_role(facts, RAFT_ROLE_CANDIDATE);
@@ -212,15 +230,18 @@ static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiv
     if (vote != 0) {
         facts->vote = vote;
     }
+
     facts->votes |= raft_facts_bit(facts, facts->options.self);
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     bool is_count_unknown =
         votes <= facts->options.config.count / 2 &&
         (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
+
     /* If no election was seen, the trace names the receiver of the first append as its peer. */
     raft_id shown_peer = is_count_unknown && vote == 0 ? receiver : 0;
     uint32_t shown_votes = is_count_unknown ? 0 : votes; /* 0 = unknown */
     NOTIFY(facts, trace, RAFT_TRACE_WON, shown_peer, shown_votes, facts->options.config.count);
+
     enum raft_role from = facts->role;
     facts->role = RAFT_ROLE_LEADER;
     NOTIFY(facts, role, from, RAFT_ROLE_LEADER, facts->term);
@@ -235,40 +256,52 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append *append = &meaning->append;
     bool is_new_leader = meaning->term > facts->term || facts->role != RAFT_ROLE_LEADER;
+
     raft_facts_note_carried(facts, append, is_snapshot);
+
     if (meaning->term < facts->term) {
         return; /* It was printed late, or the program has not noticed the new term. */
     }
+
     if (is_snapshot && append->commit > facts->commit) { /* Its index is only a lower bound. */
         bool is_beyond_log = append->prev_index > raft_program_log_last(&facts->log);
         facts->known &= ~(uint32_t)(RAFT_KNOWN_COMMIT | (is_beyond_log ? RAFT_KNOWN_LOG : 0));
     }
+
     /* The program may never have asked for votes in this term, so the last seen role is kept. */
     raft_facts_raise_term(facts, meaning->term, facts->role);
     bool voted_for_other = facts->vote != 0 && facts->vote != facts->options.self;
     bool has_own_vote = facts->rules.campaign == meaning->term && !voted_for_other;
     raft_id vote = has_own_vote ? facts->options.self : 0;
+
     /* If no request for votes showed the end of its log, uncommitted entries may have changed. */
     if (is_new_leader && facts->shown_last != meaning->term) {
         struct raft_last certain = {MAX(facts->committed, facts->log.base), 0};
         (void)raft_program_log_term(&facts->log, certain.index, &certain.term);
         raft_facts_take_last(facts, certain);
     }
+
     if (raft_facts_has_prev(message->missing)) {
         raft_facts_take_entries(facts, (struct raft_last){append->prev_index, append->prev_term},
                                 append->entries, append->count);
     }
+
     if (is_new_leader) {
         become_leader(facts, vote, peer->id);
     }
+
     /* The own vote counts as promised only here: a candidate may ask before it has stored it. */
     note_promise(facts, meaning->term, vote, 0);
+
     if (append->prev_index < peer->refused) {
         peer->refused = 0; /* sent again */
     }
+
     raft_rules_judge_append(facts, message, is_new_leader);
+
     /* A new leader shows a lower commit index than we have concluded. */
     facts->is_commit_doubted |= is_new_leader && append->commit < facts->commit;
+
     raft_facts_note_known(facts, whole, NULL); /* for the observers of the commit */
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);
@@ -284,16 +317,19 @@ static void on_vote_reply(struct raft_facts *facts, const struct raft_program_me
         raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
         return;
     }
+
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
     raft_term term = request->term;
     if (meaning->vote_reply.granted && meaning->term <= term) {
         if (!raft_rules_judge_vote(facts, message, request)) {
             return;
         }
+
         raft_facts_raise_term(facts, term, RAFT_ROLE_FOLLOWER);
         if (term == facts->term) {
             facts->vote = meaning->to;
         }
+
         facts->vote_term = MAX(facts->vote_term, term);
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_GRANTED, meaning->to, term, 0);
         if (request->unread_hash == 0) { /* Else it may be a pre-vote. */
@@ -332,11 +368,14 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
     } else if (match == request->last.index) { /* Only the end of the entries is known. */
         raft_facts_take_entries(facts, request->last, NULL, 0);
     }
+
     raft_facts_note_known(facts, facts->present, request); /* for the observers of the commit */
     raft_facts_follow_commit(facts, request->commit, match);
+
     const struct raft_program_had *had = &facts->rules.had;
     note_promise(facts, request->term, 0, had->term == request->term ? had->last.index : 0);
     raft_rules_note_kept(facts, request);
+
     facts->open_bytes -= request->bytes;
     raft_program_request_free_entries(request);
 }
@@ -349,10 +388,13 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
     struct raft_program_rules *rules = &facts->rules;
     raft_term term = request->term;
     bool may_be_printed_late = request->seq < facts->term_seq;
+
+    /* These cases are no return to a lower term, or one that must not be excused. */
     if (may_be_printed_late || rules->is_exact || facts->role == RAFT_ROLE_LEADER ||
         term < MAX(rules->had.term, rules->restart_term)) {
         return;
     }
+
     /* Without reply_to, it may be a late answer to an earlier request. Those do not go on. */
     if (facts->late_until == 0) {
         facts->late_until = facts->now + RAFT_FACTS_ANSWER_US;
@@ -360,6 +402,7 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
     if (facts->present->reply_to < 0 && facts->now <= facts->late_until) {
         return;
     }
+
     if (facts->went_back[0] == '\0') {
         raft_text_format(facts->went_back, sizeof facts->went_back,
                          "n%u showed term %" PRIu64 " in a message, and then accepted an "
@@ -367,10 +410,12 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
                          "was the term of a pre-vote without a flag",
                          facts->options.self, facts->term, term);
     }
+
     /* It may still win its election, with votes that are not counted and with another log. */
     if (rules->campaign > term) {
         rules->unread_term = rules->campaign;
     }
+
     rules->campaign_last = 0;
     facts->shown_last = MIN(facts->shown_last, term);
     raft_facts_set_term(facts, term, RAFT_ROLE_FOLLOWER);
@@ -385,9 +430,11 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
+
     if (request == NULL) {
         return;
     }
+
     /* The result says something about the log, except in three cases: it is missing; it is for a
      * snapshot, which may not be installed yet; or it only refuses an old term. */
     bool is_reliable = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
@@ -401,14 +448,18 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
         }
         raft_rules_judge_reply(facts, message, request);
     }
+
     if (request->term != facts->term) {
         return;
     }
+
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = meaning->to;
     facts->may_campaign = false;
+
     /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
+
     /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
      * appended". That does not count as a refusal. Only acknowledgements of this process reveal
      * such a program: the entries of an earlier one may be lost. */
@@ -424,20 +475,25 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
         raft_facts_follow_commit(facts, request->commit, 0);
         is_reliable = false;
     }
+
+    /* The reply shows that the program follows this leader, but not whether their logs match. */
     if (!is_reliable || (is_heartbeat && reply->ok && raft_facts_never_got(facts, request->prev))) {
         facts->following = RAFT_SUBSTATE_JOINED;
         bool may_commit = request->is_snapshot || acked > facts->commit;
         facts->is_commit_doubted |= may_commit && request->commit > facts->commit;
         return;
     }
+
     facts->following = reply->ok ? RAFT_SUBSTATE_SYNCED : RAFT_SUBSTATE_OUT_OF_SYNC;
     if (reply->ok) {
         accept_entries(facts, request, reply->index);
         return;
     }
+
     /* It may have taken the commit index before it refused. */
     facts->is_commit_doubted |=
         request->prev.index <= acked && request->commit > facts->commit && acked > facts->commit;
+
     if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index, RAFT_UNREAD);
     }
@@ -451,31 +507,38 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     struct raft_program_peer *peer = raft_facts_peer(facts, message->to);
     struct raft_program_request *request = NULL;
     bool is_snapshot = message != whole; /* Only a snapshot is copied. */
+
     facts->now = now;
     facts->seq++;
+
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         facts->rules.asked_term = MAX(facts->rules.asked_term, meaning->term);
         facts->rules.asked |= raft_facts_bit(facts, message->to);
     }
+
     if (message->from != facts->options.self || peer == NULL) {
         return;
     }
+
     facts->unanswered_at = 0;
     if (meaning->type == 0) { /* It is not understood. */
         raft_facts_note_unknown(facts, message);
         raft_rules_note_unknown(facts, message, &peer->received);
         return;
     }
+
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
         raft_program_requests_add(&peer->sent, message, facts->seq)->is_snapshot = is_snapshot;
     } else {
         request = raft_program_requests_find(&peer->received, message);
         raft_facts_complete_reply(facts, message, request);
     }
+
     facts->present = message;
     raft_facts_measure_timing(facts, meaning);
     raft_facts_note_start(facts, message, request);
     raft_rules_sent(facts, message, request);
+
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         on_vote_request(facts, message);
     } else if (meaning->type == RAFT_MESSAGE_APPEND) {
@@ -486,13 +549,16 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         peer->is_waiting = false;
         on_append_reply(facts, message, request);
     }
+
     facts->present = NULL;
     raft_facts_note_known(facts, whole, request);
     raft_facts_report_leader(facts);
+
     struct raft_message shown = raft_program_shown(whole);
     if (shown.type == RAFT_MESSAGE_APPEND_REPLY && shown.append_reply.ok && request == NULL &&
         shown.append_reply.index == 0) {
         shown.append_reply.hint_term = RAFT_UNREAD; /* means "result unknown" (raft/known.h) */
     }
+
     NOTIFY(facts, message, true, &shown);
 }

@@ -26,9 +26,11 @@ static void truncate_log(struct raft_facts *facts, raft_index first, raft_term t
 {
     raft_index last = raft_program_log_last(&facts->log);
     raft_rules_judge_replace(facts, first, term);
+
     facts->is_commit_doubted |= first <= facts->commit;
     facts->claimed_last = 0;
     raft_program_log_truncate(&facts->log, first);
+
     /* facts->present is the message that the program is sending. If that is an append, there is no
      * trace: a leader may keep its entry, and only send it with another term. */
     bool sends_append =
@@ -36,6 +38,7 @@ static void truncate_log(struct raft_facts *facts, raft_index first, raft_term t
     if (!sends_append) {
         NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
     }
+
     NOTIFY(facts, truncated, first);
 }
 
@@ -57,6 +60,7 @@ static void ensure_entry(struct raft_facts *facts, struct raft_last prev)
     struct raft_program_log *log = &facts->log;
     raft_index last = raft_program_log_last(log);
     raft_term term;
+
     if (last == 0 && prev.term == 0 && prev.index <= RAFT_PROGRAM_EMPTY_ENTRIES) {
         /* Many programs begin their log with empty entries of term 0. */
         for (raft_index i = 1; i <= prev.index; i++) {
@@ -74,10 +78,12 @@ void raft_facts_take_entries(struct raft_facts *facts, struct raft_last prev,
                              const struct raft_entry *entries, uint32_t count)
 {
     struct raft_program_log *log = &facts->log;
+
     /* A claim is settled once the entries reach it. */
     if (prev.index + count >= facts->claimed_last) {
         facts->claimed_last = 0;
     }
+
     ensure_entry(facts, prev);
     for (uint32_t i = 0; i < count; i++) {
         raft_term term;
@@ -98,8 +104,10 @@ void raft_facts_take_last(struct raft_facts *facts, struct raft_last last)
 {
     struct raft_program_log *log = &facts->log;
     facts->assumed_last = 0;
+
     raft_rules_judge_replace(facts, last.index, last.term);
     facts->rules.success.is_log_unsure = false;
+
     ensure_entry(facts, last);
     if (last.index < log->base) {
         skip_to(facts, last);
@@ -114,16 +122,19 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
     raft_index seen_last = raft_program_log_last(&facts->log);
     bool is_unconfirmed = last.index > seen_last || last.index == facts->claimed_last;
     facts->claimed_last = is_unconfirmed ? last.index : 0;
+
     const struct raft_entry *newest = raft_program_log_at(&facts->log, seen_last);
     /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
     bool may_be_replaced =
         newest != NULL && seen_last > facts->committed && newest->term != last.term;
+
     if (last.index <= seen_last) {
         raft_facts_take_last(facts, last);
     } else if (last.index - 1 > seen_last || may_be_replaced) {
         /* The claim may be a length, so only the entry before it certainly exists. */
         skip_to(facts, (struct raft_last){last.index - 1, 0});
     }
+
     facts->assumed_last = 0;
 }
 
@@ -132,9 +143,12 @@ void raft_facts_note_carried(struct raft_facts *facts, const struct raft_append 
 {
     raft_index prev = is_snapshot ? 0 : append->prev_index;
     raft_index last = is_snapshot ? UINT64_MAX : prev + append->count;
+
+    /* A heartbeat, or entries that were seen before, bring nothing new. */
     if (last == prev || last <= facts->carried.gapless) {
         return;
     }
+
     facts->carried.last = MAX(facts->carried.last, last);
     bool has_gap = prev > facts->carried.gapless && prev > raft_program_log_last(&facts->log) &&
                    append->prev_term != 0;
@@ -157,6 +171,7 @@ void raft_facts_note_start(struct raft_facts *facts, const struct raft_program_m
                            const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
+
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         facts->began_empty |= !meaning->vote.pre && raft_facts_has_last(message->missing) &&
                               meaning->vote.last_term == 0 && meaning->vote.last_index <= 1;
@@ -176,6 +191,8 @@ bool raft_facts_never_got(const struct raft_facts *facts, struct raft_last entry
     bool has_seen_all = facts->began_empty && rules->process == 1 && rules->restart_term == 0 &&
                         !rules->is_exact && !rules->has_unread_replication &&
                         !rules->has_unread_commit;
+
+    /* Only a complete history of its messages can show that an entry has never come. */
     return has_seen_all && entry.term != 0 && entry.index > facts->carried.gapless &&
            entry.index > raft_program_log_last(&facts->log);
 }
@@ -203,27 +220,33 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
 {
     raft_index last = raft_program_log_last(&facts->log);
     raft_index former = facts->commit;
+
     if (commit > former && has_later_leader(facts)) {
         facts->is_commit_doubted = true;
         return;
     }
+
     commit = MIN(commit, last);
+
     /* The doubt ends if the new commit index reaches the former one. It begins if the log ends
      * below the former one. */
     facts->is_commit_doubted = commit < former && (facts->is_commit_doubted || last < former);
     if (commit <= former) {
         return;
     }
+
     NOTIFY(facts, trace, RAFT_TRACE_COMMITTED, 0, commit, 0);
     raft_index done = facts->committed > facts->log.base ? facts->committed : facts->log.base;
     if (commit > facts->committed) {
         NOTIFY(facts, committed, facts->committed, commit);
         facts->committed = commit;
     }
+
     facts->commit = commit;
     for (raft_index i = done + 1; i <= commit; i++) {
         apply(facts, raft_program_log_at(&facts->log, i));
     }
+
     NOTIFY(facts, commit, commit, commit);
 }
 
@@ -234,14 +257,17 @@ struct raft_program_message *raft_facts_as_append(struct raft_program_message *m
     if (message->meaning.type != RAFT_MESSAGE_SNAPSHOT) {
         return message;
     }
+
     *copy = *message;
     copy->meaning.type = RAFT_MESSAGE_APPEND;
     copy->meaning.append = (struct raft_append){
         .prev_index = snapshot->index, .prev_term = snapshot->term, .commit = snapshot->index};
+
     bool is_incomplete = message->missing != 0; /* Then it shows nothing about the log. */
     if (is_incomplete) {
         copy->missing |= RAFT_PROGRAM_BIT(PREV_LOG_INDEX);
     }
+
     copy->missing |= RAFT_PROGRAM_BIT(LEADER_COMMIT); /* Only a lower bound is known. */
     return copy;
 }

@@ -22,12 +22,15 @@ static void follow_without_reply(struct raft_facts *facts, const struct raft_mes
     if (facts->leader == 0) {
         facts->following = RAFT_SUBSTATE_JOINED;
     }
+
     facts->may_campaign = false;
     facts->leader = meaning->from;
     raft_facts_report_leader(facts);
+
     if (!facts->accepts_heartbeats) { /* No reply will show that it took this commit index. */
         raft_facts_follow_commit(facts, meaning->append.commit, 0);
     }
+
     if (facts->following == RAFT_SUBSTATE_SYNCED && meaning->append.commit > facts->commit &&
         meaning->append.commit <= raft_program_log_last(&facts->log)) {
         facts->is_commit_doubted = true; /* Its commit index may have risen unseen. */
@@ -39,23 +42,30 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
 {
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_requests *received = &peer->received;
+
     if (received->count >= RAFT_PROGRAM_REQUESTS) { /* The oldest one is forgotten. */
         facts->open_bytes -= received->list[received->count % RAFT_PROGRAM_REQUESTS].bytes;
     }
+
     struct raft_program_request *request = raft_program_requests_add(received, message, facts->seq);
     request->is_snapshot = is_snapshot;
+
     if (meaning->type != RAFT_MESSAGE_APPEND) {
         return;
     }
+
+    /* A wrong program may cut its log at this older snapshot. report_lost() names it then. */
     struct raft_program_had *had = &facts->rules.had;
     if (is_snapshot && request->term == had->term && request->prev.index < had->last.index) {
         had->snapshot = request->prev.index;
         had->snapshot_id = request->id;
     }
+
     if (is_snapshot || message->may_have_snapshot) {
         facts->rules.covered = MAX(facts->rules.covered, meaning->append.commit);
     }
     raft_facts_note_carried(facts, &meaning->append, is_snapshot || message->may_have_snapshot);
+
     if (meaning->term >= facts->term) {
         const struct raft_append *append = &meaning->append;
         bool has_new_entries = append->count > 0 && append->prev_index + append->count >
@@ -65,12 +75,15 @@ static void receive_request(struct raft_facts *facts, const struct raft_program_
         }
         facts->heard = facts->now;
     }
+
     raft_rules_note_leader(facts, peer, meaning->term);
+
     bool lacks_last_reply = peer->is_waiting;
     if (meaning->term == facts->term && facts->role == RAFT_ROLE_FOLLOWER && lacks_last_reply) {
         follow_without_reply(facts, meaning);
     }
     peer->is_waiting = true;
+
     if (facts->open_bytes < OPEN_BYTES_MAX) {
         raft_program_request_keep(request, &meaning->append);
         facts->open_bytes += request->bytes;
@@ -82,17 +95,21 @@ static void receive_vote_reply(struct raft_facts *facts, const struct raft_progr
 {
     const struct raft_message *meaning = &message->meaning;
     raft_term term = request == NULL ? meaning->term : request->term;
+
     if (meaning->vote_reply.pre || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
         return;
     }
+
     if (!meaning->vote_reply.granted) {
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_DENIED, meaning->from,
                raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM) ? 0 : meaning->term, 0);
         return;
     }
+
     if (term != facts->term && meaning->term != facts->term) { /* a vote of another term */
         return;
     }
+
     facts->votes |= raft_facts_bit(facts, meaning->from);
     if (facts->role == RAFT_ROLE_CANDIDATE) {
         NOTIFY(facts, trace, RAFT_TRACE_VOTE_RECEIVED, meaning->from,
@@ -113,10 +130,12 @@ static void receive_append_reply(struct raft_facts *facts,
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
+
     if (request == NULL || raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) ||
         request->term != facts->term) {
         return;
     }
+
     if (reply->ok && meaning->term > facts->term) {
         claimed = reply->index; /* A higher term acknowledges nothing, but a leader may count it. */
     } else if (reply->ok) {
@@ -130,6 +149,7 @@ static void receive_append_reply(struct raft_facts *facts,
         }
         NOTIFY(facts, trace, RAFT_TRACE_APPEND_DENIED, meaning->from, reply->index, RAFT_UNREAD);
     }
+
     claimed = MAX(claimed, message->claimed); /* the highest number in a field that was not read */
     peer->acked = MAX(peer->acked, MAX(claimed, peer->match));
     raft_rules_acknowledged(facts);
@@ -142,43 +162,54 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     struct raft_program_message *message = raft_facts_as_append(original, &snapshot_as_append);
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_peer *peer = raft_facts_peer(facts, message->from);
+
     facts->now = now;
     facts->seq++;
+
     if (message->to != facts->options.self || peer == NULL) {
         return;
     }
+
     if (meaning->type == 0) { /* It is not understood as a message of Raft. */
         bool answers_append =
             raft_program_requests_type(&peer->sent, message->reply_to) == RAFT_MESSAGE_APPEND;
         if (answers_append) {
             peer->heard = now;
         }
+
         raft_program_requests_note_unknown(&peer->received, message);
         raft_rules_note_unknown(facts, message, &peer->sent);
         return;
     }
+
     if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_APPEND) {
         raft_facts_measure_timing(facts, meaning);
         bool is_snapshot = message != original;
         receive_request(facts, message, peer, is_snapshot);
         raft_rules_received(facts, message, NULL);
+
         const struct raft_message shown = raft_program_shown(original);
         NOTIFY(facts, message, false, &shown);
         return;
     }
+
     /* It is a reply. Saves its index, which raft_facts_complete_reply() overwrites. */
     raft_index claimed =
         meaning->type == RAFT_MESSAGE_APPEND_REPLY ? meaning->append_reply.index : 0;
     const struct raft_program_request *request = raft_program_requests_find(&peer->sent, message);
+
     /* A node of a later term does not follow this one. */
     bool is_follower = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term <= facts->term;
     if (is_follower) {
         peer->heard = now;
     }
+
     raft_facts_complete_reply(facts, message, request);
     raft_rules_received(facts, message, request);
+
     const struct raft_message shown = raft_program_shown(message);
     NOTIFY(facts, message, false, &shown);
+
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         receive_vote_reply(facts, message, request);
     } else {

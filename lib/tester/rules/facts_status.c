@@ -21,12 +21,15 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
     const uint32_t state_fields = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM |
                                   RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
     const struct raft_message *meaning = &message->meaning;
+
     if (request == NULL && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
         return false;
     }
+
     if (facts->term_seq == UINT64_MAX && meaning->term != 0 && meaning->term < facts->term) {
         return false; /* facts->term is that of an earlier process. */
     }
+
     /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
     bool hides_term =
         meaning->term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
@@ -38,6 +41,7 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
         facts->known &= ~state_fields;
         return false;
     }
+
     /* A term of 0 may be real, or a field that the program does not fill in. It is believed only of
      * a leader that has asked for votes and has received no append (appends_seq 0). */
     bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
@@ -45,6 +49,7 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
     if (request != NULL || meaning->term != 0 || leads_first) {
         facts->known |= state_fields;
     }
+
     return true;
 }
 
@@ -56,16 +61,20 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     const struct raft_message *meaning = &message->meaning;
     bool is_ack = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok;
     bool is_accepted = is_ack && request != NULL && !request->is_snapshot;
+
     if (is_ack && request == NULL) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_LOG; /* It has stored entries that are not known. */
     }
+
     if (!note_state_known(facts, message, request)) {
         return;
     }
+
     raft_term term = is_accepted ? request->term : meaning->term;
     if ((meaning->type != RAFT_MESSAGE_APPEND && !is_accepted) || term != facts->term) {
         return;
     }
+
     /* The mask of the fields that this append lacks. */
     uint32_t missing = request != NULL ? request->missing : message->missing;
     bool has_entries =
@@ -98,9 +107,11 @@ static enum raft_substate find_substate(const struct raft_facts *facts)
     if (facts->role == RAFT_ROLE_LEADER) {
         return RAFT_SUBSTATE_SENT_HEARTBEAT;
     }
+
     if (facts->role == RAFT_ROLE_CANDIDATE) {
         return facts->asks_pre_votes ? RAFT_SUBSTATE_PRE_VOTE : RAFT_SUBSTATE_VOTING;
     }
+
     return facts->leader == 0 ? RAFT_SUBSTATE_STARTING : facts->following;
 }
 
@@ -140,6 +151,7 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     bool has_unseen_end = facts->claimed_last != 0 || facts->assumed_last > last;
     bool knows_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
     bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
+
     uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
     if (knows_log && facts->log.base == 0) {
         unknown &= ~(uint32_t)RAFT_KNOWN_FIRST;
@@ -150,28 +162,34 @@ static uint32_t find_unknown(const struct raft_facts *facts)
     if (!knows_log) {
         unknown |= RAFT_KNOWN_LOG;
     }
+
     if (facts->is_commit_doubted || facts->commit > last) {
         unknown |= RAFT_KNOWN_COMMIT;
     }
+
     /* An earlier process may have given a vote, and this one may have kept or lost it. */
     bool is_earlier_term = facts->term == rules->restart_term || facts->term_seq == UINT64_MAX;
     bool may_have_voted = facts->term != facts->vote_term && is_earlier_term;
     if (rules->has_unread_votes || may_have_voted) {
         unknown |= RAFT_KNOWN_VOTE;
     }
+
     /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
     if (rules->has_unread_replication && !has_appends) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
     }
+
     if (facts->may_campaign && facts->role == RAFT_ROLE_FOLLOWER) {
         unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER | RAFT_KNOWN_VOTE;
     }
+
     /* A program need not answer heartbeats, but it must answer new entries. */
     raft_time patience = MAX(RAFT_FACTS_ANSWER_US, 2 * facts->options.election_timeout);
     if (facts->role == RAFT_ROLE_FOLLOWER && !rules->is_exact && facts->unanswered_at != 0 &&
         facts->now > facts->unanswered_at + patience) {
         unknown |= RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
     }
+
     return unknown;
 }
 
@@ -194,7 +212,9 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
 {
     const struct raft_program_log *log = &facts->log;
     raft_index last = raft_program_log_last(log);
+
     memset(status, 0, sizeof *status);
+
     struct raft_status *core = &status->core;
     core->id = facts->options.self;
     core->role = facts->role;
@@ -202,19 +222,23 @@ void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *
     core->term = facts->term;
     core->vote = facts->rules.has_unread_votes ? 0 : facts->vote; /* see view/checks.h */
     core->leader = facts->leader;
+
     core->commit = facts->commit;
     core->first = log->base + 1;
     core->last = last > facts->assumed_last ? last : facts->assumed_last;
     core->durable = core->last;
     (void)raft_program_log_term(log, core->last, &core->last_term);
+
     core->heard = facts->role == RAFT_ROLE_LEADER ? facts->now : facts->heard;
     core->votes_granted = core->substate == RAFT_SUBSTATE_PRE_VOTE ? 0 : facts->votes;
     core->votes = (uint32_t)__builtin_popcountll(core->votes_granted);
+
     core->config = facts->options.config;
     core->config_committed = true;
     if (facts->role == RAFT_ROLE_LEADER) {
         copy_peers(facts, core);
     }
+
     status->first = core->first;
     status->applied = facts->commit;
     status->unknown = find_unknown(facts);
@@ -237,9 +261,12 @@ raft_index raft_facts_stored(struct raft_facts *facts, raft_id id)
 {
     const struct raft_program_peer *peer = raft_facts_peer(facts, id);
     raft_index last = raft_program_log_last(&facts->log);
+
+    /* An acknowledgement that was not read may cover any entry. */
     if (facts->rules.has_unread_replication || facts->rules.ignores_replies ||
         !facts->rules.has_acks) {
         return 0;
     }
+
     return peer != NULL && peer->acked < last ? peer->acked : last;
 }

@@ -40,10 +40,12 @@ static void read_as_reply(struct raft_program_message *message,
     if (type == 0 || strcmp(message->type, "error") == 0 || strstr(message->type, "pre") != NULL) {
         return;
     }
+
     bool is_vote = type == RAFT_MESSAGE_VOTE;
     raft_program_find_meaning(message, names,
                               is_vote ? RAFT_PROGRAM_REQUEST_VOTE_REPLY
                                       : RAFT_PROGRAM_APPEND_ENTRIES_REPLY);
+
     const struct raft_program_request *request = raft_program_requests_find(requests, message);
     if (request != NULL && request->is_snapshot) {
         raft_program_find_meaning(message, names, RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY);
@@ -51,6 +53,7 @@ static void read_as_reply(struct raft_program_message *message,
             return; /* Its name shows what it answers, so its term need not. */
         }
     }
+
     bool is_yes = is_vote ? meaning->vote_reply.granted : meaning->append_reply.ok;
     /* A reply has the term of its request; only a refusal may have a higher one. */
     if (request == NULL || (message->missing & BIT(TERM)) != 0 || meaning->term < request->term ||
@@ -64,9 +67,11 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
 {
     struct raft_message *meaning = &message->meaning;
     struct raft_append_reply *reply = &meaning->append_reply;
+
     if (raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
         meaning->term = request == NULL ? facts->term : request->term;
     }
+
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         meaning->vote_reply.pre = request != NULL && request->is_pre;
     } else if (request != NULL) {
@@ -108,12 +113,15 @@ static void report_unread(struct raft_facts *facts, const struct raft_program_me
     bool has_appends = has_seen(facts, RAFT_MESSAGE_APPEND);
     bool has_replication = has_appends && has_seen(facts, RAFT_MESSAGE_APPEND_REPLY);
     bool is_unknown_request = type == 0 && message->reply_to < 0;
+
     if (is_unknown_request && !is_snapshot && message->unnamed == 0) {
         memcpy(study->type, message->type, sizeof study->type);
     }
+
     if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
         study->told |= BIT(REQUEST_VOTE); /* It is understood, so it needs no report. */
     }
+
     if (message->others[0] != '\0' && (message->unnamed & ~study->told) != 0) {
         /* Fields were not found, and the message has other keys that may be meant. */
         lesson->unread = message->unnamed & ~study->told;
@@ -145,6 +153,7 @@ static void report_unread(struct raft_facts *facts, const struct raft_program_me
                          "%s: not understood; not found:", message->type);
         list_fields(lesson->unread, "", lesson->text, sizeof lesson->text);
     }
+
     study->told |= lesson->unread;
 }
 
@@ -161,6 +170,7 @@ static void reject_false_from_zero(struct raft_facts *facts, const struct raft_p
         raft_program_from_zero(names, "prev_log_index")) {
         return;
     }
+
     if ((message->from_zero & BIT(PREV_LOG_INDEX)) == 0) {
         message->from_zero = 0;
         facts->study.is_from_one |= append->count > 0;
@@ -209,12 +219,15 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
     bool has_won_with_empty_log = facts->role == RAFT_ROLE_CANDIDATE &&
                                   facts->shown_last == facts->term && append->prev_term == 0 &&
                                   last == prev;
+
     if (has_won_with_empty_log && append->commit > prev) {
         return true; /* Nothing can be committed, so its commit index counts in another way. */
     }
+
     if (append->count == 0) {
         return false;
     }
+
     if (append->prev_term == 0) {                     /* a first append */
         bool may_mean_none = is_shifted || prev == 0; /* Else it names a dummy entry of term 0. */
         if (may_mean_none && prev + append->count < ENDS_MAX) {
@@ -226,9 +239,11 @@ static bool contradicts_index_base(const struct raft_facts *facts, struct raft_p
         return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
                last == 0;
     }
+
     if (repeats_old_entry(facts, append)) {
         return false;
     }
+
     peer->ends = 0;
     /* The base is wrong if no first append ended at prev, but one ended next to it. */
     uint64_t ends_off_by_one = is_shifted ? ends << 1 : ends >> 1;
@@ -245,14 +260,17 @@ static bool discard_doubtful_append(const struct raft_facts *facts,
     const uint32_t log_fields = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(LEADER_COMMIT);
     const struct raft_append *append = &message->meaning.append;
     const struct raft_entry *prev = raft_program_log_at(&facts->log, append->prev_index);
+
     if (facts->role == RAFT_ROLE_LEADER && facts->term == message->meaning.term && prev != NULL &&
         prev->term != append->prev_term) {
         message->missing |= BIT(PREV_LOG_TERM);
     }
+
     if ((message->unnamed & log_fields) == log_fields && has_seen(facts, RAFT_MESSAGE_VOTE) &&
         facts->rules.asked_term < message->meaning.term) {
         message->meaning = (struct raft_message){.from = 0};
     }
+
     return message->meaning.type == 0;
 }
 
@@ -269,6 +287,7 @@ static bool contradicts_itself(const struct raft_program_message *message,
                                const struct raft_program_request *request)
 {
     const struct raft_append_reply *reply = &message->meaning.append_reply;
+
     /* The lowest index that a follower can name if it has accepted the request. */
     raft_index least = request->prev.index + (request->last.index > request->prev.index ? 1 : 0);
     bool is_short = ((message->missing & BIT(MATCH_INDEX)) == 0 && reply->index < least) ||
@@ -298,6 +317,7 @@ static void note_answered(struct raft_program_accepted *accepted, raft_term repl
                           const struct raft_program_request *request, bool is_yes)
 {
     raft_term term = request != NULL && request->term > reply_term ? request->term : reply_term;
+
     if (!is_yes) {
         accepted->term = MAX(accepted->term, term);
         accepted->prev = 0;
@@ -314,27 +334,33 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
                               struct raft_program_message *message, bool is_sent)
 {
     const struct raft_message *meaning = &message->meaning;
+
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
         message->rest.says_no) {
         message->missing |= BIT(VOTE_GRANTED);
     }
+
     if (meaning->type == RAFT_MESSAGE_SNAPSHOT && !is_sent) {
         /* As after a refusal, earlier entries may come: the leader may repeat its lost requests. */
         note_answered(&peer->accepted, meaning->term, NULL, false);
     }
+
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
         return meaning->type == RAFT_MESSAGE_APPEND && !is_sent &&
                resends_earlier_entries(facts, peer, message);
     }
+
     const struct raft_program_request *request =
         raft_program_requests_find(is_sent ? &peer->received : &peer->sent, message);
     if (request != NULL && (request->is_snapshot || message->reply_to < 0)) {
         request = NULL; /* Only a refusal counts then. */
     }
+
     if (!is_sent && request != NULL && (message->missing & BIT(TERM)) == 0 &&
         meaning->term < request->term) {
         return false; /* It may answer an earlier process, which has used the same id. */
     }
+
     bool is_yes = meaning->append_reply.ok && (request == NULL || meaning->term <= request->term);
     if (is_sent) {
         note_answered(&peer->accepted, meaning->term, request, is_yes);
@@ -356,10 +382,12 @@ static void ignore_replies(struct raft_facts *facts, struct raft_program_message
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
         rules->campaign_last = 0;
     }
+
     rules->ignores_replies = rules->has_unread_replication = true;
     if (rules->had.leader != facts->options.self) {
         rules->had = (struct raft_program_had){.term = 0};
     }
+
     if (message->meaning.type == RAFT_MESSAGE_APPEND_REPLY) {
         message->missing |= BIT(SUCCESS);
         message->meaning.append_reply.ok = false;
@@ -380,21 +408,25 @@ static void learn_log_format(struct raft_facts *facts, struct raft_program_names
     char why[128];
     reject_false_from_zero(facts, names, message);
     list_fields(message->from_zero, "from_zero=", lesson->learnt, sizeof lesson->learnt);
+
     if (message->from == facts->options.self) {
         forget_ends(peer, &message->meaning);
     } else if (is_refusal(message)) {
         peer->ends = 0; /* The leader may go back to any index. */
     }
+
     if (message->from == facts->options.self && message->meaning.type == RAFT_MESSAGE_APPEND &&
         raft_facts_has_prev(message->missing) &&
         contradicts_index_base(facts, peer, &message->meaning.append,
                                raft_program_from_zero(names, "prev_log_index"))) {
         raft_text_append(lesson->learnt, sizeof lesson->learnt, " from_zero=unknown");
     }
+
     if (message->term_place != 0) {
         raft_text_append(lesson->learnt, sizeof lesson->learnt, " entry_term=%u",
                          message->term_place);
     }
+
     if (lesson->learnt[0] != '\0' &&
         raft_program_names_add(names, lesson->learnt, why, sizeof why)) {
         raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT); /* of any type */
@@ -419,31 +451,38 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     bool is_sent = message->from == facts->options.self;
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? message->to : message->from);
     *lesson = (struct raft_program_lesson){.unread = 0};
+
     if (peer == NULL) {
         return;
     }
+
     learn_log_format(facts, names, message, peer, lesson);
     if (message->meaning.type == 0 && message->reply_to >= 0) {
         read_as_reply(message, names, is_sent ? &peer->received : &peer->sent);
     }
+
     if (is_sent && message->meaning.type == RAFT_MESSAGE_APPEND &&
         discard_doubtful_append(facts, message) && !raft_facts_ignores_heartbeats(names)) {
         learn_word(names, lesson, "ignore=unelected_heartbeat");
     }
+
     if (raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "refusedheartbeat")) {
         facts->refuses_heartbeats = true;
     } else if (facts->refuses_heartbeats) {
         learn_word(names, lesson, "ignore=refused_heartbeat");
     }
+
     if (!raft_facts_ignores_replies(names) && disproves_success(facts, peer, message, is_sent)) {
         learn_word(names, lesson, "ignore=append_entries_reply");
     }
     if (raft_facts_ignores_replies(names)) {
         ignore_replies(facts, message);
     }
+
     if (raft_program_from_zero(names, "unknown")) {
         facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
     }
+
     facts->study.seen |= 1U << message->meaning.type;
     if (is_sent) {
         report_unread(facts, message, lesson);

@@ -23,6 +23,7 @@ static raft_time find_median(const raft_time samples[3])
 {
     raft_time low = samples[0] < samples[1] ? samples[0] : samples[1];
     raft_time high = samples[0] < samples[1] ? samples[1] : samples[0];
+
     if (samples[2] < low) {
         return low;
     }
@@ -37,12 +38,14 @@ void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_messa
     struct raft_program_timing *timing = &facts->timing;
     bool is_sent = message->from == facts->options.self;
     raft_time gap = facts->now - timing->reset_at; /* since its election timer was last reset */
+
     if (message->type == RAFT_MESSAGE_APPEND && message->term >= facts->term) {
         bool is_idle = message->term == timing->term && message->append.count == 0 &&
                        message->append.commit == timing->commit;
         if (is_idle) {
             add_sample(timing->heartbeats, gap);
         }
+
         timing->term = message->term;
         timing->commit = message->append.commit;
         timing->reset_at = facts->now;
@@ -62,6 +65,7 @@ raft_time raft_facts_timeout(const struct raft_facts *facts)
     if (timing->heartbeats[2] == 0) { /* Unknown: fewer than three heartbeats were measured. */
         return 0;
     }
+
     raft_time timeout = facts->options.election_timeout;
     /* Two lower bounds for the timeout T. A timer is mostly drawn from T to 2 T, so T is at least
      * half of a measured one. T also lasts at least two heartbeats. Timers fire late, so the
@@ -69,6 +73,7 @@ raft_time raft_facts_timeout(const struct raft_facts *facts)
     raft_time by_elections = find_median(timing->elections) * 3 / 8;
     raft_time by_heartbeats = find_median(timing->heartbeats) * 7 / 4;
     raft_time least = by_heartbeats > by_elections ? by_heartbeats : by_elections;
+
     /* Doubling keeps the result steady while the samples vary. */
     while (timeout < least && timeout < FACTOR_MAX * facts->options.election_timeout) {
         timeout *= 2;

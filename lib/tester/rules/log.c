@@ -60,6 +60,7 @@ static void make_room(struct raft_program_log *log)
         log->end -= log->first;
         log->first = 0;
     }
+
     log->entries = raft_array_reserve(log->entries, &log->room, log->end + 1, sizeof *log->entries);
 }
 
@@ -68,8 +69,10 @@ const struct raft_entry *raft_program_log_append(struct raft_program_log *log,
 {
     ASSERT(entry->index == raft_program_log_last(log) + 1);
     make_room(log);
+
     struct raft_entry *copy = &log->entries[log->end++];
     *copy = *entry;
+
     copy->data = NULL;
     if (entry->bytes > 0) {
         void *data = raft_malloc(entry->bytes);
@@ -77,10 +80,13 @@ const struct raft_entry *raft_program_log_append(struct raft_program_log *log,
         copy->data = data;
     }
     log->bytes += entry->bytes;
+
+    /* Keeps at least the new entry, even if it alone is over the limit. */
     while (log->end - log->first > 1 && (log->end - log->first > RAFT_PROGRAM_LOG_ENTRIES ||
                                          log->bytes > RAFT_PROGRAM_LOG_BYTES)) {
         forget_first(log);
     }
+
     return copy;
 }
 

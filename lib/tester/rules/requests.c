@@ -38,15 +38,18 @@ static void check_reused_id(struct raft_program_requests *requests,
     if (request->id < 0) {
         return;
     }
+
     if (request->id > requests->newest) { /* No earlier request has so high an id. */
         requests->newest = request->id;
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_PROGRAM_REQUESTS; i++) {
         struct raft_program_request *other = &requests->list[i];
         if (other == request || other->type == 0 || other->id != request->id) {
             continue;
         }
+
         if (is_duplicate(request, other)) {
             request->seq = MIN(request->seq, other->seq);
         } else {
@@ -68,13 +71,16 @@ static void fill(struct raft_program_request *request, const struct raft_program
                                              .seq = seq,
                                              .delivery = seq,
                                              .term = meaning->term};
+
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         request->is_pre = meaning->vote.pre;
         request->last = (struct raft_last){meaning->vote.last_index, meaning->vote.last_term};
         return;
     }
+
     request->prev = (struct raft_last){append->prev_index, append->prev_term};
     request->commit = append->commit;
+
     request->last = request->prev;
     if (append->count > 0) {
         request->last = (struct raft_last){append->prev_index + append->count,
@@ -89,6 +95,7 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
     if (requests->list == NULL) {
         requests->list = raft_calloc(RAFT_PROGRAM_REQUESTS, sizeof *requests->list);
     }
+
     struct raft_program_request *request = request_at(requests, requests->count++);
     raft_program_request_free_entries(request);
     fill(request, message, seq);
@@ -115,9 +122,11 @@ void raft_program_request_keep(struct raft_program_request *request,
     for (uint32_t i = 0; i < append->count; i++) {
         bytes += append->entries[i].bytes;
     }
+
     if (append->count == 0) {
         return;
     }
+
     request->entries = raft_malloc(bytes); /* the entries, and then their payloads */
     char *data = (char *)(request->entries + append->count);
     for (uint32_t i = 0; i < append->count; i++) {
@@ -129,6 +138,7 @@ void raft_program_request_keep(struct raft_program_request *request,
             data += entry->bytes;
         }
     }
+
     request->count = append->count;
     request->bytes = bytes;
 }
@@ -149,11 +159,14 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         reply->meaning.type == RAFT_MESSAGE_VOTE_REPLY ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_APPEND;
     uint64_t count =
         requests->count < RAFT_PROGRAM_REQUESTS ? requests->count : RAFT_PROGRAM_REQUESTS;
+
     struct raft_program_request *found = NULL;
     bool has_id = reply->reply_to >= 0;
+
     /* A reply without an id is matched by its term. If this term has both a pre-vote and a real
      * request for a vote, it could answer either. So the search goes on after the first match. */
     bool must_see_all = !has_id && type == RAFT_MESSAGE_VOTE;
+
     for (uint64_t i = 1; i <= count && (found == NULL || must_see_all); i++) {
         struct raft_program_request *request = request_at(requests, requests->count - i);
         bool matches =
@@ -161,13 +174,16 @@ raft_program_requests_find(const struct raft_program_requests *requests,
         if (request->type != type || !matches) {
             continue;
         }
+
         if (request->is_unsure || (found != NULL && found->is_pre != request->is_pre)) {
             return NULL;
         }
+
         if (found == NULL) {
             found = request;
         }
     }
+
     return found;
 }
 
@@ -187,6 +203,7 @@ void raft_program_requests_finish(struct raft_program_requests *requests)
     for (uint32_t i = 0; requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
         raft_program_request_free_entries(&requests->list[i]);
     }
+
     free(requests->list);
     *requests = (struct raft_program_requests){.count = 0};
 }

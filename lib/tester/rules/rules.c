@@ -41,11 +41,14 @@ void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdi
     if (is_reported || facts->options.broken == NULL) {
         return;
     }
+
     facts->rules.reported[verdict->rule] = verdict->term + 1;
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+
     facts->options.broken(facts->options.context, verdict, text);
 }
 
@@ -66,6 +69,7 @@ static const char *describe_vote(const struct raft_facts *facts,
     if (!is_for_itself) {
         (void)snprintf(name, sizeof name, "n%u", vote->candidate);
     }
+
     if (vote->id < 0) {
         (void)snprintf(words, PHRASE_BYTES, "for %s", name);
     } else {
@@ -87,12 +91,14 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
     char first_text[PHRASE_BYTES];
     char second_text[PHRASE_BYTES];
     vote.process = rules->process;
+
     /* A program that sends its request to itself too may refuse it. So its own vote is unsure. */
     bool asks_itself = (rules->asked & raft_facts_bit(facts, self)) != 0;
     if (first->term > vote.term || vote.term == 0 || vote.candidate == 0 ||
         (asks_itself && vote.candidate == self)) {
         return true;
     }
+
     if (first->term < vote.term || (asks_itself && first->candidate == self)) {
         *first = vote;
     } else if (first->candidate != vote.candidate) {
@@ -102,12 +108,14 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
             rules->has_unread_votes = true;
             return false;
         }
+
         bool is_same_process = first->process == vote.process;
         struct raft_program_verdict *verdict =
             VERDICT(VOTE_KEPT, vote.term, {first->candidate, first->id}, {vote.candidate, vote.id});
         if (is_same_process) {
             verdict->rule = RAFT_PROGRAM_RULE_ONE_VOTE;
         }
+
         raft_rules_report(facts, verdict,
                           is_same_process
                               ? "n%u voted twice in term %llu: %s and %s"
@@ -115,6 +123,7 @@ static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
                           self, (ull)vote.term, describe_vote(facts, first, first_text),
                           describe_vote(facts, &vote, second_text));
     }
+
     return true;
 }
 
@@ -133,6 +142,7 @@ static bool report_if_term_forgotten(struct raft_facts *facts, raft_term term, c
     if (term >= known) {
         return false;
     }
+
     raft_rules_report(facts, VERDICT(TERM_KEPT, known, {from, id}),
                       "n%u had term %llu, but after a restart %s %s", facts->options.self,
                       (ull)known, what, ID_TEXT(id));
@@ -165,25 +175,30 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
                                            .id = request->id,
                                            .may_be_pre = request->unread_hash != 0,
                                            .reply_hash = message->unread_hash};
+
     if (!vote.may_be_pre && report_if_term_forgotten(facts, request->term,
                                                      "it gives a vote of an older term to message",
                                                      message->meaning.to, request->id)) {
         return true;
     }
+
     bool is_leader_already =
         vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
     if (is_leader_already) { /* A late vote changes no election, so it is not judged. */
         bool fits_known_vote = facts->vote == 0 || facts->vote == vote.candidate;
         return facts->term == vote.term && fits_known_vote;
     }
+
     bool is_candidate_itself = facts->rules.campaign == vote.term;
     if (vote.may_be_pre && is_candidate_itself) {
         facts->rules.has_unread_votes = true;
         return false;
     }
+
     if (!note_vote(facts, vote)) {
         return false;
     }
+
     /* A promise (leader 0) has no term of its entry. An empty log is older all the same. */
     bool is_empty = request->last.term == 0 && request->last.index <= 1;
     bool can_compare = had->last.term != 0 || (had->leader == 0 && is_empty);
@@ -205,6 +220,7 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
     } else if (!vote.may_be_pre) {
         raft_rules_judge_granted_end(facts, message->meaning.to, request);
     }
+
     return true;
 }
 
@@ -214,6 +230,7 @@ void raft_rules_note_leader(struct raft_facts *facts, struct raft_program_peer *
                             raft_term term)
 {
     struct raft_program_promise *promised = &facts->promised;
+
     peer->led = MAX(peer->led, term);
     if (promised->term == term && promised->vote != 0 && promised->vote != peer->id &&
         promised->vote != facts->options.self) {
@@ -250,12 +267,14 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
 {
     const struct raft_program_had *had = &facts->rules.had;
     bool is_same_process = had->process == facts->rules.process;
+
     char source[PHRASE_BYTES] = "";
     char late[PHRASE_BYTES] = "";
     if (had->id >= 0) {
         (void)snprintf(source, sizeof source, " (message %s of n%u)", ID_TEXT(had->id),
                        had->leader);
     }
+
     bool is_snapshot = had->snapshot != 0 && (had->snapshot == end || had->late < 0);
     int64_t shorter = is_snapshot ? had->snapshot_id : had->late;
     /* After a restart, that message is a suspect only if the log ends where the message did. */
@@ -270,6 +289,7 @@ static void report_lost(struct raft_facts *facts, const char *proof, raft_id fro
         (void)snprintf(late, sizeof late, "; between them it accepted the shorter message %s",
                        ID_TEXT(had->late));
     }
+
     struct raft_program_verdict *verdict =
         VERDICT(LOG_KEPT, had->term, {had->leader, had->id}, {from, id}, {had->leader, shorter});
     if (is_same_process) {
@@ -295,10 +315,12 @@ static void note_campaign(struct raft_program_rules *rules, raft_term term,
     if (rules->campaign == 0 && has_unseen_past) {
         rules->unread_term = meaning->term; /* An earlier process may have got votes. */
     }
+
     bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
     /* The program may count the end of its log one higher. */
     raft_index certain_last = claimed_last - (claimed_last > 0 && !still_has_entry ? 1 : 0);
     certain_last = MIN(certain_last, had->last.index);
+
     /* After a pre-vote, a leader of an older term may still shorten the log. */
     if (meaning->term > rules->campaign || (rules->campaign > term && meaning->term > term) ||
         (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {
@@ -315,6 +337,7 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
     const struct raft_message *meaning = &message->meaning;
     const struct raft_last last = {meaning->vote.last_index, meaning->vote.last_term};
     char proof[PHRASE_BYTES];
+
     /* Each election begins a new term. But a program may go on with one that it has stored, and a
      * pre-vote may have the present term. */
     bool may_be_pre = message->unread_hash != 0;
@@ -325,6 +348,7 @@ void raft_rules_judge_campaign(struct raft_facts *facts, const struct raft_progr
                                  facts->options.self, message->id)) {
         return;
     }
+
     note_campaign(rules, facts->term, message);
     if (last.index < had->last.index &&
         lacks_certain_entry(rules, meaning->term, last, message->missing)) {
@@ -350,6 +374,7 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
                          request->last.index > had->last.index &&
                          (had->leader == 0 || had->last.term == request->prev.term);
     bool is_next = facts->rules.is_exact && is_same_term && came_after_ack && continues_log;
+
     /* The refusal proves nothing if it may answer another request for these entries. */
     for (uint32_t i = 0; is_next && i < RAFT_PROGRAM_REQUESTS; i++) {
         const struct raft_program_request *other = &received->list[i];
@@ -358,6 +383,7 @@ static bool refuses_next_entries(struct raft_facts *facts, const struct raft_mes
                               other->last.index > had->last.index;
         is_next = other == request || !has_next_entry;
     }
+
     return is_next && facts->rules.appends_term <= had->term && facts->term <= had->term;
 }
 
@@ -369,19 +395,23 @@ static bool keeps_refusing(struct raft_facts *facts, const struct raft_program_m
     struct raft_program_rules *rules = &facts->rules;
     const struct raft_program_had *had = &rules->had;
     raft_index last = had->last.index;
+
     bool is_same_term = had->term == request->term && rules->appends_term <= had->term &&
                         facts->term <= had->term && rules->asked_term <= had->term;
     bool follows_entry = last > 0 && request->prev.index == last &&
                          (had->leader == 0 || had->last.term == request->prev.term);
+
     /* It may also refuse because it has later entries, perhaps in a snapshot. Then the leader has
      * such entries too, and the reply names no lower index. */
     bool is_heartbeat = request->last.index == last;
     bool has_no_more = (is_heartbeat && request->commit <= last) ||
                        (message->claimed > 0 && message->claimed <= last);
+
     if (had->process == rules->process || !is_same_term || !follows_entry || !has_no_more ||
         (is_heartbeat && facts->refuses_heartbeats)) {
         return false;
     }
+
     if (rules->refusals.count++ == 0) {
         rules->refusals.since = facts->now;
     }
@@ -398,6 +428,7 @@ static bool note_success(struct raft_facts *facts, const struct raft_program_mes
 {
     struct raft_program_success *success = &facts->rules.success;
     const struct raft_program_had *had = &facts->rules.had;
+
     bool has_same_hash = message->unread_hash == success->hash;
     raft_term term;
     bool fits_log = request->prev.term == 0 ||
@@ -405,10 +436,12 @@ static bool note_success(struct raft_facts *facts, const struct raft_program_mes
                     (!success->is_log_unsure &&
                      raft_program_log_term(&facts->log, request->prev.index, &term) &&
                      term == request->prev.term);
+
     if (message->unread_hash != 0 && !fits_log && !(has_same_hash && success->is_constant)) {
         success->is_log_unsure = true;
         return false;
     }
+
     success->is_constant =
         has_same_hash && (success->is_constant || success->last != request->last.index);
     success->hash = message->unread_hash;
@@ -423,9 +456,11 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
 {
     const struct raft_append_reply *reply = &message->meaning.append_reply;
     char proof[PHRASE_BYTES];
+
     if (message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
         return; /* It may belong to another request. */
     }
+
     struct raft_program_had *had = &facts->rules.had;
     if (!reply->ok) {
         if (refuses_next_entries(facts, &message->meaning, request) ||
@@ -436,18 +471,22 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
         }
         return;
     }
+
     facts->rules.refusals.count = 0;
+
     const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
     /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
      * only if that entry is known to match. */
     bool has_compared_prev = request->last.index > request->prev.index ||
                              (prev != NULL && prev->term == request->prev.term);
+
     bool is_shorter = request->term == had->term && request->last.index < had->last.index;
     bool came_after_ack = request->delivery > had->seq;
     if (is_shorter && came_after_ack) {
         had->late = request->id; /* A wrong program may cut its log after this shorter request. */
         had->late_end = request->last.index;
     }
+
     bool has_gone_back = request->term < had->term && message->meaning.term == request->term &&
                          request->seq > had->seq && had->process == facts->rules.process;
     /* With a known protocol (etcd), reply_to is only a guess. */
@@ -463,16 +502,19 @@ void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_
             facts->options.self, (ull)had->term, ID_TEXT(had->id), had->leader,
             ID_TEXT(request->id), (ull)request->term);
     }
+
     bool is_certain = note_success(facts, message, request);
     if (report_if_term_forgotten(facts, request->term, "it accepts an older term in message",
                                  message->meaning.to, request->id) ||
         reply->index != request->last.index || !has_compared_prev) {
         return;
     }
+
     struct raft_program_success *success = &facts->rules.success;
     if (request->term == facts->term && reply->index > success->index) {
         success->index = reply->index;
     }
+
     if (is_certain) {
         /* The doubt ends when the whole known log is acknowledged. */
         success->is_log_unsure &= reply->index < raft_program_log_last(&facts->log);
@@ -488,11 +530,14 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
     const struct raft_program_message *message = facts->present; /* the one that it is sending */
     raft_term committed_term;
     raft_term next_term;
+
+    /* Only a committed entry whose term is known can prove a replacement. */
     if (index > facts->committed || message == NULL || facts->rules.ignores_replies ||
         !raft_program_log_term(&facts->log, index, &committed_term) || committed_term == term ||
         committed_term == 0) {
         return;
     }
+
     if (message->meaning.type == RAFT_MESSAGE_VOTE) {
         /* A candidate may count its last index one too low. So the next entry must not have this
          * term either. */
@@ -523,17 +568,21 @@ void raft_rules_restart(struct raft_facts *facts)
     const struct raft_program_promise *promised = &facts->promised;
     struct raft_program_rules *rules = &facts->rules;
     bool is_past_unknown = rules->process == 0 && promised->term > 0;
+
     rules->restart_term = promised->term;
     rules->covered = MAX(rules->covered, rules->bound);
     rules->higher = (struct raft_program_higher){.led = 0};
+
     /* The program may ask again in that term, without the entries that it had not stored. */
     rules->campaign_last = 0;
     rules->refusals.count = 0;
     rules->success.index = 0; /* The certain acknowledgements stay in `had` and `promised`. */
+
     if (rules->had.leader == facts->options.self) {
         /* A leader may send an entry before it has stored it. */
         rules->had = (struct raft_program_had){.term = 0};
     }
+
     if (is_past_unknown) { /* Only the promise is known of the earlier processes. */
         (void)note_vote(facts, (struct raft_program_vote){
                                    .term = promised->term, .candidate = promised->vote, .id = -1});
@@ -541,5 +590,6 @@ void raft_rules_restart(struct raft_facts *facts)
                                                               .last = {promised->last, 0},
                                                               .id = -1});
     }
+
     rules->process++;
 }

@@ -33,20 +33,24 @@ bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program
     int64_t index = raft_program_read_number(body, "index");
     int64_t after = raft_program_read_number(body, "after");
     int64_t digest = raft_program_read_number(body, "digest");
+
     if (strcmp(message->type, "applied") != 0 || !raft_rules_can_read_applied(message)) {
         return false;
     }
+
     if (after >= 0 && after != index - 1) {
         raft_rules_report(facts, VERDICT(APPLY_ORDER, facts->term, {0, -1}),
                           "n%u applied entry %lld after entry %lld", facts->options.self,
                           (long long)index, (long long)after);
         return false;
     }
+
     if (digest < 0) { /* It is absent or no number: hashes the text instead. */
         char *text = raft_json_text_sorted(find_compared(body));
         digest = (int64_t)(raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) >> 1);
         free(text);
     }
+
     /* A follower may commit only entries that an append has compared with the leader's log. The
      * entry is "uncompared" if a leader's commit index has covered it (rules.explained), but no
      * append with such a commit index has reached as far as the entry (rules.bound). */
@@ -70,9 +74,11 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
     const struct raft_program_applied *wrong =
         first->is_uncompared && !second->is_uncompared ? first : second;
     const struct raft_program_applied *other = wrong == first ? second : first;
+
     if (first->digest == second->digest) {
         return 0;
     }
+
     *verdict =
         (struct raft_program_verdict){.rule = RAFT_PROGRAM_RULE_SAME_COMMAND, .term = second->term};
     if (wrong->is_uncompared && !other->is_uncompared) {

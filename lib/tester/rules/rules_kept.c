@@ -27,6 +27,7 @@ void raft_rules_note_kept(struct raft_facts *facts, const struct raft_program_re
         rules->kept = (struct raft_program_kept){
             .last = last, .term = had->term, .leader = had->leader, .id = had->id};
     }
+
     rules->kept.process = rules->process;
 }
 
@@ -47,9 +48,13 @@ bool raft_facts_kept(const struct raft_facts *facts, raft_id leader, raft_term t
 static bool lacks_entry(const struct raft_facts *facts, raft_term term, struct raft_last last)
 {
     const struct raft_program_kept *kept = &facts->rules.kept;
+
+    /* A candidate of that term or an earlier one may have asked before the entry was committed. */
     if (kept->last.index == 0 || term <= kept->term || !can_trust_commits(facts)) {
         return false;
     }
+
+    /* Raft paper, 5.4.1: the later last term wins, and with equal terms the longer log. */
     if (last.term != kept->last.term) {
         return last.term < kept->last.term;
     }
@@ -65,6 +70,7 @@ void raft_rules_judge_own_end(struct raft_facts *facts, const struct raft_progra
         !lacks_entry(facts, meaning->term, last)) {
         return;
     }
+
     struct raft_program_verdict *verdict =
         VERDICT(LOG_KEPT, kept->term, {kept->leader, kept->id}, {facts->options.self, message->id});
     if (kept->process == facts->rules.process) {
@@ -86,6 +92,7 @@ void raft_rules_judge_granted_end(struct raft_facts *facts, raft_id candidate,
         !lacks_entry(facts, request->term, request->last)) {
         return;
     }
+
     raft_rules_report(
         facts,
         VERDICT(UP_TO_DATE, request->term, {kept->leader, kept->id}, {candidate, request->id}),

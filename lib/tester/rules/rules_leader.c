@@ -38,6 +38,7 @@ static void note_higher_term(struct raft_facts *facts, const struct raft_program
         higher->led == facts->term) {
         return;
     }
+
     bool is_reply = message->reply_to >= 0;
     *higher = (struct raft_program_higher){.led = facts->term,
                                            .term = message->meaning.term,
@@ -60,11 +61,13 @@ static void judge_late_leader(struct raft_facts *facts, const struct raft_progra
         facts->now < higher->read + timeout || (higher->refused & bit) == 0) {
         return;
     }
+
     higher->refused &= ~bit;
     if (higher->late == 0) {
         higher->late = facts->now;
     }
     higher->repeats++;
+
     if (higher->repeats >= LATE_APPENDS_MIN && facts->now >= higher->late + timeout / 2) {
         char source[64];
         (void)snprintf(source, sizeof source,
@@ -94,7 +97,9 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
     enum raft_message_type request = raft_program_requests_type(requests, message->reply_to);
     bool may_replicate = (message->has_term || request == RAFT_MESSAGE_APPEND) &&
                          !raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
+
     rules->has_unread_votes |= request == RAFT_MESSAGE_VOTE;
+
     bool is_client_traffic =
         raft_program_matches("read read_ok write write_ok cas cas_ok error", message->type);
     bool may_tell_commit = is_received && !is_client_traffic;
@@ -106,9 +111,11 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
     }
     rules->has_unread_replication |= may_replicate;
     rules->has_unread_commit |= may_tell_commit;
+
     if (is_received && facts->role == RAFT_ROLE_CANDIDATE) {
         rules->unread_term = facts->term; /* It may be a vote in this term. */
     }
+
     /* A request that may change the log counts like an append of a later leader. */
     if (is_received && message->reply_to < 0 &&
         (may_replicate || strstr(message->type, "napshot") != NULL)) {
@@ -124,6 +131,7 @@ static void note_unread(struct raft_program_rules *rules,
     if (message->has_entries) {
         needed |= RAFT_PROGRAM_BIT(PREV_LOG_INDEX) | RAFT_PROGRAM_BIT(PREV_LOG_TERM);
     }
+
     uint32_t lacked = needed & message->missing;
     if (lacked != 0 && !rules->has_unread_replication) {
         rules->has_unread_replication = true;
@@ -133,6 +141,7 @@ static void note_unread(struct raft_program_rules *rules,
                          raft_program_field_name((enum raft_program_field)__builtin_ctz(lacked)),
                          message->type);
     }
+
     rules->has_unread_votes |= raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
 }
 
@@ -141,6 +150,7 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
 {
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_higher *higher = &facts->rules.higher;
+
     /* Only its reply to an append of a higher term proves that it has read that term. A correct
      * program may ignore a request for a vote, or a late reply. */
     if (higher->read == 0 && meaning->type == RAFT_MESSAGE_APPEND_REPLY && request != NULL &&
@@ -148,12 +158,15 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
         request->seq >= higher->seq) {
         higher->read = facts->now;
     }
+
     if (meaning->term > higher->led) { /* It has stepped down. */
         higher->read = 0;
     }
+
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         judge_late_leader(facts, message);
     }
+
     note_unread(&facts->rules, message);
 }
 
@@ -164,6 +177,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
 {
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_rules *rules = &facts->rules;
+
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         const struct raft_append *append = &meaning->append;
         raft_index allowed_commit = MIN(append->commit, append->prev_index + append->count);
@@ -178,6 +192,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
             rules->higher.refused |= raft_facts_bit(facts, message->from);
         }
     }
+
     if (meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok) {
         rules->has_acks = true;
         if (request == NULL || message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
@@ -186,7 +201,10 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
             raft_rules_acknowledged(facts);
         }
     }
+
     note_unread(rules, message);
+
+    /* A commit index in such a field could explain a commit that has no visible majority. */
     if (message->has_commit && !rules->has_unread_commit) {
         rules->has_unread_commit = true;
         raft_text_format(rules->commit_doubt, sizeof rules->commit_doubt,
@@ -213,6 +231,7 @@ static raft_index find_majority_index(const struct raft_facts *facts)
     uint32_t members = facts->options.config.count;
     raft_index last = raft_program_log_last(&facts->log);
     raft_index best = 0;
+
     for (uint32_t i = 0; i < members; i++) {
         uint32_t count = 1; /* the leader; its own place in peers has acked 0 */
         for (uint32_t k = 0; k < members; k++) {
@@ -224,6 +243,7 @@ static raft_index find_majority_index(const struct raft_facts *facts)
             best = facts->peers[i].acked;
         }
     }
+
     return MIN(best, last);
 }
 
@@ -244,6 +264,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
     raft_index commit = message->meaning.append.commit;
     raft_index majority_index = find_majority_index(facts);
     raft_term term;
+
     uint32_t copies = 1;   /* of the entry `commit`, with that of the leader */
     uint64_t refusers = 0; /* bit i = member i has refused that entry */
     for (uint32_t i = 0; i < facts->options.config.count; i++) {
@@ -255,6 +276,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
             refusers |= UINT64_C(1) << i;
         }
     }
+
     bool may_miss_acks =
         rules->has_unread_replication || !rules->has_acks || rules->resumed_term == facts->term;
     /* An entry that all nodes have is safe, whatever its term (section 5.4.2). */
@@ -262,6 +284,7 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
     }
+
     /* The leader commits entries that seem refused, so we may have misread the refusal: no report.
      * If it even sends this commit index to a node that has refused, commits are not judged
      * again. */
@@ -275,13 +298,16 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         }
         return;
     }
+
     rules->explained = commit; /* It is judged only once. */
+
     /* An entry of an older term may have been committed earlier, without our knowledge. */
     bool may_be_inherited = rules->has_unread_commit || rules->may_inherit;
     bool is_allowed = term < facts->term ? may_be_inherited : commit <= majority_index;
     if (is_allowed) {
         return;
     }
+
     if (commit <= majority_index) {
         raft_rules_report(facts, VERDICT(COMMIT_TERM, facts->term, {message->from, message->id}),
                           "n%u leads term %llu and committed entry %llu of term %llu (its message "
@@ -324,10 +350,12 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
     bool are_votes_known = !rules->has_unread_votes && rules->unread_term != facts->term &&
                            rules->campaign == facts->term;
+
     bool needs_own_vote = votes - 1 <= count_voters(facts) / 2; /* The others are no majority. */
     if (are_votes_known && needs_own_vote) {
         raft_rules_use_own_vote(facts, message->id);
     }
+
     if (are_votes_known && votes <= count_voters(facts) / 2) {
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %s) with %u of %u votes, its own "
@@ -351,9 +379,11 @@ static void note_inherited(struct raft_facts *facts, const struct raft_append *a
     struct raft_program_rules *rules = &facts->rules;
     /* Its first commit index may come from a snapshot or from the disk. */
     rules->explained = MAX(rules->explained, append->commit);
+
     /* If it sends 0, and its first process began with data, the stored index may come later. */
     rules->may_inherit = append->commit == 0 && rules->process == 1 &&
                          (rules->restart_term > 0 || facts->log.base > 0);
+
     /* An earlier process may have led this term, and got acknowledgements unseen by us. */
     bool saw_no_election = rules->asked_term == 0 && rules->appends_seq == 0;
     rules->resumed_term = saw_no_election || facts->term == rules->restart_term ? facts->term : 0;
@@ -364,23 +394,28 @@ void raft_rules_judge_append(struct raft_facts *facts, const struct raft_program
 {
     const struct raft_append *append = &message->meaning.append;
     struct raft_program_rules *rules = &facts->rules;
+
     rules->has_unread_votes |= rules->campaign == 0; /* No request for votes was seen. */
     if (is_new) {
         judge_election(facts, message);
         note_inherited(facts, append);
     }
+
     if (!raft_facts_has_prev(message->missing)) {
         return;
     }
+
     struct raft_last last = {append->prev_index + append->count, append->prev_term};
     if (append->count > 0) {
         last.term = append->entries[append->count - 1].term;
     }
     judge_length(facts, message, last);
+
     raft_rules_note_had(facts, &(struct raft_program_had){.term = facts->term,
                                                           .last = last,
                                                           .leader = facts->options.self,
                                                           .id = message->id});
+
     if (!raft_facts_lacks(message->missing, RAFT_PROGRAM_LEADER_COMMIT)) {
         judge_commit(facts, message);
         rules->bound = MAX(rules->bound, append->commit);
