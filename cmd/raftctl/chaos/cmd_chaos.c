@@ -3,9 +3,9 @@
  * chaos: kills and pauses nodes and breaks their network, as a seed says, and checks the safety of
  * the cluster meanwhile (view/checks.h). At the end the cluster must work again.
  *
- * run_chaos() prepares the run and plays the planned situations (chaos_situations.h), run_faults()
- * makes the faults of the plan (chaos_plan.h), and finish() undoes them and runs the last tests
- * (chaos_healed.h). chaos_report.h has struct chaos.
+ * run_chaos() prepares the run and plays the planned situations (planned/table.h), run_faults()
+ * makes the faults of the plan (random/draw.h), and finish() undoes them and runs the last tests
+ * (final/liveness.h). report.h has struct chaos.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,17 +13,17 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "chaos/chaos_choose.h"
-#include "chaos/chaos_disks.h"
-#include "chaos/chaos_faults.h"
-#include "chaos/chaos_foreign.h"
-#include "chaos/chaos_healed.h"
-#include "chaos/chaos_progress.h"
-#include "chaos/chaos_record.h"
-#include "chaos/chaos_situations.h"
-#include "chaos/chaos_trial.h"
-#include "chaos/chaos_watch.h"
-#include "chaos/chaos_writes.h"
+#include "chaos/clients/lost_writes.h"
+#include "chaos/clients/recipe_test.h"
+#include "chaos/events.h"
+#include "chaos/final/liveness.h"
+#include "chaos/final/progress.h"
+#include "chaos/planned/table.h"
+#include "chaos/random/apply.h"
+#include "chaos/random/disks.h"
+#include "chaos/run.h"
+#include "chaos/setup.h"
+#include "chaos/user_faults.h"
 
 enum { FOR_DEFAULT_MS = 60 * 1000, FOLLOW_MS = 2500 };
 
@@ -192,11 +192,11 @@ static int await_followers(struct chaos *chaos)
 }
 
 /* Undoes the faults, tests the healed cluster and reports. If something could not be undone, the
- * guard process (chaos_restore.h) tries again after this one ends. */
+ * guard process (inject/undo.h) tries again after this one ends. */
 static int finish(struct chaos *chaos, int code)
 {
     int signal = chaos->child.signal; /* the signal that ends the run; 0 = none */
-    chaos->child.signal = 0;          /* Shows whether another signal interrupts chaos_restore(). */
+    chaos->child.signal = 0;          /* Shows whether another signal interrupts undo_faults(). */
     chaos_tell_clients(chaos, chaos_answers_seal);
     if (code == EXIT_NODE_DIED) {
         (void)chaos_choose_faults(chaos); /* Updates lacks_files. */
@@ -206,7 +206,7 @@ static int finish(struct chaos *chaos, int code)
         say(chaos->call, "nodes that have died are started again. They have stored nothing in "
                          "their data folders, so a check may fail after that");
     }
-    int restore_code = chaos_restore(chaos->call, &chaos->child, &chaos->before);
+    int restore_code = undo_faults(chaos->call, &chaos->child, &chaos->before);
     bool is_restored = restore_code == EXIT_DONE && chaos->child.signal == 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         chaos->nodes[i].until_ms = 0;
@@ -232,7 +232,7 @@ static int finish(struct chaos *chaos, int code)
          * is left to the guard. */
         is_restored = code != EXIT_FALSE;
         if (is_restored && (code != EXIT_DONE || signal != 0)) {
-            is_restored = chaos_restore(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
+            is_restored = undo_faults(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
                           chaos->child.signal == 0;
         }
     }
@@ -244,7 +244,7 @@ static int finish(struct chaos *chaos, int code)
         }
     }
     if (is_restored) {
-        chaos_guard_end(&chaos->guard);
+        undo_guard_end(&chaos->guard);
     }
     if (code == EXIT_DONE && signal == 0 && has_last_tests &&
         (chaos->clients != NULL || chaos->recipe != NULL) && chaos_shows_followers(chaos)) {
@@ -421,7 +421,7 @@ static int run_chaos(struct call *call)
     uint32_t clients = choose_clients(&chaos);
     record_state_before(&chaos);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
-    chaos_guard_start(call, &chaos.before, &chaos.guard);
+    undo_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
     announce(&chaos);
     raft_view_checks_init(&chaos.checks);

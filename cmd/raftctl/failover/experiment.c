@@ -13,12 +13,12 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "chaos/chaos_choose.h"
-#include "chaos/chaos_restore.h"
+#include "chaos/setup.h"
 #include "common/explain.h"
 #include "failover/election.h"
 #include "failover/repeater.h"
 #include "failover/writer.h"
+#include "inject/undo.h"
 
 enum {
     LOOK_MS = 20,          /* between two looks at the cluster; no figure depends on it */
@@ -55,7 +55,7 @@ struct experiment {
     struct failover_subject subject;
     struct failover_result *result;
     char label[FAILOVER_NAME + 2]; /* begins its messages: "" or the value of --vary */
-    struct chaos_before before;
+    struct undo_baseline before;
     struct raft_process guard;
     struct script_child *child; /* shared by all clusters */
     struct failover_writer writer;
@@ -414,7 +414,7 @@ static bool hit_leader(struct experiment *run, struct failover_election *electio
     char line[FAILOVER_TEXT];
     snprintf(line, sizeof line, "-q %s n%u %s", run->subject.by->command, election->hit,
              run->subject.by->argument != NULL ? run->subject.by->argument : "");
-    run->code = chaos_command(run->call, run->child, line);
+    run->code = undo_run_command(run->call, run->child, line);
     const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
     election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
@@ -622,7 +622,7 @@ static void begin(struct experiment *run)
         run->guard = *run->subject.scratch_guard;
         snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
     } else {
-        chaos_guard_start(run->call, &run->before, &run->guard);
+        undo_guard_start(run->call, &run->before, &run->guard);
     }
 }
 
@@ -635,7 +635,7 @@ static int take_turn(struct experiment *run)
         play_round(run);
         failover_writer_stop(&run->writer);
         failover_repeater_stop(&run->repeater);
-        int code = chaos_restore(run->call, run->child, &run->before);
+        int code = undo_faults(run->call, run->child, &run->before);
         run->needs_repair = code != EXIT_DONE || run->child->signal != 0;
         run->followed.leader = 0;
         if (run->code == EXIT_DONE) {
@@ -654,9 +654,9 @@ static void finish(struct experiment *run)
     struct failover_result *result = run->result;
     run->child->guard = &run->guard;
     bool is_whole =
-        !run->needs_repair || chaos_restore(run->call, run->child, &run->before) == EXIT_DONE;
+        !run->needs_repair || undo_faults(run->call, run->child, &run->before) == EXIT_DONE;
     if (is_whole && run->subject.scratch_guard == NULL) {
-        chaos_guard_end(&run->guard); /* Else it tries again after this process. */
+        undo_guard_end(&run->guard); /* Else it tries again after this process. */
     }
     run->child->guard = NULL;
     if (run->subject.can_read) {

@@ -17,7 +17,7 @@
 
 enum { FAILOVER_VOTERS_MIN = 3 };
 
-/* A value of --by. chaos_restore() must be able to undo its command. */
+/* A value of --by. undo_faults() must be able to undo its command. */
 struct failover_fault {
     const char *name;
     const char *command;  /* the node follows it */

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "chaos/chaos_restore.h"
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "common/exit_watcher.h"
+#include "inject/undo.h"
 #include "spec/variant.h"
 
 #define PREFIX "scratch-"
@@ -65,13 +65,13 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
         return complain(call, exit_of(error), "%s", message);
     }
     child->guard = &scratch->guard;
-    return chaos_command(&scratch->call, child, "up --detach --quiet");
+    return undo_run_command(&scratch->call, child, "up --detach --quiet");
 }
 
 static int wipe(struct call *call, struct script_child *child)
 {
     if (call_exists(call)) {
-        return chaos_command(call, child, "down --wipe --yes --timeout 200ms");
+        return undo_run_command(call, child, "down --wipe --yes --timeout 200ms");
     }
     return access(call->paths.data, F_OK) == 0 ? remove_cluster(call) : EXIT_DONE;
 }
@@ -86,7 +86,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
     child->signal = 0; /* Else the next signal would kill the command. */
     int code = wipe(&scratch->call, child);
     if (access(scratch->call.paths.data, F_OK) != 0) {
-        chaos_guard_end(&scratch->guard);
+        undo_guard_end(&scratch->guard);
     }
     return code;
 }

@@ -11,13 +11,13 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "chaos/fault_make.h"
 #include "common/command.h"
 #include "common/exit_watcher.h"
 #include "common/explain.h"
 #include "common/print.h"
 #include "common/run.h"
 #include "gate/gate.h"
+#include "inject/fault_make.h"
 #include "record/diagram.h"
 
 enum { POLL_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };

@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "chaos/chaos_choose.h"
-#include "chaos/chaos_watch.h"
+#include "chaos/run.h"
+#include "chaos/setup.h"
 #include "unit/output_fixture.h"
 
 enum { LOOK_MS = 100, TIMEOUT_MS = 500, NODES = 5 };
@@ -102,14 +102,14 @@ void script_child_close(struct script_child *child)
     child->output = NULL;
 }
 
-void chaos_guard_start(struct call *of, const struct chaos_before *before,
-                       struct raft_process *guard)
+void undo_guard_start(struct call *of, const struct undo_baseline *before,
+                      struct raft_process *guard)
 {
     (void)of, (void)before, (void)guard;
     world.is_guarded = true;
 }
 
-void chaos_guard_end(struct raft_process *guard)
+void undo_guard_end(struct raft_process *guard)
 {
     (void)guard;
     world.is_guarded = false;

@@ -12,8 +12,8 @@
 #include <cmocka.h>
 
 #include "app/kv.h"
-#include "chaos/chaos_answers.h"
-#include "chaos/chaos_plan.h"
+#include "chaos/clients/linearizable.h"
+#include "chaos/random/draw.h"
 
 enum { FIRST_KEY = 5000, KEYS = 1000 };
 

@@ -10,7 +10,7 @@
 
 #include "app/bank.h"
 #include "app/queue.h"
-#include "chaos/chaos_answers.h"
+#include "chaos/clients/linearizable.h"
 #include "data/ask.h"
 
 static struct chaos_answers answers;

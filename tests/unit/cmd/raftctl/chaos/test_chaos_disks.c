@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/chaos_plan.h"
+#include "chaos/random/draw.h"
 #include "sim/fault_list.h"
 
 static void a_list_names_disk_faults_or_has_them_by_default(void **state)

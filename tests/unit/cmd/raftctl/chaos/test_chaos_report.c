@@ -2,8 +2,8 @@
  *
  * How long `chaos` waits, which deaths it reports, and what its report claims.
  */
-#include "chaos/chaos_report.h"
-#include "chaos/chaos_watch.h"
+#include "chaos/report.h"
+#include "chaos/run.h"
 #include "shm/cause.h"
 #include "unit/output_fixture.h"
 #include "unit/view_fixture.h"

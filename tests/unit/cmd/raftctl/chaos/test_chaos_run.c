@@ -6,9 +6,9 @@
 #include <signal.h>
 
 #include "app/kv.h"
-#include "chaos/chaos_healed.h"
-#include "chaos/chaos_progress.h"
-#include "chaos/chaos_writes.h"
+#include "chaos/clients/lost_writes.h"
+#include "chaos/final/liveness.h"
+#include "chaos/final/progress.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"
 
 static struct chaos_clients clients;
@@ -277,7 +277,7 @@ static void a_death_during_the_wait_for_followers_is_no_pass(void **state)
 
 static int restore(struct chaos *of)
 {
-    return chaos_restore(&call, &of->child, &of->before);
+    return undo_faults(&call, &of->child, &of->before);
 }
 
 static void only_new_faults_and_former_nodes_are_restored(void **state)

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "app/kv.h"
-#include "chaos/chaos_trial.h"
-#include "chaos/fault_make.h"
+#include "chaos/clients/recipe_test.h"
 #include "data/ask.h"
+#include "inject/fault_make.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"
 #include "unit/files_fixture.h"
 

@@ -6,9 +6,9 @@
 #include <poll.h>
 
 #include "base/process.h"
-#include "chaos/chaos_plays.h"
-#include "chaos/chaos_situations.h"
-#include "chaos/chaos_stage.h"
+#include "chaos/planned/situations.h"
+#include "chaos/planned/steps.h"
+#include "chaos/planned/table.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"

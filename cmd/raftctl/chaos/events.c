@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Events show the power cuts, and the snapshots of our own nodes. The adapter of a program keeps
+ * its counts in a note. Snapshots and votes of a server are not counted.
+ */
+#include "chaos/events.h"
+
+#include <sys/param.h>
+
+#include "chaos/random/disks.h"
+#include "common/run.h"
+#include "raft/effect.h"
+
+struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq)
+{
+    struct raft_archive_source source = run_present(chaos->call);
+    source.since = seq + 1;
+    return raft_archive_open(&source);
+}
+
+bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event)
+{
+    struct raft_archive_item item;
+    while (raft_archive_next(record, &item)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT) {
+            *event = item.event;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_notes(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
+{
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        struct raft_json *note = raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_COVERAGE, slot);
+        for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+            counts[i] += (uint64_t)raft_json_integer(note, raft_situation_key(i), 0);
+        }
+        raft_json_free(&note);
+    }
+}
+
+void chaos_record_begin(struct chaos *chaos)
+{
+    add_notes(chaos, chaos->situations_before);
+}
+
+static void add_event(const struct raft_shm_event *event, uint64_t counts[RAFT_SITUATION_COUNT])
+{
+    bool is_trace = event->type == RAFT_SHM_EVENT_TRACE;
+    if (is_trace && event->trace.code == RAFT_TRACE_SNAPSHOT_TAKEN) {
+        counts[RAFT_SITUATION_SNAPSHOT_TAKEN]++;
+    } else if (is_trace && event->trace.code == RAFT_TRACE_SNAPSHOT_INSTALLED) {
+        counts[RAFT_SITUATION_SNAPSHOT_INSTALLED]++;
+    } else if (event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->power_cut.files > 0) {
+        counts[RAFT_SITUATION_DATA_LOST]++;
+    }
+}
+
+static void count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
+{
+    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
+    struct raft_archive_item item;
+    add_notes(chaos, counts);
+    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+        counts[i] -= MIN(counts[i], chaos->situations_before[i]);
+    }
+    while (raft_archive_next(record, &item)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT) {
+            add_event(&item.event, counts);
+        } else if (item.kind == RAFT_ARCHIVE_GAP) {
+            run_warn(chaos->call, &item.gap);
+        }
+    }
+    raft_archive_close(&record);
+}
+
+static const char *explain_no_loss(const struct chaos *chaos)
+{
+    if (chaos_disks_has_cut(chaos)) {
+        return COVERAGE_NO_LOSS;
+    }
+    if ((chaos->plan.disks & CHAOS_CUTS) != 0) {
+        return "a longer --for cuts the power";
+    }
+    return "it needs up --disk-faults, and the fault power";
+}
+
+static const char *explain_no_snapshot(const struct chaos *chaos)
+{
+    if (!chaos->has_digests) {
+        return "none was seen; if the program takes some, let it take them more often";
+    }
+    return chaos->clients == NULL ? "it needs --clients, and a small up --snapshot-every"
+                                  : "it needs a smaller up --snapshot-every";
+}
+
+static const char *explain_no_install(const struct chaos *chaos, const struct coverage *coverage)
+{
+    if (coverage->counts[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
+        return explain_no_snapshot(chaos);
+    }
+    if (chaos->has_digests) {
+        return "a follower must fall behind the leader's log: try a longer --for";
+    }
+    return "none was seen: try a longer --for, or give your names for last_included_index and "
+           "success in up --fields";
+}
+
+struct coverage chaos_record_coverage(const struct chaos *chaos)
+{
+    struct coverage coverage = {.advice[RAFT_SITUATION_DATA_LOST] = explain_no_loss(chaos)};
+    const char **advice = coverage.advice;
+    count_situations(chaos, coverage.counts);
+    if (chaos->recipe != NULL) {
+        return coverage;
+    }
+    advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(chaos);
+    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(chaos, &coverage);
+    if (!chaos->has_digests) {
+        advice[RAFT_SITUATION_VOTE_PROBED] =
+            coverage_explain_votes(chaos->call->view->nodes_count,
+                                   chaos->made[RAFT_FAULT_CRASH] > 0 || chaos_disks_has_cut(chaos));
+    }
+    return coverage;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads what has happened during a run of `chaos`. The rings of the status table keep only the
+ * newest events, so it reads the record of the cluster.
+ */
+#ifndef RAFTCTL_CHAOS_EVENTS_H
+#define RAFTCTL_CHAOS_EVENTS_H
+
+#include "archive/archive.h"
+#include "chaos/report.h"
+
+/* Opens the events after this one. The caller closes the result with raft_archive_close(). */
+struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq);
+/* Returns false after the last event. Skips gaps: chaos_record_coverage() warns of them. */
+bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event);
+
+/* Notes the counts that the nodes have before the run. */
+void chaos_record_begin(struct chaos *chaos);
+struct coverage chaos_record_coverage(const struct chaos *chaos);
+
+#endif

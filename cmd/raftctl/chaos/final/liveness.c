@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Tests that the cluster works after `chaos` has healed its faults. "Clients" are the threads of
+ * clients/threads.h; our own nodes have them only with --clients.
+ * - chaos_demand_work(): the clients must get a write and their reads answered. Without clients,
+ *   the cluster must show a leader.
+ * - chaos_try_leaders() forces one node after the other to lead, and reads all keys under each.
+ *   chaos->readers is the set of the leaders that have passed this test.
+ *
+ * A set of nodes is a mask here: bit i is chaos->before.nodes.ids[i].
+ */
+#include "chaos/final/liveness.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "chaos/run.h"
+#include "chaos/setup.h"
+#include "chaos/user_faults.h"
+#include "common/explain.h"
+#include "view/traffic.h"
+
+/* Limits of chaos_try_leaders(). A name with _TIMEOUTS counts election timeouts. */
+enum {
+    ATTEMPTS_MAX = 4,       /* attempts in all */
+    NODE_ATTEMPTS_MAX = 2,  /* attempts for one node */
+    ATTEMPTS_TIMEOUTS = 30, /* after this time no attempt begins */
+    STEP_TIMEOUTS = 6,      /* how long a step may make no progress */
+    EXTRA_MS = 2000         /* added to the two times above */
+};
+
+enum { TEXT_BYTES = 512, FLOOD_PER_S = 1000 };
+
+/* Names a node that sends so many messages that they may arrive too late. */
+static void explain_flood(const struct chaos *chaos)
+{
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node =
+            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        uint64_t sent = node != NULL ? node->node.sent : 0;
+        uint64_t ms = chaos_now_ms(chaos) - chaos->counted_ms + 1; /* never 0 */
+        uint64_t rate = sent > chaos->nodes[i].sent ? (sent - chaos->nodes[i].sent) * 1000 / ms : 0;
+        if (rate >= FLOOD_PER_S) {
+            fprintf(stderr,
+                    "  n%u has sent %" PRIu64 " messages a second: this machine may be too slow "
+                    "for so many. Does it wait between heartbeats and retries?\n",
+                    node->id, rate);
+        }
+    }
+}
+
+static int explain_no_progress(struct chaos *chaos)
+{
+    const struct call *call = chaos->call;
+    pthread_mutex_lock(&chaos->clients->lock);
+    const struct chaos_answers *answers = &chaos->clients->answers;
+    bool lacks_only_cas = answers->cas_after != 0 && chaos_answers_missing(answers) == 1;
+    complain(call, EXIT_NOT_LIVE, "the %s does not work%s: clients have waited %g s for %s",
+             chaos_name_cluster(chaos),
+             chaos_patience_ms(chaos) < CHAOS_PATIENCE_MS ? ", or needs a longer --timeout" : "",
+             (double)chaos_patience_ms(chaos) / 1000,
+             lacks_only_cas ? "a cas that succeeds" : "a put or a get");
+    const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
+    bool has_unclear_answer = false;
+    for (int i = 0; i <= RAFT_HISTORY_CAS; i++) { /* each kind of request */
+        if (chaos->clients->unclear[i][0] != 0) {
+            has_unclear_answer = true;
+            fputs("  ", stderr);
+            raft_text_print(stderr, chaos->clients->unclear[i]);
+            fputc('\n', stderr);
+        }
+    }
+    pthread_mutex_unlock(&chaos->clients->lock);
+    if (leader != NULL && !has_unclear_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
+        leader->node.commit > 1 && leader->node.commit == leader->node.last) {
+        fprintf(stderr,
+                "  n%u leads and has committed its whole log: are these entries applied "
+                "(in the lab: applyCh) and answered?\n",
+                leader->id);
+    } else if (leader != NULL) {
+        fprintf(stderr, "  n%u leads\n", leader->id);
+    }
+    explain_cause(call);
+    explain_flood(chaos);
+    return EXIT_NOT_LIVE;
+}
+
+/* Returns the set that holds only the leader; 0 if no node leads. */
+static uint64_t leader_bit(const struct chaos *chaos)
+{
+    uint64_t bit = 0;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        bit |= (uint64_t)(chaos->before.nodes.ids[i] == chaos->call->view->leader) << i;
+    }
+    return bit;
+}
+
+static bool can_continue(const struct chaos *chaos, int code)
+{
+    return code == EXIT_DONE && chaos->child.signal == 0;
+}
+
+/* Demands a write and a read of each key, and waits for them. Returns EXIT_NOT_LIVE, without a
+ * message, if the clients get no further for stall_ms. */
+static int read_keys(struct chaos *chaos, uint64_t stall_ms)
+{
+    pthread_mutex_lock(&chaos->clients->lock);
+    chaos_answers_demand(&chaos->clients->answers);
+    uint32_t fewest_missing = chaos_answers_missing(&chaos->clients->answers);
+    pthread_mutex_unlock(&chaos->clients->lock);
+    uint64_t progress_ms = chaos_now_ms(chaos);
+    uint64_t sole_leader = UINT64_MAX; /* mask of the node that has led at all answers so far */
+    int code = EXIT_DONE;
+    while (can_continue(chaos, code) && fewest_missing > 0) {
+        code = chaos_watch(chaos);
+        if (chaos->missing < fewest_missing) {
+            fewest_missing = chaos->missing;
+            progress_ms = chaos_now_ms(chaos);
+            sole_leader &= leader_bit(chaos);
+        } else if (code == EXIT_DONE && atomic_load(&chaos->clients->has_healed_outcome) &&
+                   chaos_now_ms(chaos) - progress_ms > stall_ms) {
+            code = EXIT_NOT_LIVE;
+        }
+    }
+    /* If one node led all the time, its data is tested now. */
+    if (fewest_missing == 0) {
+        chaos->readers |= sole_leader;
+    }
+    return code;
+}
+
+/* Only for servers, whose roles come from probes and may be old. */
+static bool has_several_leaders(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    uint32_t leaders = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER)) {
+            leaders++;
+        }
+    }
+    return chaos->recipe != NULL && leaders > 1;
+}
+
+bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
+            return recipe->probes[i].source == RAFT_RECIPE_FILE;
+        }
+    }
+    return false;
+}
+
+/* Returns the id of a frozen leader, or 0. view->leader becomes 0 soon after the leader freezes,
+ * so this also looks at the roles. */
+static raft_id find_frozen_leader(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_stale = view->leader == 0 && node->node.role == RAFT_ROLE_LEADER;
+        if (node->frozen && (node->id == view->leader || is_stale)) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
+/* Without clients, only the roles show that the cluster works. */
+static int await_stable(struct chaos *chaos)
+{
+    char wait[128];
+    /* For servers, the condition `stable` needs this extra time. */
+    uint64_t stable_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0;
+    (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
+                   chaos_patience_ms(chaos) + stable_ms,
+                   chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
+    if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
+        say(chaos->call, "waiting up to %g s for a stable leader",
+            (double)(chaos_patience_ms(chaos) + stable_ms) / 1000);
+    }
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + stable_ms;
+    bool works = undo_run_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
+    int code = chaos_watch(chaos);
+    while (works && can_continue(chaos, code) && has_several_leaders(chaos) &&
+           chaos_now_ms(chaos) < end_ms) { /* A former leader may learn of its successor late. */
+        code = chaos_watch(chaos);
+    }
+    if (code == EXIT_DONE && raft_view_reads_traffic(chaos->call->view) &&
+        (!works || has_several_leaders(chaos))) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: the traffic of the %s does not show one stable leader "
+                        "(raftctl timeline and logs say more)",
+                        chaos_name_cluster(chaos));
+    }
+    if (code == EXIT_DONE && has_several_leaders(chaos) &&
+        (works || chaos_has_roles_from_log(chaos->recipe))) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: several nodes of the %s say that they lead. "
+                        "Either a former leader does not step down, or the rule for role misses it",
+                        chaos_name_cluster(chaos));
+    }
+    raft_id frozen = find_frozen_leader(chaos->call->view);
+    if (can_continue(chaos, code) && frozen != 0) { /* Its role is old. */
+        return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: " CHAOS_FROZEN, frozen);
+    }
+    if (code != EXIT_DONE || works) {
+        return code;
+    }
+    if (chaos->call->view->health == RAFT_HEALTH_UNKNOWN) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: it is not known who leads the %s",
+                        chaos_name_cluster(chaos));
+    }
+    code = chaos_foreign_judge(chaos);
+    if (code != EXIT_NOT_LIVE) {
+        return code;
+    }
+    return complain(chaos->call, code, "the %s does not work: it needs %s",
+                    chaos_name_cluster(chaos),
+                    chaos->recipe != NULL ? "a stable leader"
+                                          : "a leader, and must converge or commit an entry");
+}
+
+int chaos_demand_work(struct chaos *chaos)
+{
+    chaos_foreign_begin(chaos);
+    if (chaos_look_for_freeze(chaos) != EXIT_DONE) {
+        return EXIT_INCONCLUSIVE;
+    }
+    if (chaos->clients == NULL && !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "no node has died, but the recipe shows no leader and no data");
+    }
+    if (chaos->clients == NULL) {
+        return await_stable(chaos);
+    }
+    chaos->counted_ms = chaos_now_ms(chaos);
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node =
+            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
+    }
+    int code = read_keys(chaos, chaos_patience_ms(chaos));
+    if (code == EXIT_NOT_LIVE) {
+        code = chaos_foreign_judge(chaos);
+    }
+    return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
+}
+
+/* Waits for a leader that is not among `absent`; with needs_write also for a new write. Returns
+ * EXIT_NOT_LIVE, without a message, after stall_ms. */
+static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, uint64_t stall_ms)
+{
+    uint64_t end_ms = chaos_now_ms(chaos) + stall_ms;
+    int code = EXIT_DONE;
+    bool is_done = false;
+    chaos_tell_clients(chaos, chaos_answers_demand);
+    while (can_continue(chaos, code) && !is_done) {
+        code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
+        pthread_mutex_lock(&chaos->clients->lock);
+        bool has_written = chaos->clients->answers.write_after == 0; /* No put is still due. */
+        is_done = (leader_bit(chaos) & ~absent) != 0 && (!needs_write || has_written);
+        pthread_mutex_unlock(&chaos->clients->lock);
+    }
+    return code;
+}
+
+/* Takes the nodes out of the cluster by an allowed fault. `undo` gets the command that ends it. */
+static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
+{
+    char names[TEXT_BYTES - 32] = "";
+    enum raft_fault_kind kind = RAFT_FAULT_CRASH;
+    if ((chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0) {
+        kind = RAFT_FAULT_PARTITION;
+    } else if ((chaos->faults & RAFT_FAULT_BIT(PAUSE)) != 0) {
+        kind = RAFT_FAULT_PAUSE;
+    }
+    undo_write_nodes(&chaos->before, nodes, names, sizeof names);
+    struct raft_fault_line line = {kind, .adds = true};
+    if (kind == RAFT_FAULT_PARTITION) {
+        call_refresh(chaos->call);
+        (void)snprintf(undo, TEXT_BYTES, "heal f%" PRIu64, chaos->call->view->faults.next_id);
+        line.words[line.count++] = "isolate";
+    } else {
+        (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == RAFT_FAULT_CRASH ? "start" : "resume",
+                       names);
+    }
+    line.words[line.count++] = names;
+    return chaos_make(chaos, &line);
+}
+
+/* Extends `nodes` (no node or one) to the largest set that can be absent without loss of the
+ * quorum. Adds no node of `excluded`. */
+static uint64_t fill_minority(const struct chaos *chaos, uint64_t nodes, uint64_t excluded)
+{
+    uint32_t count = chaos->before.nodes.count;
+    uint32_t left = count - chaos->call->view->quorum - (nodes != 0);
+    for (uint32_t i = 0; i < count && left > 0; i++) {
+        if (((nodes | excluded) >> i & 1) == 0) {
+            nodes |= UINT64_C(1) << i;
+            left--;
+        }
+    }
+    return nodes;
+}
+
+/* Tries to make `wanted` the leader:
+ * 1. A minority, `behind`, is taken out and misses a write.
+ * 2. Another minority with the leader, `absent`, is taken out, and `behind` returns.
+ * 3. With an odd number of nodes, only `wanted` is left with the newest log, so only it can win
+ *    (Raft paper 5.4.1).
+ * `undo` gets the command that ends the present fault. */
+static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms, char *undo)
+{
+    char undo_behind[TEXT_BYTES];
+    uint64_t leader = leader_bit(chaos);
+    uint64_t behind = fill_minority(chaos, 0, leader | wanted);
+    uint64_t absent = fill_minority(chaos, leader, behind | wanted);
+    int code = take_out_nodes(chaos, behind, undo);
+    if (can_continue(chaos, code)) {
+        code = await_leader(chaos, behind, true, stall_ms);
+    }
+    if (!can_continue(chaos, code)) {
+        return code;
+    }
+    (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
+    code = take_out_nodes(chaos, absent, undo);
+    if (code == EXIT_DONE) {
+        code = chaos_act(chaos, undo_behind);
+    }
+    return can_continue(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
+}
+
+/* Returns the position of the oldest process that is still to be tried, or the count of nodes. */
+static uint32_t find_next_to_try(const struct chaos *chaos, const uint8_t *tries)
+{
+    uint32_t found = chaos->before.nodes.count;
+    uint64_t oldest = UINT64_MAX;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        const struct raft_view_node *node =
+            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        if (node != NULL && (chaos->readers >> i & 1) == 0 && tries[i] < NODE_ATTEMPTS_MAX &&
+            node->service.start_ticks < oldest) {
+            oldest = node->service.start_ticks;
+            found = i;
+        }
+    }
+    return found;
+}
+
+/* Tries to make one node the leader. Then reads all keys, unless they were already read under the
+ * present leader. Returns EXIT_NOT_LIVE only if these reads stall. `undo`: see force_leader(). */
+static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, uint64_t stall_ms,
+                      char *undo)
+{
+    uint64_t wanted = UINT64_C(1) << node_index;
+    tries[node_index]++;
+    int code = await_leader(chaos, 0, true, stall_ms);
+    if (can_continue(chaos, code) && leader_bit(chaos) != wanted) {
+        code = force_leader(chaos, wanted, stall_ms, undo);
+    }
+    if (code == EXIT_NOT_LIVE) { /* No failure, but this node is not tried again. */
+        tries[node_index] = NODE_ATTEMPTS_MAX;
+        return EXIT_DONE;
+    }
+    bool is_unread = (leader_bit(chaos) & ~chaos->readers) != 0;
+    return can_continue(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
+}
+
+int chaos_try_leaders(struct chaos *chaos)
+{
+    const uint64_t usable_faults =
+        RAFT_FAULT_BIT(PARTITION) | RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH);
+    uint64_t stall_ms = EXTRA_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint64_t end_ms = chaos_now_ms(chaos) + EXTRA_MS + ATTEMPTS_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint8_t tries[RAFT_NODES_MAX] = {0};
+    int code = EXIT_DONE;
+    if (chaos->clients == NULL || chaos->recipe != NULL || chaos->call->view->leader == 0 ||
+        chaos->before.nodes.count <= chaos->call->view->quorum ||
+        (chaos_choose_faults(chaos) & usable_faults) == 0) {
+        return EXIT_DONE;
+    }
+    chaos->asks_leader = true;
+    for (uint32_t i = 0;
+         i < ATTEMPTS_MAX && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms; i++) {
+        char undo[TEXT_BYTES] = "";
+        uint32_t node_index = find_next_to_try(chaos, tries);
+        if (node_index == chaos->before.nodes.count) {
+            break;
+        }
+        code = try_leader(chaos, node_index, tries, stall_ms, undo);
+        if (code == EXIT_NOT_LIVE) { /* chaos_demand_work() below gives this leader more time. */
+            end_ms = 0;              /* ends the loop */
+            code = EXIT_DONE;
+        }
+        if (code == EXIT_DONE && undo[0] != 0) {
+            code = chaos_act(chaos, undo);
+        }
+    }
+    chaos->asks_leader = false;
+    return can_continue(chaos, code) ? chaos_demand_work(chaos) : code;
+}

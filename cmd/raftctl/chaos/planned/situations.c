@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Plays the situations of planned/table.c.
+ */
+#include "chaos/planned/situations.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "chaos/causes.h"
+#include "chaos/planned/requests.h"
+#include "chaos/run.h"
+#include "chaos/setup.h"
+
+enum { LONE_TIMEOUTS = 3 }; /* for which a follower is cut off */
+
+bool chaos_can_put(const struct chaos *chaos)
+{
+    if (chaos->recipe != NULL) {
+        return chaos->recipe->put.source != RAFT_RECIPE_NONE;
+    }
+    return !chaos->has_digests || strcmp(chaos->call->view->cluster.app, "kv") == 0;
+}
+
+bool chaos_can_get(const struct chaos *chaos)
+{
+    return chaos->recipe != NULL ? chaos_has_data(chaos->recipe) : chaos_can_put(chaos);
+}
+
+/* -- elections --------------------------------------------------------------------------------- */
+
+bool chaos_play_replace_leader(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return chaos_stage_hit(stage, kind, stage->leader) && chaos_stage_await_successor(stage, true);
+}
+
+static raft_id choose_follower(const struct chaos_stage *stage)
+{
+    const struct raft_target *nodes = &stage->chaos->before.nodes;
+    raft_id chosen = 0;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, nodes->ids[i]);
+        bool is_better = chosen == 0 || (stage->followers >> i & 1) != 0;
+        if (node->id != stage->leader && raft_view_is_voter(node) && is_better) {
+            chosen = node->id;
+        }
+    }
+    return chosen;
+}
+
+static bool leads_alone(const struct chaos_stage *stage)
+{
+    return raft_view_has_role(raft_view_find(stage->chaos->call->view, stage->cut_off),
+                              RAFT_ROLE_LEADER);
+}
+
+/* On a busy machine the real time is enough if the node has given up its leader. context: when this
+ * time ends. */
+static bool has_shown_enough(struct chaos_stage *stage, void *context)
+{
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, stage->cut_off);
+    const uint64_t *end_ms = context;
+    bool has_timed_out = raft_view_has_role(node, RAFT_ROLE_CANDIDATE) ||
+                         (raft_view_knows(node, RAFT_KNOWN_LEADER) && node->node.leader == 0);
+    return leads_alone(stage) || (has_timed_out && raft_clock_ms() >= *end_ms);
+}
+
+static bool has_leader_changed(struct chaos_stage *stage, void *context)
+{
+    const struct raft_view_node *leader = raft_view_find(stage->chaos->call->view, stage->leader);
+    (void)context;
+    return !raft_view_has_role(leader, RAFT_ROLE_LEADER) ||
+           chaos_stage_term(stage, stage->leader) != stage->term;
+}
+
+/* The follower may have won an election just before the cut. Then its voters depose the leader. */
+static bool judge_lone_leader(struct chaos_stage *stage)
+{
+    static const struct raft_view_rule rule = {
+        .words = "a candidate needs the votes of a majority in its term (section 5.2)",
+        .causes = "a candidate counts its votes wrongly, or only among the nodes that answer"};
+    char text[160];
+    enum chaos_wait wait =
+        chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_leader_changed, NULL);
+    if (wait == CHAOS_MET) {
+        return chaos_stage_skip(stage, "the leader changed at the time of the cut (try again)");
+    }
+    if (wait == CHAOS_ENDED || !chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+    (void)snprintf(text, sizeof text, "n%u became leader while it was cut off, and n%u still led",
+                   stage->cut_off, stage->leader);
+    return chaos_stage_accuse(stage, RAFT_LIVE_ELECTION, text, &rule);
+}
+
+bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    raft_id id = choose_follower(stage);
+    uint64_t ms = MAX(LONE_TIMEOUTS * chaos_stage_timeout_ms(stage), 2 * stage->slowest_ms);
+    if (!chaos_stage_hit(stage, kind, id)) {
+        return false;
+    }
+    uint64_t end_ms = raft_clock_ms() + ms;
+    if (chaos_stage_await(stage, ms, has_shown_enough, &end_ms) == CHAOS_ENDED) {
+        return false;
+    }
+    if (leads_alone(stage)) {
+        return judge_lone_leader(stage);
+    }
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
+    /* A probe that answers would show a leader. */
+    bool is_seen = raft_view_knows(node, RAFT_KNOWN_ROLE) ||
+                   (raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_SILENT) == 0);
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    return is_seen || chaos_stage_skip(stage,
+                                       "n%u showed no role while it was cut off (a probe "
+                                       "can read it: man raftctl-servers)",
+                                       id);
+}
+
+/* -- situations with requests ------------------------------------------------------------------ */
+
+static bool judge_term(struct chaos_stage *stage)
+{
+    static const struct raft_view_rule rule = {
+        .words = "currentTerm is on stable storage before a server answers (figure 2)",
+        .causes = "the term is not stored before it is used, or is not read at the start"};
+    raft_id leader = stage->chaos->call->view->leader;
+    raft_term term = chaos_stage_term(stage, leader);
+    char text[160];
+    if (term == 0 || stage->term == 0) {
+        return true;
+    }
+    if (term >= stage->term) {
+        append(stage->row->text, sizeof stage->row->text, "term %" PRIu64 ", then %" PRIu64,
+               stage->term, term);
+        return true;
+    }
+    (void)snprintf(text, sizeof text,
+                   "n%u led term %" PRIu64
+                   ", and after a crash of all nodes n%u leads term %" PRIu64,
+                   stage->leader, stage->term, leader, term);
+    return chaos_stage_accuse(stage, RAFT_LIVE_PROMISES, text, &rule);
+}
+
+static bool crash_all(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    bool has_data = chaos_can_get(stage->chaos);
+    if (stage->term == 0 && !has_data) {
+        return chaos_stage_skip(stage, "it needs a probe that shows the term, or put and get");
+    }
+    if ((has_data && !chaos_requests_write_new(clients, 2)) || !chaos_stage_hit(stage, kind, 0)) {
+        return false;
+    }
+    if (!chaos_stage_repair(stage) && stage->chaos->call->view->leader == 0) {
+        return chaos_stage_skip(stage, "no leader was seen afterwards");
+    }
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    if (stage->code != EXIT_DONE || !judge_term(stage) ||
+        (has_data && !chaos_requests_read_back(clients))) {
+        return false;
+    }
+    if (stage->row->text[0] == 0) {
+        return chaos_stage_skip(stage, "the new leader shows no term");
+    }
+    if (!has_data) {
+        append(stage->row->text, sizeof stage->row->text, "; no writes without put and get");
+    }
+    return true;
+}
+
+/* Call it after the repair. One more write lets the leader replace what it lacks. */
+static bool judge_writes(struct situation_clients *clients)
+{
+    struct chaos_stage *stage = clients->stage;
+    if (!chaos_requests_write_new(clients, 1) || !chaos_stage_look(stage)) {
+        return false;
+    }
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    if (!chaos_can_get(stage->chaos)) {
+        return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
+    }
+    return chaos_requests_read_back(clients);
+}
+
+static bool repair(struct chaos_stage *stage)
+{
+    return chaos_stage_repair(stage) ||
+           chaos_stage_skip(stage, "the nodes were not seen to follow one leader afterwards");
+}
+
+/* The leader is cut off and gets writes. Its successor commits fewer ones. */
+static bool split_logs(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    if (!chaos_requests_write_new(clients, 1)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        clients->waiting[i] = chaos_requests_make_put(clients, 0);
+    }
+    if (!chaos_stage_hit(stage, kind, stage->leader)) {
+        return false;
+    }
+    chaos_requests_start_waiting(clients);
+    return chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 2);
+}
+
+static bool judge_split_logs(struct situation_clients *clients)
+{
+    if (!repair(clients->stage)) {
+        return false;
+    }
+    client_pool_stop(&clients->pool);
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        if (clients->is_executed[i]) {
+            chaos_requests_note_acked(clients, &clients->waiting[i]);
+        }
+    }
+    return judge_writes(clients);
+}
+
+/* The first append after the repair meets an entry of the old term. */
+static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    return split_logs(clients, kind) && judge_split_logs(clients);
+}
+
+/* The old leader comes back when its successor is cut off. Its log is the longest, so it wins if
+ * the voters do not compare the terms of the last entries. */
+static bool let_long_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    return split_logs(clients, kind) && chaos_stage_cut_successor(stage) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
+           judge_split_logs(clients);
+}
+
+/* A follower misses writes, and comes back when the leader is cut off. Its timer has run for
+ * longer, and its term may be higher, so it is likely to be the first that asks for votes. */
+static bool let_short_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    uint64_t end_ms = 0;
+    return chaos_stage_hit(stage, kind, choose_follower(stage)) &&
+           chaos_requests_write_new(clients, 2) &&
+           chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) !=
+               CHAOS_ENDED &&
+           chaos_stage_move_cut(stage, stage->leader) &&
+           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
+           repair(stage) && judge_writes(clients);
+}
+
+/* On a busy machine the real time is enough if the old leader has run and stepped down. */
+static bool has_had_its_chance(struct chaos_stage *stage, void *context)
+{
+    const struct situation_clients *clients = context;
+    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, stage->leader);
+    bool has_stepped_down = raft_view_has_role(node, RAFT_ROLE_FOLLOWER) ||
+                            raft_view_has_role(node, RAFT_ROLE_CANDIDATE);
+    return clients->ended == CHAOS_WAITING ||
+           (has_stepped_down && raft_clock_ms() >= clients->end_ms);
+}
+
+/* puts: the first write of the key, and the acknowledged later one. */
+static bool judge_late_reads(struct situation_clients *clients, const struct client_request *puts)
+{
+    const struct raft_view_rule rule = {
+        .words = chaos_wrong_answers.words,
+        .causes = "a leader answers a read without asking a majority whether it still leads; if "
+                  "that is allowed, write reads: stale in the recipe"};
+    char text[512] = "";
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        const struct client_request *get = &clients->waiting[i];
+        bool is_old =
+            get->facts.result == puts[0].facts.argument || get->facts.status == RAFT_HISTORY_ABSENT;
+        if (clients->is_executed[i] && is_old) {
+            append(text, sizeof text, "n%u gave an old value of key %" PRIu64 " after its pause",
+                   get->node, get->facts.object);
+            client_request_print(&puts[0], text, sizeof text);
+            client_request_print(&puts[1], text, sizeof text);
+            client_request_print(get, text, sizeof text);
+            return chaos_stage_accuse(clients->stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
+        }
+    }
+    const char *said = clients->is_executed[0] ? "the new value" : clients->waiting_said[0];
+    append(clients->stage->row->text, sizeof clients->stage->row->text, "a read got: %.100s", said);
+    return true;
+}
+
+/* The leader is first cut off, if that is allowed, so that no message of the new term waits for it.
+ */
+static bool read_late(struct situation_clients *clients, enum raft_fault_kind kind)
+{
+    struct chaos_stage *stage = clients->stage;
+    bool may_cut = (stage->chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0;
+    struct client_request puts[2];
+    if (!chaos_requests_write(clients, 0, &puts[0]) ||
+        (may_cut && !chaos_stage_hit(stage, RAFT_FAULT_PARTITION, stage->leader)) ||
+        !chaos_stage_hit(stage, kind, stage->leader) ||
+        !chaos_stage_await_successor(stage, false) ||
+        !chaos_requests_write(clients, puts[0].facts.object, &puts[1])) {
+        return false;
+    }
+    for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
+        clients->waiting[i] = chaos_requests_make_get(clients, puts[0].facts.object);
+    }
+    chaos_requests_start_waiting(clients);
+    if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage)) {
+        return false;
+    }
+    uint64_t ms = chaos_timeout_ms(stage->chaos);
+    clients->end_ms = raft_clock_ms() + 2 * ms;
+    if (chaos_stage_await(stage, ms, has_had_its_chance, clients) == CHAOS_ENDED) {
+        return false;
+    }
+    client_pool_stop(&clients->pool);
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    return judge_late_reads(clients, puts);
+}
+
+static bool play_with_clients(struct chaos_stage *stage, enum raft_fault_kind kind,
+                              bool (*play)(struct situation_clients *clients,
+                                           enum raft_fault_kind kind))
+{
+    struct situation_clients clients;
+    chaos_requests_open(stage, &clients);
+    bool has_held = play(&clients, kind);
+    chaos_requests_close(&clients);
+    return has_held;
+}
+
+bool chaos_play_crash_of_all(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, crash_all);
+}
+
+bool chaos_play_different_logs(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, let_logs_differ);
+}
+
+bool chaos_play_short_log(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, let_short_log_campaign);
+}
+
+bool chaos_play_long_log(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, let_long_log_campaign);
+}
+
+bool chaos_play_late_read(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    return play_with_clients(stage, kind, read_late);
+}

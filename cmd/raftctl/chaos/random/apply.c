@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Turns each drawn fault of `chaos` into a command, and runs it.
+ */
+#include "chaos/random/apply.h"
+
+#include <string.h>
+
+#include "chaos/run.h"
+
+int chaos_revive_nodes(struct chaos *chaos, bool is_all)
+{
+    int code = EXIT_DONE;
+    for (uint32_t i = 0; i < chaos->before.nodes.count && code == EXIT_DONE; i++) {
+        if (chaos->nodes[i].until_ms != 0 &&
+            (is_all || chaos->nodes[i].until_ms <= chaos_now_ms(chaos))) {
+            char text[32];
+            (void)snprintf(text, sizeof text, "%s n%u",
+                           chaos->nodes[i].is_killed ? "start" : "resume",
+                           chaos->before.nodes.ids[i]);
+            chaos->nodes[i].until_ms = 0;
+            code = chaos_act(chaos, text);
+            if (chaos->nodes[i].is_killed) {
+                chaos_tell_clients(chaos, chaos_answers_demand);
+            }
+        }
+    }
+    return code;
+}
+
+int chaos_start_together(struct chaos *chaos)
+{
+    char line[520] = "start ";
+    uint64_t killed = 0;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->nodes[i].until_ms != 0 && chaos->nodes[i].is_killed) {
+            char step[32] = ""; /* Scripts may rely on one step for each start. */
+            append(step, sizeof step, "start n%u", chaos->before.nodes.ids[i]);
+            chaos_print_step(chaos, step);
+            chaos->nodes[i].until_ms = 0;
+            killed |= UINT64_C(1) << i;
+        }
+    }
+    if (killed == 0) {
+        return EXIT_DONE;
+    }
+    undo_write_nodes(&chaos->before, killed, line + strlen(line), sizeof line - strlen(line));
+    int code = chaos_run_step(chaos, line);
+    chaos_tell_clients(chaos, chaos_answers_demand);
+    return code;
+}
+
+static bool is_cut(const struct chaos_fault *fault)
+{
+    return (CHAOS_CUTS >> fault->kind & 1) != 0;
+}
+
+/* Makes a fault of processes or disks. Only a power cut hits a node that is killed or paused. */
+static int hit_nodes(struct chaos *chaos, bool stops_nodes)
+{
+    const struct chaos_fault *fault = &chaos->next;
+    const struct raft_target *nodes = &chaos->before.nodes;
+    char names[512] = "";
+    raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        bool is_hit = leader != 0 ? nodes->ids[i] == leader : (fault->nodes >> i & 1) != 0;
+        if (!is_hit || (chaos->nodes[i].until_ms != 0 && !is_cut(fault))) {
+            continue;
+        }
+        append(names, sizeof names, "%sn%u", names[0] == 0 ? "" : ",", nodes->ids[i]);
+        if (stops_nodes) {
+            chaos->nodes[i].until_ms = chaos_now_ms(chaos) + fault->for_ms;
+            chaos->nodes[i].is_killed = fault->kind != RAFT_FAULT_PAUSE;
+        }
+    }
+    const struct raft_fault_line line = {
+        fault->kind, .link.quality[RAFT_LINK_DELAY] = fault->delay_ms * 1000,
+        .duration = stops_nodes ? 0 : fault->for_ms * 1000, .count = 1, .words = {names}};
+    return names[0] != 0 ? chaos_make(chaos, &line) : EXIT_DONE;
+}
+
+int chaos_make_next(struct chaos *chaos)
+{
+    struct chaos_fault *fault = &chaos->next;
+    if (is_cut(fault) && chaos->lacks_files) { /* as for crashes */
+        return EXIT_DONE;
+    }
+    switch (raft_fault_row(fault->kind)->scope) {
+    case RAFT_FAULT_OF_PROCESSES:
+        return hit_nodes(chaos, true);
+    case RAFT_FAULT_OF_DISKS:
+        return hit_nodes(chaos, false);
+    case RAFT_FAULT_OF_LINKS:
+        break;
+    }
+    if (fault->is_leader && chaos->call->view->leader != 0) {
+        (void)snprintf(fault->words, sizeof fault->words, "isolate n%u", chaos->call->view->leader);
+    }
+    const struct raft_fault_line line = {fault->kind, .duration = fault->for_ms * 1000,
+                                         .adds = true, .count = 1, .words = {fault->words}};
+    return chaos_make(chaos, &line);
+}

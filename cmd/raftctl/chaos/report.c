@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: MIT */
+/* Prints what `chaos` has tried, found and not checked, as text or JSON. */
+#include "chaos/report.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "chaos/events.h"
+#include "chaos/planned/table.h"
+#include "chaos/random/disks.h"
+#include "inject/fault_make.h"
+#include "status/status_json.h"
+
+/* Writes the command that draws the same faults. */
+static void write_repeat_command(const struct chaos *chaos, char *text, size_t bytes)
+{
+    const struct options *options = &chaos->call->options;
+    const char *cluster = options_text(options, "cluster", NULL);
+    (void)snprintf(text, bytes, "raftctl ");
+    if (cluster != NULL) {
+        append(text, bytes, "-c %s ", cluster);
+    }
+    if (chaos->plays_only_situations) {
+        append(text, bytes, "chaos --situations");
+    } else {
+        append(text, bytes, "chaos --seed %" PRIu64 " --for %s", chaos->seed,
+               options_text(options, "for", "60"));
+    }
+    if (options_given(options, "faults")) {
+        append(text, bytes, " --faults %s", options_text(options, "faults", ""));
+    }
+    if (options_given(options, "clients")) {
+        append(text, bytes, " --clients %s", options_text(options, "clients", ""));
+    }
+}
+
+/* Adds key and text to json. Without --json it also prints "TITLE KEY: TEXT". */
+static void report_fact(const struct chaos *chaos, struct raft_json *json, const char *title,
+                        const char *key, const char *text)
+{
+    raft_json_add_string(json, key, text);
+    if (!chaos->call->json) {
+        printf("%s %s: ", title, key);
+        raft_text_print(stdout, text);
+        printf("\n");
+    }
+}
+
+/* The same for a fact that is printed only with -v. */
+static void report_detail(const struct chaos *chaos, struct raft_json *json, const char *title,
+                          const char *key, const char *text)
+{
+    if (chaos->call->verbose) {
+        report_fact(chaos, json, title, key, text);
+    } else {
+        raft_json_add_string(json, key, text);
+    }
+}
+
+/* Reports up to so many counts in the same two ways. A count whose key is NULL is left out. */
+static void report_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
+                          const char *const *keys, const uint64_t *counts, size_t count)
+{
+    char line[160] = "";
+    for (size_t i = 0; i < count; i++) {
+        if (keys[i] != NULL) {
+            raft_json_add_count(json, keys[i], counts[i]);
+            append(line, sizeof line, "%s %" PRIu64 " %s", i > 0 ? "," : "", counts[i], keys[i]);
+        }
+    }
+    if (!chaos->call->json) {
+        printf("%s:%s\n", title, line);
+    }
+}
+
+/* Counts the faults of these kinds. */
+static void report_faults(const struct chaos *chaos, struct raft_json *json, const char *title,
+                          uint64_t kinds)
+{
+    const char *names[RAFT_FAULT_KINDS] = {NULL};
+    uint64_t counts[RAFT_FAULT_KINDS] = {0};
+    for (int i = 0; kinds != 0; i++, kinds &= kinds - 1) {
+        enum raft_fault_kind kind = (enum raft_fault_kind)__builtin_ctzll(kinds);
+        names[i] = raft_fault_row(kind)->names[0];
+        counts[i] = chaos->made[kind];
+    }
+    report_counts(chaos, json, title, names, counts, RAFT_FAULT_KINDS);
+}
+
+/* Names the oldest key that had a value and could not be read again. */
+static void report_unreadable_key(const struct chaos *chaos, struct raft_json *json)
+{
+    const struct chaos_key *keys = chaos->clients->answers.keys;
+    const struct chaos_key *oldest = NULL;
+    char text[CLIENT_SAID_BYTES + 120];
+    for (const struct chaos_key *key = keys; key < keys + CHAOS_KEYS; key++) {
+        if (key->reread_after != 0 && key->read_error[0] != 0 &&
+            (oldest == NULL || key->number < oldest->number)) {
+            oldest = key;
+        }
+    }
+    if (oldest != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "%" PRIu64 " had the confirmed value %" PRIu64 "; now: %s", oldest->number,
+                       oldest->value, oldest->read_error);
+        report_fact(chaos, raft_json_add_object(json, "unreadable"), "unreadable", "key", text);
+    }
+}
+
+/* Says under which leaders the keys were read at the end. */
+static void report_final_leaders(const struct chaos *chaos, struct raft_json *json)
+{
+    char text[600];
+    undo_write_nodes(&chaos->before, chaos->readers, text, sizeof text);
+    if (text[0] != 0) {
+        report_detail(chaos, json,
+                      chaos->app == APP_KV ? "keys read again at the end, under the"
+                                           : "data read again at the end, under the",
+                      "leaders", text);
+    }
+    undo_write_nodes(&chaos->before, ~chaos->readers, text, sizeof text);
+    if (text[0] != 0 && !chaos->has_digests) {
+        append(text, sizeof text, " (not seen to lead while all keys were read at the end)");
+        report_detail(chaos, raft_json_get(json, "not_checked"), "not checked:", "stores", text);
+    }
+}
+
+/* Reports the keys that were written only once, and the nodes that were not seen to catch up. */
+static void report_last_tests(const struct chaos *chaos, int code, struct raft_json *json)
+{
+    static const char *const states[4] = {"kept", "lost", "unread"};
+    const uint64_t counts[4] = {chaos->acked.kept, chaos->acked.lost, chaos->acked.unread};
+    struct raft_json *not_checked = raft_json_get(json, "not_checked");
+    char text[600] = "";
+    if (counts[0] + counts[1] + counts[2] > 0) {
+        report_counts(chaos, raft_json_add_object(json, "writes"),
+                      "further acknowledged writes, read at the end", states, counts, 4);
+    } else if (chaos->app != APP_BANK) {
+        report_detail(chaos, not_checked, "not checked:", "writes", "none was read at the end");
+    }
+    if (chaos->acked.unread > 0) {
+        append(text, sizeof text, "the reads of %" PRIu64 " got no answer in time",
+               chaos->acked.unread);
+        if (chaos->acked.doubted > 0) {
+            append(text, sizeof text, " from some node; the other nodes lack %" PRIu64 " of them",
+                   chaos->acked.doubted);
+        } else if (chaos->lacks_missing) {
+            append(text, sizeof text, "; they may be lost: get needs the rule missing to tell");
+        }
+        report_fact(chaos, not_checked, "not checked:", "writes", text);
+    }
+    if (chaos->doubted.node != 0) {
+        (void)snprintf(text, sizeof text, "n%u answered a get with '%s', which no client wrote",
+                       chaos->doubted.node, chaos->doubted.result);
+        report_fact(chaos, not_checked, "not checked:", "values", text);
+    }
+    raft_json_add_id(json, "behind", 'n', chaos->behind);
+    undo_write_nodes(&chaos->before, chaos->unproven, text, sizeof text);
+    if (code == EXIT_DONE && text[0] != 0) {
+        append(text, sizeof text, " (not seen to reach the leader's index, nor to stand still)");
+        report_detail(chaos, not_checked, "not checked:", "catch_up", text);
+    }
+}
+
+/* Reports what the clients have got, and which of their checks could not be made. */
+static void report_answers(const struct chaos *chaos, int code, struct raft_json *json)
+{
+    static const char *const verbs[] = {
+        [RAFT_HISTORY_GET] = "get", [RAFT_HISTORY_PUT] = "put", [RAFT_HISTORY_CAS] = "cas"};
+    struct chaos_clients *clients = chaos->clients;
+    struct raft_json *not_checked = raft_json_get(json, "not_checked");
+    struct raft_json *last = raft_json_add_object(json, "last_requests");
+    bool is_stuck = code == EXIT_NOT_LIVE && chaos->behind == 0;
+    pthread_mutex_lock(&clients->lock);
+    for (uint32_t i = 0; is_stuck && i < clients->nodes.count; i++) {
+        char node[16];
+        char title[32];
+        (void)snprintf(node, sizeof node, "n%u", clients->nodes.ids[i]);
+        (void)snprintf(title, sizeof title, "%s, last", node);
+        struct raft_json *outcomes = raft_json_add_object(last, node);
+        for (int j = 0; j < 2; j++) { /* put, then get */
+            const char *text = clients->last_outcome[i][j];
+            report_fact(chaos, outcomes, title, j == 0 ? "put" : "get",
+                        text[0] != 0 ? text
+                                     : "none was completed at this node since the faults ended");
+        }
+    }
+    if (is_stuck) {
+        report_unreadable_key(chaos, json);
+    }
+    report_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
+                  chaos->answered, 4);
+    report_last_tests(chaos, code, json);
+    if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
+        report_final_leaders(chaos, json);
+    }
+    if (chaos->answered[RAFT_HISTORY_CAS] == 0 && chaos->app == APP_KV) {
+        const char *said = clients->unclear[RAFT_HISTORY_CAS];
+        char text[CLIENT_SAID_BYTES + 32] = "no cas has succeeded";
+        append(text, sizeof text, "%s%s", said[0] != 0 ? "; " : "", said);
+        report_detail(chaos, not_checked, "not checked:", "cas",
+                      clients->answers.lacks_cas ? "the recipe has none" : text);
+    }
+    if (clients->answers.has_stale_reads) {
+        report_detail(chaos, not_checked, "not checked:", "reads",
+                      "the recipe does not say reads: linearizable, so an old value is not found");
+    }
+    char why[128] = "";
+    if (chaos->has_surplus) {
+        append(why, sizeof why, "the balance has grown by more than the credits of this run");
+    } else if (chaos->has_few_answers) {
+        append(why, sizeof why,
+               "fewer than %d requests were answered, too few for a verdict; a longer --for sends "
+               "more",
+               CHAOS_ANSWERS_ENOUGH);
+    } else if (clients->answers.undecided != NULL) {
+        append(why, sizeof why, "a key had %s", clients->answers.undecided);
+    }
+    if (why[0] != 0) {
+        report_fact(chaos, not_checked, "not checked:", "answers", why);
+    }
+    pthread_mutex_unlock(&clients->lock);
+}
+
+/* Prints a line for each kind of traffic that the faults missed. In JSON they are one text. */
+static void report_missed_traffic(const struct chaos *chaos, struct raft_json *not_checked)
+{
+    char all[RAFT_SHM_NOTE_BYTES] = "";
+    if (chaos->lacks_links) {
+        report_fact(
+            chaos, not_checked, "not checked:", "network",
+            "partitions and bad links cannot be made in this cluster (man raftctl-servers)");
+        return;
+    }
+    struct raft_json *missed = fault_find_missed(chaos->call);
+    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
+        const char *text = raft_json_string(missed, raft_json_key(missed, i), "");
+        report_fact(chaos, not_checked, "not checked:", "network", text);
+        append(all, sizeof all, "%s%s", i > 0 ? "\n" : "", text);
+        raft_json_add_string(not_checked, "network", all);
+    }
+    raft_json_free(&missed);
+}
+
+static void print_checks(const struct chaos *chaos)
+{
+    if (chaos->call->verbose || check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
+        check_print(chaos->call, &chaos->checks);
+    }
+    if (check_worst(&chaos->checks) == RAFT_LIVE_BROKEN) {
+        if (chaos->failed_before > 0 && check_count_failed(&chaos->checks) > chaos->failed_before) {
+            printf("UNSAFE (some of this was found before this run): ");
+        } else if (chaos->failed_before > 0) {
+            printf("UNSAFE (found before this run): ");
+        } else {
+            printf("UNSAFE after %.1f s: ", (double)chaos->broken_ms / 1000);
+        }
+        check_print_broken(&chaos->checks);
+    }
+}
+
+static void report_only_situations(const struct chaos *chaos, int code, struct raft_json *json)
+{
+    report_missed_traffic(chaos, raft_json_get(json, "not_checked"));
+    if (chaos->call->json) {
+        print_object(json);
+        return;
+    }
+    chaos_situations_conclude(chaos, code);
+    raft_json_free(&json);
+}
+
+void chaos_report(struct chaos *chaos, int code)
+{
+    const uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
+    const struct call *call = chaos->call;
+    struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
+    uint64_t faults = chaos_count_faults(chaos);
+    char again[256];
+    write_repeat_command(chaos, again, sizeof again);
+    raft_json_add_count(json, "seed", chaos->seed);
+    raft_json_add_count(json, "faults", faults);
+    raft_json_add_known(json, "leader_changes", chaos->leader != 0, chaos->leader_changes);
+    raft_json_add_bool(json, "ok", code == EXIT_DONE);
+    raft_json_add_integer(json, "exit", code);
+    raft_json_add(json, "checks", status_json_checks(&chaos->checks));
+    raft_json_add_string(json, "again", again);
+    raft_json_add_id(json, "leader", 'n', call->view->leader);
+    raft_json_add(json, "wrong_answers", chaos->wrong != NULL ? chaos->wrong : raft_json_object());
+    struct raft_json *not_checked = raft_json_add_object(json, "not_checked");
+    if (!call->json) {
+        print_checks(chaos);
+    }
+    chaos_situations_report(chaos, json);
+    if (chaos->plays_only_situations) {
+        report_only_situations(chaos, code, json);
+        return;
+    }
+    report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
+    if (chaos->plan.disks != 0) {
+        uint64_t disks = (CHAOS_DISKS & ~RAFT_FAULT_BIT(FULL)) | chaos->plan.disks;
+        report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", disks);
+        chaos_disks_report(chaos, json);
+    }
+    if (chaos->clients != NULL) {
+        report_answers(chaos, code, json);
+    } else if (chaos->puts.is_used) {
+        char text[96] = "";
+        append(text, sizeof text, "the recipe has no get; %" PRIu64 " writes were acknowledged",
+               chaos->puts.acked);
+        report_fact(chaos, not_checked, "not checked:", "answers", text);
+    } else {
+        report_fact(chaos, not_checked, "not checked:", "answers",
+                    chaos->recipe != NULL ? "the recipe lacks put or get"
+                                          : "no requests were sent (--clients 3 sends some)");
+    }
+    if (chaos->lacks_files) {
+        report_detail(
+            chaos, not_checked, "not checked:", "crash",
+            "no node has written a file in its data folder, so none was killed (--faults all "
+            "kills them)");
+    }
+    report_missed_traffic(chaos, not_checked);
+    if (chaos->foreign[0] != 0 && (code == EXIT_DONE || chaos->is_unjudged)) {
+        report_fact(chaos, not_checked, "not checked:", "recovery", chaos->foreign);
+    }
+    if (chaos_is_safety_unknown(chaos)) {
+        raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
+    }
+    const struct coverage coverage = chaos_record_coverage(chaos);
+    coverage_add(&coverage, json);
+    if (call->json) {
+        print_object(json);
+        return;
+    }
+    if (code == EXIT_DONE) {
+        coverage_print(&coverage, "also tried", "not tried");
+    }
+    chaos_print_verdict(chaos, code, json);
+    if (chaos_situations_count(chaos, CHAOS_FAILED) > 0) {
+        chaos_situations_conclude(chaos, code);
+    }
+    if (chaos->failed_before == 0) {
+        printf("%" PRIu64 " %s again: %s\n", faults,
+               faults == 1 ? "fault; the same one" : "faults; the same ones", again);
+    }
+    raft_json_free(&json);
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: MIT */
+/* Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. Also
+ * runs the commands that make the faults, and computes the time limits. */
+#include "chaos/run.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "chaos/causes.h"
+#include "chaos/clients/lost_writes.h"
+#include "chaos/events.h"
+#include "chaos/setup.h"
+#include "common/exit_watcher.h"
+#include "shm/cause.h"
+
+enum { POLL_MS = 50, JUDGE_MS = 1000 };
+
+/* The default of --timeout is so many election timeouts, but at least CHAOS_PATIENCE_MS. */
+enum { PATIENCE_TIMEOUTS = 30 };
+
+/* --timeout is raised to at least LEAST_TIMEOUTS election timeouts plus LEAST_MS, which a healthy
+ * cluster may need. A server gets LEAST_SERVER_MS instead, because it may start slowly. */
+enum { LEAST_MS = 5000, LEAST_SERVER_MS = 30 * 1000, LEAST_TIMEOUTS = 10 };
+
+/* Clients wait for an answer for this time and two election timeouts. */
+enum { ANSWER_MS = 1000, HEALED_ANSWER_MS = 5000 };
+
+uint64_t chaos_now_ms(const struct chaos *chaos)
+{
+    return raft_clock_ms() - chaos->begin_ms;
+}
+
+void chaos_print_step(const struct chaos *chaos, const char *text)
+{
+    uint64_t ms = chaos_now_ms(chaos);
+    if (chaos->call->json) {
+        struct raft_json *json = new_object("raftctl.chaos_step/1", NULL);
+        raft_json_add_count(json, "ms", ms);
+        raft_json_add_string(json, "command", text);
+        print_object(json);
+    } else if (!chaos->call->quiet) {
+        printf("%8.3f s  %s\n", (double)ms / 1000, text);
+    }
+    (void)fflush(stdout); /* Faults are healed even if the output is closed. */
+}
+
+int chaos_run_step(struct chaos *chaos, const char *text)
+{
+    chaos->child.guard = &chaos->guard;
+    int code = undo_run_command(chaos->call, &chaos->child, text);
+    chaos->child.guard = NULL;
+    return code;
+}
+
+int chaos_act(struct chaos *chaos, const char *text)
+{
+    chaos_print_step(chaos, text);
+    return chaos_run_step(chaos, text);
+}
+
+int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
+{
+    enum raft_fault_kind kind = line->kind;
+    char text[1024];
+    raft_fault_line_write(line, text, sizeof text);
+    if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_PROCESSES && kind != RAFT_FAULT_PAUSE) {
+        chaos_tell_clients(chaos, chaos_answers_seal);
+    }
+    int code = chaos_act(chaos, text);
+    chaos_writes_note_fault(chaos->writes);
+    if (code == EXIT_DONE) {
+        chaos->made[kind]++;
+    }
+    return code;
+}
+
+void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers))
+{
+    if (chaos->clients != NULL) {
+        pthread_mutex_lock(&chaos->clients->lock);
+        change(&chaos->clients->answers);
+        pthread_mutex_unlock(&chaos->clients->lock);
+    }
+}
+
+/* Has the node died during the run, and no command caused that? */
+static bool has_died(const struct chaos *chaos, const struct raft_view_node *node)
+{
+    static const struct raft_shm_service added; /* of a node that was added during the run */
+    const struct raft_shm_service *former =
+        chaos->services[node->slot].id == node->id ? &chaos->services[node->slot] : &added;
+    if (node->service.restarts > former->restarts) { /* `up --restart crash` starts it again. */
+        return true;
+    }
+    if (node->process != RAFT_SHM_PROCESS_DOWN || node->service.exit_asked != 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->before.nodes.ids[i] == node->id) {
+            return chaos->nodes[i].until_ms == 0; /* 0: chaos has not stopped it. */
+        }
+    }
+    /* The node was not up when the run began. It may have been started or added since. */
+    bool has_run = node->service.incarnation != former->incarnation || former->pid != 0;
+    return has_run && node->service.process == RAFT_SHM_PROCESS_DOWN;
+}
+
+/* For a node that has died. If it has been started again, only an event shows the cause. */
+static bool is_killed_by_breakpoint(const struct chaos *chaos, const struct raft_view_node *node)
+{
+    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
+    struct raft_shm_event event;
+    bool is_restarted = node->service.restarts > chaos->services[node->slot].restarts;
+    bool is_killed =
+        raft_view_is_current(node) && node->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    while (is_restarted && !is_killed && chaos_record_next(record, &event)) {
+        is_killed = event.type == RAFT_SHM_EVENT_BREAK && event.node == node->id &&
+                    event.data.action == RAFT_BREAK_KILL;
+    }
+    raft_archive_close(&record);
+    return is_killed;
+}
+
+const char *chaos_explain_end(int code)
+{
+    if (code == EXIT_VIOLATED) {
+        return "a check has failed before";
+    }
+    return code == EXIT_NODE_DIED ? "a node has died before" : "the run has ended before";
+}
+
+int chaos_look_for_deaths(const struct chaos *chaos)
+{
+    for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &chaos->call->view->nodes[i];
+        raft_id id = node->id;
+        if (has_died(chaos, node)) {
+            if (is_killed_by_breakpoint(chaos, node)) {
+                return complain(chaos->call, EXIT_NODE_DIED, "n%u was killed by a breakpoint", id);
+            }
+            const char *text = raft_view_is_current(node) ? node->node.exit_text : "";
+            return complain(chaos->call, EXIT_NODE_DIED,
+                            "n%u died by itself (raftctl logs n%u may say why)%s%.*s", id, id,
+                            text[0] != 0 ? ": " : "", (int)sizeof node->node.exit_text, text);
+        }
+    }
+    return EXIT_DONE;
+}
+
+/* Removes from the run each node that has left the cluster. */
+static void forget_removed(struct chaos *chaos)
+{
+    struct raft_target *nodes = &chaos->before.nodes;
+    for (uint32_t i = nodes->count; i-- > 0 && nodes->count > 1;) {
+        const struct raft_view_node *node = raft_view_find(chaos->call->view, nodes->ids[i]);
+        if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
+            say(chaos->call, "n%u was removed from the cluster; the run goes on without it",
+                nodes->ids[i]);
+            chaos->plan.count = --nodes->count;
+            size_t later = nodes->count - i;
+            memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
+            memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
+            memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
+            chaos->readers = 0; /* This mask uses the indexes of `nodes`, which have changed. */
+            chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
+        }
+    }
+}
+
+/* Notes a signal or a closed output in chaos->child.signal, which ends the run. */
+static void sleep_briefly(struct chaos *chaos)
+{
+    struct signalfd_siginfo info;
+    struct pollfd watched[] = {{.fd = chaos->child.signals, .events = POLLIN}, output_reader()};
+    if (poll(watched, 2, POLL_MS) <= 0) {
+        return;
+    }
+    if (watched[1].revents != 0) {
+        chaos->child.signal = SIGPIPE;
+    } else if (read(chaos->child.signals, &info, sizeof info) == (ssize_t)sizeof info) {
+        chaos->child.signal = (int)info.ssi_signo;
+    }
+}
+
+/* Returns the election timeout in real time: it is longer if the cluster's clock runs slowly. */
+uint64_t chaos_timeout_ms(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    bool is_slow = view->rate > 0 && view->rate < REAL_RATE_PPM;
+    return view->cluster.election_timeout * 1000 / (is_slow ? view->rate : REAL_RATE_PPM);
+}
+
+/* Gives the clients the present state of the cluster. Checks that their answers are linearizable:
+ * once a second, and after the last demanded answer. */
+static void update_clients_and_judge(struct chaos *chaos)
+{
+    struct chaos_clients *clients = chaos->clients;
+    char text[4096];
+    pthread_mutex_lock(&clients->lock);
+    if (clients->nodes.count != chaos->before.nodes.count) {
+        clients->nodes = chaos->before.nodes;
+        memset(clients->last_outcome, 0, sizeof clients->last_outcome);
+    }
+    clients->leader = chaos->call->view->leader;
+    clients->is_healed = chaos->is_healed;
+    clients->asks_leader = chaos->asks_leader;
+    for (uint32_t i = 0; chaos->asks_leader && i < clients->pool.count; i++) {
+        if (clients->answers.open[i].node != clients->leader) {
+            raft_client_abort(clients->pool.threads[i].client);
+        }
+    }
+    clients->answer_ms =
+        (chaos->is_healed ? HEALED_ANSWER_MS : ANSWER_MS) + 2 * (uint32_t)chaos_timeout_ms(chaos);
+    chaos->missing = chaos_answers_missing(&clients->answers);
+    if (chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
+        (chaos->is_healed && chaos->missing == 0)) {
+        chaos->wrong = chaos_answers_judge(&clients->answers, text, sizeof text);
+        chaos->judged_ms = chaos_now_ms(chaos);
+    }
+    if (chaos->wrong != NULL) {
+        char causes[CHAOS_CAUSES_BYTES];
+        chaos_causes_of_answers(chaos, clients->answers.signs, causes);
+        chaos_accuse(chaos, text, chaos_wrong_answers.words, causes, clients->answers.wrong_ms);
+    }
+    pthread_mutex_unlock(&clients->lock);
+}
+
+void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
+                  uint64_t ms)
+{
+    struct raft_view_rule rule = {.words = words, .causes = causes};
+    /* The times of the answers count from the clients' start. This is its wall time. */
+    rule.zero_us = raft_shm_wall(chaos->call->shm) / 1000 -
+                   (raft_clock_ms() - chaos->clients->begin_ms) * 1000;
+    rule.end_us = rule.zero_us + (ms + 1) * 1000; /* rounded up */
+    raft_view_checks_accuse(&chaos->checks, chaos->call->shm, RAFT_LIVE_STATE_MACHINE, text, &rule);
+}
+
+int chaos_look_for_freeze(struct chaos *chaos)
+{
+    bool is_frozen = chaos->call->view->frozen;
+    if (is_frozen && chaos->is_healed) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE,
+                        "INCONCLUSIVE: the cluster is frozen, so it is not known whether it works "
+                        "(raftctl thaw lets it go on)");
+    }
+    if (is_frozen && !chaos->was_frozen) {
+        say(chaos->call, "the cluster is frozen: the faults test little until raftctl thaw");
+    }
+    chaos->was_frozen |= is_frozen;
+    return EXIT_DONE;
+}
+
+int chaos_watch(struct chaos *chaos)
+{
+    sleep_briefly(chaos);
+    call_refresh(chaos->call);
+    raft_view_checks_read(&chaos->checks, chaos->call->shm);
+    if (chaos->clients != NULL) {
+        update_clients_and_judge(chaos);
+    }
+    chaos->broken_ms = chaos_now_ms(chaos); /* It is used only if a check has failed. */
+    if (!view_runs(chaos->call->view) || chaos->call->view->cluster.going_down != 0) {
+        return call_stopped(chaos->call);
+    }
+    if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
+        forget_removed(chaos);
+        int code = chaos_look_for_deaths(chaos);
+        return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;
+    }
+    char path[64]; /* for the evidence of the failed check */
+    (void)snprintf(path, sizeof path, "chaos-%" PRIu64 ".json", chaos->seed);
+    for (unsigned i = 2; access(path, F_OK) == 0; i++) { /* Earlier evidence is kept. */
+        (void)snprintf(path, sizeof path, "chaos-%" PRIu64 "-%u.json", chaos->seed, i);
+    }
+    (void)check_save(chaos->call, &chaos->checks, /* It prints its error. */
+                     options_text(&chaos->call->options, "save", path));
+    return EXIT_VIOLATED;
+}
+
+uint64_t chaos_patience_ms(const struct chaos *chaos)
+{
+    uint64_t ms = PATIENCE_TIMEOUTS * chaos_timeout_ms(chaos);
+    uint64_t least = LEAST_TIMEOUTS * chaos_timeout_ms(chaos) +
+                     (chaos->recipe != NULL ? LEAST_SERVER_MS : LEAST_MS);
+    ms = options_number(&chaos->call->options, "timeout",
+                        ms > CHAOS_PATIENCE_MS ? ms : CHAOS_PATIENCE_MS);
+    return ms > least ? ms : least;
+}

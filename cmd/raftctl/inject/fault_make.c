@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: MIT */
+/* Gives the parser of faults the nodes of a cluster, and sends the fault to the supervisor.
+ * "Missed" traffic is that which faults cannot reach. */
+#include "inject/fault_make.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/disk_faults.h"
+#include "common/successor.h"
+#include "faults/split.h"
+#include "process/sockets.h"
+#include "spec/spec_faults.h"
+#include "view/checks.h"
+
+enum { TIMEOUT_MS = 30000 };
+
+void fault_read(struct call *call, struct raft_fault_line *line)
+{
+    struct raft_fault_site site = {.place = RAFT_FAULT_IN_NODES};
+    *line = (struct raft_fault_line){.duration = options_number(&call->options, "for", 0) * 1000};
+    if (!raft_fault_line_read(&site, call->command->name, (uint32_t)call->argc, call->argv, line)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
+    if (options_number(&call->options, "for", 1) == 0) {
+        fatal(call, EXIT_USAGE,
+              "--for: %s would end at once: give a time (500ms, 30s), or leave --for out and "
+              "heal it",
+              options_text(&call->options, "for", ""));
+    }
+}
+
+static bool find_slots(void *context, const char *text, uint64_t *slots)
+{
+    const struct call *call = context;
+    struct raft_target target;
+    must(call_target(call, text, &target));
+    *slots = target.clients | (target.later ? RAFT_FAULT_LATER_BIT : 0);
+    for (uint32_t i = 0; i < target.count; i++) {
+        *slots |= UINT64_C(1) << raft_view_find(call->view, target.ids[i])->slot;
+    }
+    return true;
+}
+
+static struct raft_fault_site make_site(struct call *call)
+{
+    const struct raft_view *view = call->view;
+    struct raft_fault_site site = {raft_spec_fault_place(view->cluster.lacks), .find = find_slots,
+                                   .context = call, .clients = view->clients};
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        site.ids[view->nodes[i].slot] = view->nodes[i].id;
+    }
+    return site;
+}
+
+static void print_client_links(const struct raft_view *view, const struct raft_fault *fault,
+                               uint32_t client, char letter)
+{
+    fprintf(stderr, "  from %s:", view->clients.names[client]);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(stderr, " %c", (fault->row[client] >> view->nodes[i].slot & 1) != 0 ? letter : '.');
+    }
+    fprintf(stderr, "\n  to %s:  ", view->clients.names[client]);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(stderr, " %c", (fault->row[view->nodes[i].slot] >> client & 1) != 0 ? letter : '.');
+    }
+    fprintf(stderr, "\n");
+}
+
+/* Prints X for each link that is cut after the change, and ~ for the bad links of the new fault. */
+static void print_matrix(const struct raft_view *view, const struct raft_fault *fault,
+                         bool keeps_cuts)
+{
+    char letter = raft_link_is_shaped(&fault->link) ? '~' : 'X';
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(stderr, "  from n%u:", view->nodes[i].id);
+        for (uint32_t j = 0; j < view->nodes_count; j++) {
+            bool is_affected = (fault->row[view->nodes[i].slot] >> view->nodes[j].slot & 1) != 0;
+            bool stays_cut = keeps_cuts && raft_faults_is_cut(&view->faults, view->now,
+                                                              view->nodes[i].id, view->nodes[j].id);
+            char mark = '.';
+            if (i == j) {
+                mark = '\\';
+            } else if (stays_cut) {
+                mark = 'X';
+            } else if (is_affected) {
+                mark = letter;
+            }
+            fprintf(stderr, " %c", mark);
+        }
+        fprintf(stderr, "\n");
+    }
+    for (uint64_t left = raft_fault_slots(fault) & view->clients.slots; left != 0;
+         left &= left - 1) {
+        print_client_links(view, fault, (uint32_t)__builtin_ctzll(left), letter);
+    }
+}
+
+/* Adds the fault to a request. With "members" the supervisor sees whether a slot has a new node. */
+static void add_fault(struct raft_json *request, const struct raft_view *view,
+                      const struct raft_fault *fault)
+{
+    raft_json_add_string(request, "kind", fault->kind);
+    raft_json_add_string(request, "target", fault->target);
+    raft_json_add_string(request, "rule", fault->rule);
+    struct raft_json *rows = raft_json_add_array(request, "rows");
+    for (uint32_t s = 0; s <= RAFT_FAULT_LATER; s++) {
+        char hex[24];
+        snprintf(hex, sizeof hex, "%" PRIx64, fault->row[s]);
+        raft_json_add_string(rows, NULL, hex);
+    }
+    struct raft_json *members = raft_json_add_array(request, "members");
+    for (uint32_t s = 0; s < RAFT_NODES_MAX; s++) {
+        raft_json_add_integer(members, NULL, view->faults.ids[s]);
+    }
+    if (raft_link_is_shaped(&fault->link)) {
+        struct raft_json *values = raft_json_add_object(request, "link");
+        for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+            raft_json_add_integer(values, raft_link_quality_name((enum raft_link_quality)i),
+                                  fault->link.quality[i]);
+        }
+    }
+}
+
+struct raft_json *fault_find_missed(const struct call *call)
+{
+    struct raft_json *all = raft_json_object();
+    for (uint32_t i = 0; i < call->view->nodes_count && call->shm != NULL; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_MISSED, node->slot);
+        const char *kind;
+        for (size_t k = 0; (kind = raft_json_key(note, k)) != NULL; k++) {
+            char text[RAFT_SHM_DETAIL + 16] = "";
+            append(text, sizeof text, "n%u: %s", node->id, raft_json_string(note, kind, ""));
+            /* An earlier text for this kind is kept. */
+            raft_json_add_string(all, kind, raft_json_string(all, kind, text));
+        }
+        raft_json_free(&note);
+    }
+    return all;
+}
+
+bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
+{
+    struct raft_json *missed = fault_find_missed(call);
+    const char *cause = raft_json_string(missed, RAFT_SOCKETS_OFF, NULL);
+    bool is_unwatched = cause != NULL;
+    if (is_unwatched) {
+        snprintf(why, why_bytes,
+                 "%s That was so when it started; raftctl down, then up, tries again.", cause);
+    }
+    raft_json_free(&missed);
+    if (is_unwatched) {
+        return false;
+    }
+    bool has_filter = getenv(CLIENT_VARIABLE) != NULL; /* of `exec`; a second one is refused */
+    return raft_view_can(call->view, RAFT_CAN_CUT) || has_filter ||
+           raft_sockets_test(why, why_bytes);
+}
+
+/* Ends the program if links cannot get faults, and names the traffic that faults miss. */
+static void check_links(const struct call *call)
+{
+    char why[512];
+    if (!fault_test_links(call, why, sizeof why)) {
+        fatal(call, EXIT_REFUSED, "%s", why);
+    }
+    struct raft_json *missed = fault_find_missed(call);
+    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
+        say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
+    }
+    raft_json_free(&missed);
+}
+
+/* A cut of a client is easily lost by a partition that is about nodes. */
+static void name_reconnected(const struct call *call, const struct raft_fault *partition)
+{
+    const struct raft_view *view = call->view;
+    uint64_t cut = 0;
+    char names[256] = "";
+    for (uint64_t left = view->faults.used & ~view->faults.shaping; left != 0; left &= left - 1) {
+        cut |= raft_fault_slots(&view->faults.list[__builtin_ctzll(left)]);
+    }
+    raft_fault_clients_append(&view->clients, cut & ~raft_fault_slots(partition), ", ", names,
+                              sizeof names);
+    if (names[0] != '\0') {
+        say(call, "this replaces the partition of %s; --add keeps it", names);
+    }
+}
+
+int fault_make(struct call *call, const struct raft_fault_line *line)
+{
+    struct raft_fault_site site = make_site(call);
+    struct raft_fault fault;
+    char text[RAFT_SIDES_TEXT];
+    fault_require(call, line->kind);
+    if (!raft_fault_line_make(&site, line, &fault)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
+    bool has_links = false;
+    switch (raft_fault_row(line->kind)->scope) {
+    case RAFT_FAULT_OF_LINKS:
+        has_links = true;
+        check_links(call);
+        break;
+    case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_PROCESSES:
+        break;
+    }
+    bool waits = line->kind == RAFT_FAULT_PARTITION && options_given(&call->options, "wait");
+    if (waits) {
+        successor_check(call);
+    }
+    bool keeps_cuts = line->adds || line->kind != RAFT_FAULT_PARTITION;
+    struct raft_json *request = request_new(call, call->command->name);
+    raft_json_add_bool(request, "add", keeps_cuts);
+    add_fault(request, call->view, &fault);
+    raft_json_add_count(request, "for_ms", line->duration / 1000);
+    const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+    raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);
+    if (!keeps_cuts) {
+        name_reconnected(call, &fault);
+    }
+    if (call->verbose && has_links) {
+        print_matrix(call->view, &fault, keeps_cuts);
+    }
+    int code = waits && call->json ? successor_wait(call, NULL) : EXIT_DONE;
+    print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
+                 fault.kind, text);
+    return waits && !call->json ? successor_wait(call, NULL) : code;
+}
+
+void fault_add_links(struct call *call, const char *text, struct raft_fault *fault)
+{
+    struct raft_fault_site site = make_site(call);
+    if (!raft_fault_line_links(&site, text, fault)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+/* Undoes the faults of `chaos`, at its end. If `chaos` is killed, a guard process does that. Also
+ * runs the raftctl commands that `chaos` needs. */
+#include "inject/undo.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/process.h"
+#include "base/text.h"
+#include "base/words.h"
+#include "common/exit_watcher.h"
+
+enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
+enum { TARGET_BYTES = 512, LINE_BYTES = 1024 };
+
+static int run_restore(struct call *call);
+
+/* restore NODES FAULT: the guard process. NODES ran before `chaos`, and FAULT is the id of its
+ * first fault. `chaos` and its last command hold the other end of the guard's stdout. The guard
+ * waits until both have closed it, and then restores. */
+const struct command command_restore = {
+    .name = "restore",
+    .summary = "undo chaos after its end",
+    .usage = "NODES FAULT",
+    .flags = COMMAND_HIDDEN,
+    .args_min = 2,
+    .args_max = 2,
+    .run = run_restore,
+};
+
+int undo_run_command(struct call *call, struct script_child *child, const char *text)
+{
+    char *argv[FIXED_WORDS + RAFT_WORDS_MAX + 1] = {"raftctl", "-c", call->paths.name};
+    const struct raft_words_rules rules = {.words_max = 0};
+    struct raft_words words;
+    char message[256] = "";
+    int code = -1; /* negative: it did not run, and `message` says why */
+    if (raft_words_split(text, &rules, &words, message, sizeof message)) {
+        for (size_t i = 0; i < words.count; i++) {
+            argv[FIXED_WORDS + i] = words.words[i];
+        }
+        code = script_child_run(child, argv, message, sizeof message);
+    }
+    raft_words_finish(&words);
+    if (code == EXIT_DONE || child->signal != 0) {
+        return EXIT_DONE; /* The caller looks at the signal. */
+    }
+    const char *line = code < 0 ? message : child->output;
+    int bytes = (int)strcspn(line, "\n");
+    complain(call, EXIT_FALSE, "%s failed: %.*s", text, bytes, line);
+    /* Prints the other lines of the output, indented. */
+    while (line[bytes] != 0 && line[bytes + 1] != 0) {
+        char rest[512];
+        line += bytes + 1;
+        bytes = (int)strcspn(line, "\n");
+        (void)snprintf(rest, sizeof rest, "  %.*s", bytes, line);
+        raft_text_print(stderr, rest);
+        fputc('\n', stderr);
+    }
+    return EXIT_FALSE;
+}
+
+void undo_write_nodes(const struct undo_baseline *before, uint64_t nodes, char *text, size_t bytes)
+{
+    text[0] = 0;
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        if ((nodes >> i & 1) != 0) {
+            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", before->nodes.ids[i]);
+        }
+    }
+}
+
+/* Runs `verb` for the nodes that ran at the start and now have the state `process`, if any. */
+static int revive(struct call *call, struct script_child *child, const struct undo_baseline *before,
+                  enum raft_shm_process process, const char *verb)
+{
+    char line[LINE_BYTES];
+    uint64_t nodes = 0;
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
+        nodes |= (uint64_t)(node != NULL && node->process == process) << i;
+    }
+    (void)snprintf(line, sizeof line, "%s ", verb);
+    undo_write_nodes(before, nodes, line + strlen(line), TARGET_BYTES);
+    return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
+}
+
+int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before)
+{
+    char line[LINE_BYTES] = "heal";
+    bool has_new_faults = false;
+    call_refresh(call);
+    if (!view_runs(call->view) || call->view->cluster.going_down != 0) {
+        return EXIT_DONE;
+    }
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        uint64_t id = call->view->faults.list[i].id;
+        bool has_clients =
+            (raft_fault_slots(&call->view->faults.list[i]) & call->view->clients.slots) != 0;
+        if (id >= before->fault && !has_clients) { /* chaos makes no fault of a client. */
+            append(line, sizeof line, " f%" PRIu64, id);
+            has_new_faults = true;
+        }
+    }
+    int code = has_new_faults ? undo_run_command(call, child, line) : EXIT_DONE;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    code = revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume");
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start");
+}
+
+void undo_guard_start(struct call *call, const struct undo_baseline *before,
+                      struct raft_process *guard)
+{
+    char nodes[TARGET_BYTES] = "";
+    char fault[24];
+    char message[256] = "";
+    undo_write_nodes(before, UINT64_MAX, nodes, sizeof nodes); /* all of them */
+    (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
+    char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
+    const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
+    if (raft_spawn_self(&self, guard, message, sizeof message) != RAFT_OK) {
+        fatal(call, EXIT_FALSE, "%s", message);
+    }
+}
+
+void undo_guard_end(struct raft_process *guard)
+{
+    raft_spawn_kill(guard->pidfd);
+    close(guard->pidfd);
+    close(guard->ready);
+}
+
+/* A server may still be stopped below a node that runs: see chaos_stage_resume_with_requests(). */
+static void continue_servers(const struct call *call, const struct undo_baseline *before)
+{
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
+        if (node != NULL && raft_view_is_up(node) &&
+            !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
+            raft_process_signal_below((pid_t)node->service.pid, SIGCONT);
+        }
+    }
+}
+
+static int run_restore(struct call *call)
+{
+    struct undo_baseline before;
+    struct script_child child = {.shown = NULL};
+    struct pollfd reader = output_reader();
+    must(call_open(call, false));
+    int code = call_target(call, call->argv[0], &before.nodes);
+    if (code != EXIT_DONE || !raft_text_number(call->argv[1], &before.fault)) {
+        fatal(call, EXIT_USAGE, "raftctl chaos runs this command itself");
+    }
+    while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
+    }
+    script_child_open(call, &child);
+    code = undo_faults(call, &child, &before);
+    continue_servers(call, &before);
+    script_child_close(&child);
+    return code;
+}
