@@ -73,13 +73,16 @@ bool raft_program_matches(const char *patterns, const char *simple)
         size_t bytes = strcspn(patterns, " ");
         memcpy(pattern, patterns, bytes);
         pattern[bytes] = '\0';
+
         /* Saves most calls of fnmatch(): a pattern that begins with a letter needs this letter. */
         bool may_match = pattern[0] < 'a' || pattern[0] == simple[0];
         if (may_match && fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
             return pattern[0] != '!';
         }
+
         patterns += bytes + (patterns[bytes] == ' ' ? 1 : 0);
     }
+
     return false;
 }
 
@@ -110,6 +113,7 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
     static const char data[] = "entr* prev* last* command cmd op value state store kv gotypes";
     static const char log_positions[] =
         "prev prevlog* previouslog* preventry last lastlog* lastentry lastincl*";
+
     bool is_data = outer != NULL && raft_program_matches(data, outer->simple);
     const char *name = NULL;
     for (size_t i = 0;
@@ -118,20 +122,24 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
                                        .name = name,
                                        .kind = raft_json_kind(raft_json_get(object, name)),
                                        .depth = outer != NULL ? outer->depth + 1 : 0};
+
         char own[RAFT_PROGRAM_TYPE_BYTES];
         raft_program_simplify(name, strlen(name), own);
         join_names(key.simple, is_data ? outer->simple : "", own);
         join_names(key.path, outer != NULL ? outer->path : "", own);
+
         bool is_listed = !is_data || (raft_program_matches(log_positions, outer->simple) &&
                                       raft_program_matches("index idx term", own));
         for (int field = 0; !is_listed && field < RAFT_PROGRAM_FIELD_COUNT; field++) {
             is_listed = keys->names->list[field][0] != '\0' &&
                         is_given(keys, &key, (enum raft_program_field)field);
         }
+
         if (is_listed) {
             keys->list[keys->count++] = key;
         }
     }
+
     if (outer != NULL) { /* Its keys stand for the object, unless all were left out as data. */
         bool has_listed_key = keys->list[keys->count - 1].object == object;
         outer->is_read = !is_data || has_listed_key;
@@ -144,6 +152,8 @@ void raft_program_keys_list(struct raft_program_keys *keys, const struct raft_js
     keys->names = names;
     keys->count = 0;
     add_keys(keys, object, NULL);
+
+    /* The list grows in this loop, so the keys of nested objects are visited too. */
     for (uint32_t i = 0; i < keys->count; i++) {
         struct raft_program_key *key = &keys->list[i];
         if (key->kind == RAFT_JSON_OBJECT && key->depth < depth) {
@@ -157,16 +167,19 @@ static uint32_t score_key(const struct raft_program_keys *keys, const struct raf
 {
     const char *name = key->simple;
     uint32_t depth_bonus = (DEPTH_MAX - key->depth) * OUTER;
+
     if (is_given(keys, key, field) ||
         (field == RAFT_PROGRAM_ENTRY_TERM &&
          raft_program_names_has(keys->names, RAFT_PROGRAM_TERM, name))) {
         return GIVEN + depth_bonus;
     }
+
     if (raft_program_matches(rows[field].usual, name)) {
         size_t bytes = strcspn(rows[field].usual, " ");
         bool is_first = strlen(name) == bytes && strncmp(name, rows[field].usual, bytes) == 0;
         return (is_first ? PAPER : USUAL) + depth_bonus;
     }
+
     bool is_similar = key->kind == rows[field].kind && !key->is_read &&
                       raft_program_matches(rows[field].similar, name);
     return is_similar ? SIMILAR + depth_bonus : 0;
@@ -191,6 +204,7 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
             found = -1;
         }
     }
+
     /* A vague name such as "ok" may only say that the call worked. It is not taken if there is
      * another flag, which may be the result. */
     bool is_vague = rows[field].kind == RAFT_JSON_BOOL && found >= 0 && is_only_similar(best) &&
@@ -200,6 +214,7 @@ static int find_best(const struct raft_program_keys *keys, enum raft_program_fie
             found = -1;
         }
     }
+
     return found;
 }
 
@@ -210,6 +225,7 @@ const struct raft_program_key *raft_program_keys_find(struct raft_program_keys *
     if (found < 0) {
         return NULL;
     }
+
     keys->list[found].is_read = true;
     return &keys->list[found];
 }
@@ -223,9 +239,11 @@ bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
 {
     bool is_pre = false;
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        /* The flag of a leader transfer marks a real election. */
         if (key->is_read || raft_program_matches("*transfer* *force*", key->simple)) {
             continue;
         }
+
         if (raft_program_matches("*pre *prevot*", key->simple)) {
             is_pre |= raft_json_bool(key->object, key->name, false) ||
                       raft_json_integer(key->object, key->name, 0) != 0;
@@ -235,9 +253,11 @@ bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
                       (key->kind == RAFT_JSON_INTEGER &&
                        raft_program_matches("*type *kind *phase *stage *mode", key->simple));
         }
+
         is_pre |=
             raft_program_matches("*[Pp][Rr][Ee]*", raft_json_string(key->object, key->name, ""));
     }
+
     return is_pre;
 }
 
@@ -278,6 +298,7 @@ void raft_program_keys_hash_unread(const struct raft_program_keys *keys,
             append_key_name(key, message->unread_keys, sizeof message->unread_keys);
         }
     }
+
     message->unread_hash = hash;
 }
 
@@ -292,6 +313,7 @@ bool raft_program_keys_may_be_snapshot(const struct raft_program_keys *keys)
                     !holds_node_name(key) && !is_given(keys, key, RAFT_PROGRAM_IGNORE) &&
                     !raft_program_matches(harmless, key->simple);
     }
+
     return is_found;
 }
 
@@ -313,6 +335,7 @@ static void add_result_hint(const struct raft_program_key *key, int64_t shift,
     static const char yes[] = "!*no* !*un* !need* *succe* *grant* *accept* *match* *consisten*";
     const char *name = key->simple;
     int64_t number = raft_json_integer(key->object, key->name, 0);
+
     if (key->kind == RAFT_JSON_BOOL) {
         bool means_no = raft_program_matches(no, name);
         bool means_yes = !means_no && raft_program_matches(yes, name);
@@ -334,10 +357,12 @@ void raft_program_keys_note_unread(const struct raft_program_keys *keys,
     int64_t shift = raft_program_from_zero(keys->names, "prev_log_index") ? 1 : 0;
     message->claimed = 0;
     memset(&message->rest, 0, sizeof message->rest);
+
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         if (!key->is_read) {
             add_result_hint(key, shift, message);
         }
+
         /* Any other number may be a log index. `claimed` gets the highest one. */
         if (!key->is_read && key->kind == RAFT_JSON_INTEGER &&
             !raft_program_matches("*id inreplyto *term* *time* *seq*", key->simple)) {
@@ -357,6 +382,7 @@ const char *raft_program_find_key(const struct raft_json *body,
     struct raft_program_keys keys;
     raft_program_keys_list(&keys, body, names, 0);
     const struct raft_program_key *key = raft_program_keys_find(&keys, field);
+
     return key != NULL ? key->name : "";
 }
 
@@ -372,6 +398,7 @@ static bool could_be_terms(const struct raft_json *list, size_t place,
         fits = term >= lowest_term && term <= (int64_t)meaning->term && (term > 0 || is_first);
         lowest_term = term;
     }
+
     return fits;
 }
 
@@ -393,12 +420,14 @@ size_t raft_program_find_term_place(const struct raft_json *list,
     bool is_named = names->list[RAFT_PROGRAM_ENTRY_TERM][0] != '\0';
     bool is_learnable = !is_named; /* for later messages; only if no second place fits */
     size_t found = SIZE_MAX;
+
     for (size_t place = 0; place < PLACES; place++) {
         const char name[] = {(char)('1' + place), '\0'}; /* entry_term counts from 1 */
         bool is_allowed = !is_named || raft_program_names_has(names, RAFT_PROGRAM_ENTRY_TERM, name);
         if (!is_allowed || !could_be_terms(list, place, &message->meaning)) {
             continue;
         }
+
         if (found == SIZE_MAX) {
             found = place;
         } else if (have_same_numbers(list, place, found)) {
@@ -407,6 +436,7 @@ size_t raft_program_find_term_place(const struct raft_json *list,
             return SIZE_MAX;
         }
     }
+
     message->term_place = is_learnable && found != SIZE_MAX ? (uint32_t)found + 1 : 0;
     return found;
 }

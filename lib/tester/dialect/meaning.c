@@ -40,6 +40,7 @@ static const struct raft_program_key *find_key(struct reader *reader, enum raft_
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
     }
+
     return key;
 }
 
@@ -52,6 +53,7 @@ static int64_t read_number(struct reader *reader, enum raft_program_field field)
         reader->message->missing |= 1U << field;
         return NO_NUMBER;
     }
+
     return number;
 }
 
@@ -62,6 +64,7 @@ static raft_term read_term(struct reader *reader, enum raft_program_field field)
     if (number == -1) {
         reader->message->negative |= 1U << field;
     }
+
     return number < 0 ? 0 : (raft_term)number;
 }
 
@@ -76,18 +79,23 @@ static raft_index read_index(struct reader *reader, enum raft_program_field fiel
         BIT(PREV_LOG_INDEX) | BIT(LAST_LOG_INDEX) | BIT(LEADER_COMMIT);
     struct raft_program_message *message = reader->message;
     int64_t number = read_number(reader, field);
+
     bool is_shifted = raft_program_from_zero(reader->names, "prev_log_index");
     bool was_minus_one = raft_program_from_zero(reader->names, raft_program_field_name(field));
     if (number == -1 && !was_minus_one) {
         message->from_zero |= may_show_base & 1U << field;
     }
+
     bool may_be_length =
         field == RAFT_PROGRAM_LAST_LOG_INDEX && number >= 0 && is_shifted != was_minus_one;
     if (may_be_length || raft_program_from_zero(reader->names, "unknown")) {
         message->missing |= 1U << field;
         return 0;
     }
+
+    /* leader_commit may be a length; see above. */
     is_shifted &= was_minus_one || field != RAFT_PROGRAM_LEADER_COMMIT;
+
     if (number < 0) {
         return 0;
     }
@@ -108,10 +116,12 @@ bool raft_program_read_result(const struct raft_program_key *key, const char *gi
     char yes[RAFT_PROGRAM_LIST_BYTES];
     char value[RAFT_PROGRAM_LIST_BYTES];
     bool has_values = false;
+
     if (key->kind == RAFT_JSON_BOOL && given[0] == '\0') { /* the usual case, without a text */
         *is_yes = raft_json_bool(key->object, key->name, false);
         return true;
     }
+
     *is_yes = false;
     format_value(key, value, sizeof value);
     while (raft_program_names_next(&given, name, yes)) {
@@ -120,9 +130,11 @@ bool raft_program_read_result(const struct raft_program_key *key, const char *gi
             *is_yes |= strcmp(value, yes) == 0;
         }
     }
+
     if (has_values) {
         return true;
     }
+
     *is_yes = raft_program_matches("true 1", value);
     return raft_program_matches("true false 0 1", value);
 }
@@ -137,6 +149,7 @@ static bool read_result(struct reader *reader, enum raft_program_field field)
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
     }
+
     return is_yes;
 }
 
@@ -153,9 +166,11 @@ static void list_unread_keys(struct reader *reader)
             raft_program_matches("type inreplyto *id leader candidate gotypes", key->simple)) {
             continue;
         }
+
         if (lacks_result) {
             format_value(key, value, sizeof value);
         }
+
         raft_text_append(message->others, sizeof message->others, "%s%s%s%s",
                          message->others[0] != '\0' ? ", " : "", key->name, lacks_result ? ":" : "",
                          value);
@@ -184,14 +199,17 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
         if (key->kind == RAFT_JSON_OBJECT && raft_program_matches("command cmd op", key->simple)) {
             return raft_json_text_sorted(raft_json_get(entry, key->name));
         }
+
         if (!key->is_read && strcmp(key->simple, "index") != 0) {
             command = key->name;
             parts++;
         }
     }
+
     if (parts == 0) {
         return NULL;
     }
+
     return raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
 }
 
@@ -205,11 +223,13 @@ static void add_payload(struct payloads *payloads, struct raft_entry *entry, cha
     if (entry->term == 0) {
         bytes = 0;
     }
+
     payloads->text = raft_array_reserve(payloads->text, &payloads->room, payloads->bytes + bytes,
                                         sizeof *payloads->text);
     if (bytes > 0) {
         memcpy(payloads->text + payloads->bytes, text, bytes);
     }
+
     entry->type = bytes == 0 ? RAFT_ENTRY_NOOP : RAFT_ENTRY_COMMAND;
     entry->bytes = (uint32_t)bytes;
     payloads->bytes += bytes;
@@ -237,18 +257,21 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
         if (is_term) {
             term_place = i;
         }
+
         const struct raft_json *part = raft_json_at(json, i);
         bool is_better =
             command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
         if (i != term_place && is_better) {
             command = part;
         }
+
         bool is_index = raft_json_integer_at(json, i, -1) == (int64_t)entry->index;
         if (i != term_place && !is_index && raft_json_kind(part) != RAFT_JSON_BOOL &&
             raft_json_kind(part) != RAFT_JSON_NULL) {
             values++;
         }
     }
+
     bool has_value = raft_json_kind(command) != RAFT_JSON_NULL;
     payloads->is_partial |= values > (has_value ? 1 : 0);
     add_payload(payloads, entry, command != NULL ? raft_json_text_sorted(command) : NULL);
@@ -266,6 +289,7 @@ static bool read_object_entry(const struct reader *outer, struct raft_json *json
         "*result* *respon* *answer* *done *sent *executed *persist*";
     int64_t index = raft_json_integer(json, "index", raft_json_integer(json, "Index", 0));
     int64_t shift = raft_program_from_zero(outer->names, "prev_log_index") ? 1 : 0;
+
     struct reader reader;
     reader.message = outer->message;
     raft_program_keys_list(&reader.keys, json, outer->names, 0);
@@ -275,12 +299,16 @@ static bool read_object_entry(const struct reader *outer, struct raft_json *json
             raft_json_free(&note);
         }
     }
+
+    /* The list points into the JSON, which has changed. */
     raft_program_keys_list(&reader.keys, json, outer->names, 0);
+
     int64_t term = read_number(&reader, RAFT_PROGRAM_ENTRY_TERM);
     if (term == NO_NUMBER) {
         list_unread_keys(&reader);
         return false;
     }
+
     entry->term = term < 0 ? 0 : (raft_term)term;
     add_payload(payloads, entry, make_payload(json, &reader.keys));
     return term >= 0 && (index <= 0 || index == (int64_t)entry->index - shift);
@@ -304,6 +332,7 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
     if (count == 0) {
         return;
     }
+
     size_t place = raft_program_find_term_place(list, reader->names, message);
     message->entries = raft_calloc(count, sizeof *message->entries);
     for (uint32_t i = 0; i < count; i++) {
@@ -313,6 +342,8 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         bool is_read = raft_json_kind(json) == RAFT_JSON_OBJECT
                            ? read_object_entry(reader, json, entry, &payloads)
                            : read_array_entry(json, place, entry, &payloads);
+
+        /* In a log of Raft the terms never fall. */
         if (!is_read || entry->term > RAFT_TERM_MAX || (i > 0 && entry->term < entry[-1].term)) {
             message->missing |= BIT(ENTRIES);
             forget_prev(message);
@@ -320,6 +351,7 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
             return;
         }
     }
+
     message->payloads = payloads.text;
     message->has_partial_commands = payloads.is_partial;
     for (uint32_t i = 0, start = 0; i < count; i++) {
@@ -327,9 +359,11 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
         entry->data = entry->bytes == 0 ? NULL : payloads.text + start;
         start += entry->bytes;
     }
+
     /* Some heartbeats carry one unused element in place of an empty list. */
     bool is_placeholder = count == 1 && message->entries[0].term == 0 &&
                           (append->prev_term > 0 || !payloads.has_command);
+
     message->has_entries = !is_placeholder;
     append->entries = is_placeholder ? NULL : message->entries;
     append->count = is_placeholder ? 0 : count;
@@ -353,16 +387,19 @@ static void read_append(struct reader *reader)
     struct raft_program_message *message = reader->message;
     struct raft_append *append = &message->meaning.append;
     char type[RAFT_PROGRAM_TYPE_BYTES];
+
     message->meaning.type = RAFT_MESSAGE_APPEND;
     append->prev_index = read_index(reader, RAFT_PROGRAM_PREV_LOG_INDEX);
     append->prev_term = read_term(reader, RAFT_PROGRAM_PREV_LOG_TERM);
     append->commit = read_index(reader, RAFT_PROGRAM_LEADER_COMMIT);
+
     const struct raft_program_key *key =
         raft_program_keys_find(&reader->keys, RAFT_PROGRAM_ENTRIES);
     raft_program_simplify(message->type, strlen(message->type), type);
     message->has_entries =
         key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     message->may_have_snapshot = raft_program_keys_may_be_snapshot(&reader->keys);
+
     if (key == NULL) { /* An empty list is often left out. But an unread key may have entries. */
         list_unread_keys(reader);
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
@@ -373,6 +410,7 @@ static void read_append(struct reader *reader)
                 message->unnamed |= BIT(ENTRIES);
             }
         }
+
         message->others[0] = '\0'; /* The list was needed only for the test above. */
     } else if (key->kind != RAFT_JSON_ARRAY && key->kind != RAFT_JSON_NULL) {
         message->missing |= BIT(ENTRIES);
@@ -380,6 +418,7 @@ static void read_append(struct reader *reader)
     } else if ((message->missing & BIT(PREV_LOG_INDEX)) == 0) {
         read_entries(reader, raft_json_get(key->object, key->name));
     }
+
     /* prev_term can be 0 only near the start of the log, where many programs keep a few empty
      * entries. In a heartbeat of a log that counts from 0, it can be 0 only at index 0. */
     bool is_zero_based_heartbeat =
@@ -400,10 +439,12 @@ static void read_reply(struct reader *reader, enum raft_program_field type)
         raft_program_keys_hash_unread(&reader->keys, message);
         return;
     }
+
     meaning->type = RAFT_MESSAGE_APPEND_REPLY;
     meaning->append_reply.ok = read_result(reader, RAFT_PROGRAM_SUCCESS);
     meaning->append_reply.index = read_index(reader, RAFT_PROGRAM_MATCH_INDEX);
-    message->unnamed &= ~BIT(MATCH_INDEX);             /* It is optional. */
+    message->unnamed &= ~BIT(MATCH_INDEX); /* It is optional. */
+
     if (type == RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY) { /* In the paper it has only a term. */
         meaning->append_reply.ok |= (message->missing & BIT(SUCCESS)) != 0;
         message->missing &= ~BIT(SUCCESS);
@@ -419,6 +460,7 @@ static void forget_meaning(struct raft_program_message *message)
     free(message->payloads);
     message->entries = NULL;
     message->payloads = NULL;
+
     message->meaning = (struct raft_message){.from = 0};
     message->missing = message->unnamed = message->from_zero = message->negative = 0;
     message->term_place = 0;
@@ -440,6 +482,7 @@ static bool is_about_other_node(const struct raft_program_message *message,
             node = "";
         }
     }
+
     return raft_program_matches("n[1-9]*", node) && strcmp(node, message->src) != 0;
 }
 
@@ -449,27 +492,34 @@ void raft_program_find_meaning(struct raft_program_message *message,
     struct raft_message *meaning = &message->meaning;
     struct reader reader = {.message = message, .names = names};
     forget_meaning(message);
+
     if (message->from == 0 || message->to == 0) {
         return;
     }
+
     raft_program_list_body(message, names, &reader.keys);
+
     if (type == TYPE_UNKNOWN) {
         type = raft_program_find_type(message, &reader.keys);
     }
     message->has_term =
         type != TYPE_UNKNOWN || raft_program_keys_has(&reader.keys, RAFT_PROGRAM_TERM);
+
     if (type == TYPE_UNKNOWN || is_about_other_node(message, type)) {
         return;
     }
+
     bool is_reply = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
     if (!is_reply) {
         message->reply_to = -1;
     }
     int64_t id = is_reply ? message->reply_to : message->id;
+
     *meaning = (struct raft_message){.from = message->from,
                                      .to = message->to,
                                      .term = read_term(&reader, RAFT_PROGRAM_TERM),
                                      .id = id < 0 ? 0 : (uint64_t)id};
+
     if (is_reply) {
         read_reply(&reader, type);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE) {
@@ -481,10 +531,12 @@ void raft_program_find_meaning(struct raft_program_message *message,
         meaning->snapshot.index = read_index(&reader, RAFT_PROGRAM_LAST_INCLUDED_INDEX);
         meaning->snapshot.term = read_term(&reader, RAFT_PROGRAM_LAST_INCLUDED_TERM);
     }
+
     raft_program_keys_note_unread(&reader.keys, message);
     if (message->unnamed != 0 && message->others[0] == '\0') {
         list_unread_keys(&reader);
     }
+
     if (!is_reply && (message->missing & BIT(TERM)) != 0) { /* no request of Raft */
         *meaning = (struct raft_message){.from = 0};
     }

@@ -25,12 +25,15 @@ static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span
     const char *text = line.data;
     char shown[SHOWN_BYTES];
     raft_text_escape(line, shown, sizeof shown);
+
     if (json_error == NULL) {
         return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                               "stdout has a line that is no message: \"%s\"; print debug output to "
                               "stderr, and messages as %s",
                               shown, example);
     }
+
+    /* Python's print() writes a dict as {'src': 'n1', ..}. */
     if (line.bytes > 1 && text[0] == '{' && text[1] == '\'') {
         return raft_text_fail(
             why, why_bytes, RAFT_MALFORMED,
@@ -38,11 +41,13 @@ static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span
             "message with json.dumps()",
             shown);
     }
+
     if (text[0] == '{') {
         return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                               "stdout has a line that is no JSON (%s): %s; a message is one line",
                               json_error, shown);
     }
+
     return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                           "stdout has a line that is no JSON: \"%s\"; print debug output to stderr",
                           shown);
@@ -59,11 +64,13 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
             "entries at once",
             RAFT_PROGRAM_LINE_MAX);
     }
+
     bool is_json =
         raft_json_parse(line.data, line.bytes, json, json_error, sizeof json_error) == RAFT_OK;
     if (is_json && raft_json_kind(*json) == RAFT_JSON_OBJECT) {
         return RAFT_OK;
     }
+
     return refuse_line(why, why_bytes, line, is_json ? NULL : json_error);
 }
 
@@ -76,6 +83,7 @@ static raft_id read_node_id(const char *name)
 int64_t raft_program_read_number(const struct raft_json *body, const char *key)
 {
     int64_t number = raft_json_integer(body, key, -1);
+
     if (raft_json_kind(raft_json_get(body, key)) == RAFT_JSON_NUMBER) { /* Accepts 3.0 for 3. */
         char *text = raft_json_text(raft_json_get(body, key));
         char *end;
@@ -85,6 +93,7 @@ int64_t raft_program_read_number(const struct raft_json *body, const char *key)
         }
         free(text);
     }
+
     return number < 0 ? -1 : number;
 }
 
@@ -101,31 +110,38 @@ static enum raft_error read_envelope(struct raft_program_message *message, char 
     } parts[] = {{message->json, "src", message->src, sizeof message->src},
                  {message->json, "dest", message->dest, sizeof message->dest},
                  {body, "type", message->type, sizeof message->type}};
+
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         bool is_type = parts[i].copy == message->type;
         const char *place = is_type ? "the body of a message" : "a message";
         const char *key = parts[i].key;
         const char *text = raft_json_string(parts[i].object, key, NULL);
+
         if (is_type && raft_json_kind(body) != RAFT_JSON_OBJECT) {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                                   "a message has no body; it looks like %s", example);
         }
+
         if (text == NULL && raft_json_get(parts[i].object, key) != NULL) {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                                   "%s has a %s that is no string; it looks like %s", place, key,
                                   example);
         }
+
         if (text == NULL || text[0] == '\0') {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED, "%s has no %s; it looks like %s",
                                   place, key, example);
         }
+
         if (strlen(text) >= parts[i].bytes) {
             return raft_text_fail(why, why_bytes, RAFT_TOO_LARGE,
                                   "%s has a %s of %zu bytes; at most %zu are read", place, key,
                                   strlen(text), parts[i].bytes - 1);
         }
+
         memcpy(parts[i].copy, text, strlen(text) + 1);
     }
+
     message->from = read_node_id(message->src);
     message->to = read_node_id(message->dest);
     message->id = raft_program_read_number(body, "msg_id");
@@ -139,6 +155,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
 {
     *message = (struct raft_program_message){.id = -1, .reply_to = -1};
     why[0] = '\0';
+
     while (bytes > 0 && strchr(" \t\r\n", line[bytes - 1]) != NULL && line[bytes - 1] != '\0') {
         bytes--;
     }
@@ -146,9 +163,11 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
         line++;
         bytes--;
     }
+
     if (bytes == 0) {
         return RAFT_OK;
     }
+
     enum raft_error error =
         parse_line((struct raft_span){line, bytes}, &message->json, why, why_bytes);
     if (error == RAFT_OK) {
@@ -158,6 +177,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
         raft_program_message_finish(message);
         return error;
     }
+
     raft_program_find_meaning(message, names, RAFT_PROGRAM_FIELD_COUNT); /* = any type */
     return RAFT_OK;
 }
@@ -169,6 +189,7 @@ char *raft_program_add_id(struct raft_span line, uint64_t id)
     char why[128];
     const char *first = memchr(line.data, '{', line.bytes);
     ASSERT(first != NULL);
+
     size_t bytes = line.bytes - (size_t)(first + 1 - (const char *)line.data);
     bool has_id = memmem(first, bytes, "\"id\"", 4) != NULL && /* This test saves most parses. */
                   raft_json_parse(line.data, line.bytes, &json, why, sizeof why) == RAFT_OK &&
@@ -177,6 +198,7 @@ char *raft_program_add_id(struct raft_span line, uint64_t id)
         raft_text_append(head, sizeof head, "\"id\":%llu,", (unsigned long long)id);
     }
     raft_json_free(&json);
+
     char *text = raft_malloc(sizeof head + bytes);
     (void)snprintf(text, sizeof head + bytes, "%s%.*s", head, (int)bytes, first + 1);
     return text;
@@ -191,6 +213,7 @@ struct raft_message raft_program_shown(const struct raft_program_message *messag
 #define BIT               RAFT_PROGRAM_BIT
     struct raft_message shown = message->meaning;
     uint32_t missing = message->missing;
+
     if (shown.type == RAFT_MESSAGE_VOTE) {
         if (shown.vote.last_index != 0) {
             missing |= message->negative;
@@ -208,6 +231,7 @@ struct raft_message raft_program_shown(const struct raft_program_message *messag
         shown.append_reply.hint_index = RAFT_UNREAD;
         MARK(shown.append_reply.hint_term, BIT(VOTE_GRANTED) | BIT(SUCCESS));
     }
+
     return shown;
 }
 

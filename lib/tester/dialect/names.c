@@ -32,6 +32,7 @@ void raft_program_simplify(const char *name, size_t bytes, char simple[RAFT_PROG
             simple[end++] = name[i];
         }
     }
+
     simple[end] = '\0';
 }
 
@@ -42,9 +43,11 @@ bool raft_program_names_next(const char **list, char simple[RAFT_PROGRAM_TYPE_BY
     size_t bytes = strcspn(item, ",");
     size_t name_bytes = strcspn(item, ":,");
     size_t value_at = name_bytes < bytes ? name_bytes + 1 : bytes;
+
     raft_program_simplify(item, name_bytes, simple);
     (void)snprintf(value, RAFT_PROGRAM_LIST_BYTES, "%.*s", (int)(bytes - value_at),
                    item + value_at);
+
     *list += bytes + (item[bytes] == ',' ? 1 : 0);
     return *item != '\0';
 }
@@ -57,11 +60,13 @@ bool raft_program_names_has(const struct raft_program_names *names, enum raft_pr
     char value[RAFT_PROGRAM_LIST_BYTES];
     const char *list = names->list[field];
     raft_program_simplify(name, *list != '\0' ? strlen(name) : 0, wanted);
+
     while (*list != '\0' && raft_program_names_next(&list, simple, value)) {
         if (strcmp(simple, wanted) == 0 && wanted[0] != '\0') {
             return true;
         }
     }
+
     return false;
 }
 
@@ -77,6 +82,7 @@ static enum raft_program_field find_nearest(const char *key, size_t *mistakes)
         }
         *mistakes = MIN(*mistakes, count);
     }
+
     return nearest;
 }
 
@@ -90,6 +96,7 @@ static enum raft_program_field find_conflicting_type(const struct raft_program_n
     char name[RAFT_PROGRAM_TYPE_BYTES] = "";
     char value[RAFT_PROGRAM_LIST_BYTES];
     bool is_type = field == types[0] || field == types[1] || field == types[2];
+
     while (is_type && raft_program_names_next(&list, name, value)) {
         for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
             if (types[i] != field && raft_program_names_has(names, types[i], name)) {
@@ -97,6 +104,7 @@ static enum raft_program_field find_conflicting_type(const struct raft_program_n
             }
         }
     }
+
     return field;
 }
 
@@ -106,10 +114,12 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
 {
     char key[RAFT_PROGRAM_TYPE_BYTES];
     size_t mistakes;
+
     const char *given = word + strcspn(word, "="); /* "=NAME,NAME", or "" */
     (void)snprintf(key, sizeof key, "%.*s", (int)(given - word), word);
     enum raft_program_field field = find_nearest(key, &mistakes);
     char *list = names->list[field];
+
     if (given[0] == '\0') {
         (void)snprintf(why, why_bytes,
                        "expected FIELD=NAME, such as term=currentTerm, got \"%s\" (man "
@@ -139,6 +149,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
                          given + 1);
         return true;
     }
+
     return false;
 }
 
@@ -147,10 +158,12 @@ bool raft_program_names_add(struct raft_program_names *names, const char *text, 
 {
     const struct raft_words_rules rules = {.value = NULL};
     struct raft_words words;
+
     bool is_fine = raft_words_split(text, &rules, &words, why, why_bytes);
     for (size_t i = 0; is_fine && i < words.count; i++) {
         is_fine = add_word(names, words.words[i], why, why_bytes);
     }
+
     raft_words_finish(&words);
     return is_fine;
 }

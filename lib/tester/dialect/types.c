@@ -44,6 +44,7 @@ static bool is_reply(const struct listed_message *listed, const struct exchange 
         raft_program_keys_has(listed->keys,
                               is_vote ? RAFT_PROGRAM_LAST_LOG_TERM : RAFT_PROGRAM_ENTRIES) &&
         (is_vote || raft_program_keys_has(listed->keys, RAFT_PROGRAM_PREV_LOG_TERM));
+
     bool is_clear = has_result != has_request_fields;
     return is_clear ? has_result : listed->message->reply_to > 0; /* -1 = it has no in_reply_to */
 }
@@ -60,16 +61,19 @@ static enum raft_program_field match_type(const struct listed_message *listed,
         if (name[0] == '\0' || strncmp(type, name, strlen(name)) != 0) {
             continue;
         }
+
         const char *ending = type + strlen(name);
         if (*ending == '\0' ||
             raft_program_matches("handler rpc req request args msg message", ending)) {
             return is_reply(listed, kind) ? kind->reply : kind->request;
         }
+
         if (listed->message->reply_to >= 0 ||
             raft_program_matches("*res *resp *response *reply *result ok ack", ending)) {
             return kind->reply;
         }
     }
+
     return TYPE_UNKNOWN;
 }
 
@@ -79,16 +83,20 @@ static enum raft_program_field find_type_by_name(const struct listed_message *li
     enum raft_program_field found = TYPE_UNKNOWN;
     char type[RAFT_PROGRAM_TYPE_BYTES];
     raft_program_simplify(listed->message->type, strlen(listed->message->type), type);
+
+    /* The user's names come first, so that they can override a usual one. */
     for (size_t i = 0; i < KINDS && found == TYPE_UNKNOWN; i++) {
         found = raft_program_names_has(listed->names, kinds[i].reply, type)
                     ? kinds[i].reply
                     : match_type(listed, &kinds[i], listed->names->list[kinds[i].request], type);
     }
+
     for (size_t i = 0; i < KINDS && found == TYPE_UNKNOWN; i++) {
         found = raft_program_matches(kinds[i].replies, type)
                     ? kinds[i].reply
                     : match_type(listed, &kinds[i], kinds[i].names, type);
     }
+
     return found;
 }
 
@@ -99,6 +107,7 @@ static enum raft_program_field find_type_by_keys(const struct listed_message *li
     static const uint32_t append_keys = BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM) | BIT(ENTRIES);
     /* Matches a name with "snap", unless it looks like a reply: "!" excludes a pattern. */
     static const char snap_request[] = "!*[Rr]es !*[Rr]esp* !*[Rr]eply !*[Aa]ck !*[Oo]k *[Ss]nap*";
+
     uint32_t found = 0;
     for (int i = RAFT_PROGRAM_TERM; i <= RAFT_PROGRAM_SUCCESS; i++) { /* includes the keys below */
         if (raft_program_keys_has(listed->keys, (enum raft_program_field)i)) {
@@ -106,6 +115,7 @@ static enum raft_program_field find_type_by_keys(const struct listed_message *li
         }
     }
     found &= append_keys | BIT(SUCCESS) | BIT(VOTE_GRANTED); /* The last two show a reply. */
+
     const char *type = listed->message->type;
     bool is_snapshot_request =
         raft_program_matches("*[Ii]nstall*[Ss]nap*", type) ||
@@ -113,11 +123,13 @@ static enum raft_program_field find_type_by_keys(const struct listed_message *li
     bool is_snapshot = is_snapshot_request &&
                        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_INDEX) &&
                        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_TERM);
+
     bool has_in_reply_to = listed->message->reply_to >= 0;
     bool do_keys_fit = is_snapshot ? found == 0 : found == append_keys;
     if (has_in_reply_to || !do_keys_fit) {
         return TYPE_UNKNOWN;
     }
+
     return is_snapshot ? RAFT_PROGRAM_INSTALL_SNAPSHOT : RAFT_PROGRAM_APPEND_ENTRIES;
 }
 
@@ -143,6 +155,7 @@ void raft_program_list_body(struct raft_program_message *message,
     static const char tags[] = "*vote* *append* *heartbeat* *snapshot* *replicat*";
     static const struct raft_program_names no_user_names;
     const struct listed_message usual = {message, &no_user_names, keys};
+
     const struct raft_json *body = raft_json_get(message->json, "body");
     raft_program_keys_list(keys, body, names, DEPTH);
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
@@ -150,6 +163,7 @@ void raft_program_list_body(struct raft_program_message *message,
         bool is_tag = key->kind == RAFT_JSON_OBJECT && is_only_key &&
                       strlen(key->name) < sizeof message->type &&
                       raft_program_matches(tags, key->simple);
+
         if (is_tag &&
             (strcmp(key->name, message->type) == 0 || find_type_by_name(&usual) == TYPE_UNKNOWN)) {
             (void)snprintf(message->type, sizeof message->type, "%s", key->name);
