@@ -27,6 +27,7 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     snprintf(what, sizeof what, "read the log of n%u in %s", node->id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
     must(run_raftnode(call, argv, what, &lines));
+
     const struct raft_json *found = raft_json_at(lines, 0);
     loss->last = (uint64_t)raft_json_integer(found, "last", 0);
     int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
@@ -35,12 +36,14 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     loss->is_older = loss->is_whole && node->has_record && node->node.promised_term > term;
     loss->is_unknown = lost < 0 || loss->is_older;
     loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
+
     /* The store may not know its newest lost entry. The status table has the last index that the
      * node has promised (promised_index). */
     if (node->has_record && node->node.promised_term == term &&
         node->node.promised_index > loss->last && node->node.promised_index > loss->lost_last) {
         loss->lost_last = node->node.promised_index;
     }
+
     raft_json_free(&lines);
 }
 
@@ -60,11 +63,13 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
         if (node->has_record) {
             committed = MAX(committed, node->node.commit);
         }
+
         if (node->has_record && node->id != id && !loss->is_unknown &&
             node->node.last >= loss->lost_last) {
             append(text, bytes, " n%u had as many entries when it ran last.", node->id);
         }
     }
+
     if (committed > loss->last && loss->is_unknown) {
         append(text, bytes, " The cluster has committed entries at least up to %" PRIu64 ".",
                committed);
@@ -99,6 +104,7 @@ static void warn_of_holder(struct call *call, raft_id id, const struct loss *los
             term = node->node.last_term;
         }
     }
+
     if (holder != NULL && last < loss->lost_last && raft_view_is_voter(holder)) {
         call_warn(call,
                   "n%u may have the entries up to %" PRIu64 ". To keep them, it must run before "
@@ -130,6 +136,7 @@ static void forget_loss(const struct call *call, raft_id id)
     raft_paths_table(&call->paths, table, sizeof table);
     snprintf(number, sizeof number, "%u", id);
     snprintf(what, sizeof what, "change the log of n%u in %s", id, directory);
+
     char *argv[] = {"raftnode", "--accept-loss", "--spec", spec,      "--id", number,
                     "--table",  table,           "--data", directory, NULL};
     must(run_raftnode(call, argv, what, &lines));
@@ -143,15 +150,18 @@ void accept_loss(struct call *call)
     char question[640];
     must(call_open_node(call, &id));
     must(call_own_nodes(call));
+
     const struct raft_view_node *node = raft_view_find(call->view, id);
     if (node->process != RAFT_SHM_PROCESS_DOWN) {
         fatal(call, EXIT_REFUSED, "n%u is %s: stop it first (raftctl stop n%u)", id,
               raft_shm_process_name(node->process), id);
     }
+
     read_loss(call, node, &loss);
     if (loss.lost_last <= loss.last) {
         fatal(call, EXIT_FALSE, "n%u has lost no entries: start it without --accept-loss", id);
     }
+
     if (loss.is_unknown) {
         snprintf(question, sizeof question,
                  "The %s of n%u is %s, so any entries after %" PRIu64 " are lost.",
@@ -162,6 +172,7 @@ void accept_loss(struct call *call)
                  id, loss.last + 1, loss.lost_last);
     }
     describe_loss(call, id, &loss, question, sizeof question);
+
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
     if (is_needless && loss.is_whole) {
@@ -177,6 +188,7 @@ void accept_loss(struct call *call)
     } else {
         warn_of_holder(call, id, &loss);
     }
+
     call_confirm(call, "%s %s", question,
                  is_needless
                      ? "Mark the cluster as edited for ever, although the leader can repair this?"

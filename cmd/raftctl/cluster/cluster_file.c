@@ -39,6 +39,7 @@ const char *cluster_file_like(const struct call *call)
     if (like == NULL) {
         return cluster_file_path(call);
     }
+
     if (options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--like names a cluster file too: give it or --file, not both");
     }
@@ -52,6 +53,7 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     char name[96];
     char path[PATH_MAX];
     snprintf(name, sizeof name, "../share/raftctl/recipes/%.32s.yaml", like);
+
     if (!raft_paths_is_name(like) || !find_node_program(name, path, sizeof path) ||
         realpath(path, real_path) == NULL) {
         fatal(call, EXIT_USAGE,
@@ -60,6 +62,7 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
               "and -f FILE reads yours (man raftctl-servers)",
               like);
     }
+
     return real_path;
 }
 
@@ -73,10 +76,12 @@ static int load(const struct call *call, const char *path, bool has_hosts)
     enum raft_error error = has_hosts
                                 ? raft_spec_load_hosts(path, &last_file, message, sizeof message)
                                 : raft_spec_load(path, &last_file, message, sizeof message);
+
     if (error != RAFT_OK) {
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s",
                         message);
     }
+
     return raft_program_names_add(&names, last_file.spec.program_fields, message, sizeof message)
                ? EXIT_DONE
                : complain(call, EXIT_USAGE, "%s: program_fields: %s", path, message);
@@ -86,6 +91,7 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
                                                bool has_hosts)
 {
     must(load(call, path, has_hosts));
+
     for (const char *at = last_file.notices; *at != 0; at += strcspn(at, "\n") + 1) {
         say(call, "%.*s", (int)strcspn(at, "\n"), at); /* Each notice has a line end. */
     }
@@ -117,6 +123,7 @@ void cluster_file_remember(const struct call *call, const char *path)
     char origin[PATH_MAX];
     const char *own = find_default();
     snprintf(note, sizeof note, "%s/origin", call->paths.data);
+
     if (own != NULL && is_same_file(own, path) && realpath(own, origin) != NULL &&
         !raft_file_replace(note, (struct raft_span){origin, strlen(origin)}, 0)) {
         call_warn(call, "cannot write %s: %s", note, strerror(errno));
@@ -128,6 +135,7 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX])
     char note[PATH_MAX + 8];
     const char *own = find_default();
     snprintf(note, sizeof note, "%s/origin", call->paths.data);
+
     return own != NULL && !options_given(&call->options, "cluster") &&
            raft_file_read(note, origin, PATH_MAX) > 0 && access(origin, F_OK) == 0 &&
            !is_same_file(own, origin);

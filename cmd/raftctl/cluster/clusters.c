@@ -44,6 +44,7 @@ static int list_folder(const struct call *call, const char *folder, struct clust
         return complain(call, EXIT_NOT_PERMITTED, "cannot look into %s: %s", folder,
                         strerror(errno));
     }
+
     for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
         if (raft_paths_is_name(name) && !has_name(clusters, name) &&
             clusters_call(call, name, &one) == EXIT_DONE && call_exists(&one)) {
@@ -52,6 +53,7 @@ static int list_folder(const struct call *call, const char *folder, struct clust
             memcpy(clusters->names[clusters->count++], one.paths.name, sizeof one.paths.name);
         }
     }
+
     return EXIT_DONE;
 }
 
@@ -59,14 +61,17 @@ int clusters_list(const struct call *call, struct clusters *clusters)
 {
     struct call one;
     memset(clusters, 0, sizeof *clusters);
+
     int code = clusters_call(call, "default", &one); /* the folders are the same for any name */
     if (code == EXIT_DONE) {
         code = list_folder(call, one.paths.datas, clusters);
     }
+
     /* Earlier versions may have kept clusters in another folder, `former`. */
     if (code == EXIT_DONE && access(one.paths.former, R_OK | X_OK) == 0) {
         code = list_folder(call, one.paths.former, clusters);
     }
+
     if (clusters->count > 0) {
         qsort(clusters->names, clusters->count, sizeof clusters->names[0], compare_names);
     }
@@ -83,6 +88,7 @@ void clusters_use(const struct call *call)
 {
     char line[sizeof call->paths.name + 1];
     snprintf(line, sizeof line, "%s\n", call->paths.name);
+
     if (!raft_file_replace(call->paths.current, (struct raft_span){line, strlen(line)}, 0)) {
         fatal(call, exit_of_errno(errno), "cannot write %s: %s", call->paths.current,
               strerror(errno));
@@ -102,6 +108,7 @@ void clusters_forget(const struct call *call)
     char text[RAFT_CLUSTER_NAME_MAX + 2];
     bool is_read = raft_file_read(call->paths.current, text, sizeof text) > 0;
     text[strcspn(text, "\n")] = 0;
+
     if (is_read && strcmp(text, call->paths.name) == 0) {
         (void)unlink(call->paths.current); /* A stale name does no harm. */
     }

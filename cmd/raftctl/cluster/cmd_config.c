@@ -45,6 +45,7 @@ static struct raft_json *render_start_state(const struct raft_start_state *start
     raft_json_add_string(json, "role", raft_start_role_name(role));
     raft_json_add_count(json, "term", start->term);
     raft_json_add_id(json, "voted_for", 'n', start->voted_for);
+
     struct raft_json *terms = raft_json_add_array(json, "log");
     for (size_t i = 0; i < start->entries_count; i++) {
         raft_json_add_count(terms, NULL, start->entries[i].term);
@@ -78,6 +79,7 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
     raft_json_add_string(json, "program", spec->program[0] != 0 ? spec->program : NULL);
     raft_json_add_bool(json, "recipe", spec->recipe[0] != 0);
     raft_json_add(json, "probes", probes_fetch(call, spec, find_name(file)));
+
     raft_json_add_string(json, "timing", spec->timing);
     raft_json_add_count(json, "election_timeout_ms", spec->election_timeout / 1000);
     if (spec->election_timeout_max != 0) {
@@ -95,6 +97,7 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
     raft_json_add_integer(json, "entries_per_append",
                           spec->append_max != 0 ? spec->append_max : RAFT_SPEC_APPEND_MAX);
     raft_json_add_string(json, "restart", spec->restart_crash ? "crash" : "never");
+
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_json *node = raft_json_add_object(nodes, NULL);
@@ -104,18 +107,21 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
         add_endpoint(node, "udp", &spec->nodes[i].endpoint, spec->transport == RAFT_TRANSPORT_UDP);
         add_endpoint(node, "tcp", &spec->nodes[i].endpoint, spec->transport == RAFT_TRANSPORT_TCP);
         add_endpoint(node, "http", &spec->nodes[i].http, true);
+
         if (raft_start_is_given(&file->starts[i])) {
             raft_json_add(node, "start", render_start_state(&file->starts[i]));
         } else {
             raft_json_add_null(node, "start");
         }
     }
+
     struct raft_json *faults = raft_json_add_array(json, "faults");
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         struct raft_json *fault = raft_json_add_object(faults, NULL);
         raft_json_add_string(fault, "target", spec->faults[i].links);
         status_json_add_link(raft_json_add_object(fault, "link"), &spec->faults[i].link);
     }
+
     print_object(json);
 }
 
@@ -135,21 +141,25 @@ static void print_nodes(const struct call *call, const struct raft_spec_file *fi
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         has_names |= spec->nodes[i].name[0] != 0;
     }
+
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
     table_begin(&table, (const char *[]){"ID", "NAME", transport, "HTTP", "START", NULL});
     table.hidden = has_names ? 0 : UINT64_C(1) << 1; /* the column NAME */
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool lacks_http = (file->without_http >> i & 1) != 0;
         char start[256] = "-";
         if (raft_start_is_given(&file->starts[i])) {
             raft_start_text(&file->starts[i], start, sizeof start);
         }
+
         table_add(&table, PLAIN, "n%u", spec->nodes[i].id);
         table_add(&table, PLAIN, "%s", spec->nodes[i].name[0] != 0 ? spec->nodes[i].name : "-");
         add_endpoint_cell(&table, &spec->nodes[i].endpoint, "a free port");
         add_endpoint_cell(&table, &spec->nodes[i].http, lacks_http ? "none" : "a free port");
         table_add(&table, PLAIN, "%s", start);
     }
+
     table_print(&table, stdout, call->colour);
 }
 
@@ -160,6 +170,7 @@ static void print_settings(const struct raft_spec *spec)
         "%s%s%s%s%s", spec->pre_vote ? "" : ", no pre-vote",
         spec->check_quorum ? "" : ", no check-quorum", spec->lease_reads ? ", reads by lease" : "",
         spec->http_open ? ", HTTP for every user" : "", spec->disk_faults ? ", disk faults" : "");
+
     if (spec->fast_failover) {
         printf(", fast failover");
     }
@@ -170,6 +181,7 @@ static void print_settings(const struct raft_spec *spec)
         printf(", at most %u entr%s per append", spec->append_max,
                spec->append_max == 1 ? "y" : "ies");
     }
+
     printf("%s\n", spec->restart_crash ? ", restarts what crashes" : "");
 }
 
@@ -182,10 +194,12 @@ static void print_cluster(const struct call *call, const char *path,
            spec->nodes_count == 1 ? "" : "s", spec->app, spec->timing,
            raft_timing_numbers(spec, timing));
     print_settings(spec);
+
     if (spec->program[0] != 0) {
         printf("program: %s, in %s\n", spec->program,
                spec->program_folder[0] != 0 ? spec->program_folder : "the folder of each node");
     }
+
     print_nodes(call, file, spec);
 }
 
@@ -194,6 +208,7 @@ static void print_recipe(const struct call *call, const char *path, const struct
     static struct raft_recipe recipe;
     char message[512];
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
+
     printf("%s: a recipe for %u server%s with %u probe%s%s%s%s; reads %s\nrun: %s\n", path,
            spec->nodes_count, spec->nodes_count == 1 ? "" : "s", recipe.probes_count,
            recipe.probes_count == 1 ? "" : "s",
@@ -212,11 +227,13 @@ static void print_text(const struct call *call, const char *path, const struct r
     } else {
         print_cluster(call, path, file, spec);
     }
+
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         char text[RAFT_LINK_TEXT];
         raft_link_text(&spec->faults[i].link, text, sizeof text);
         printf("from the start: link %s %s\n", spec->faults[i].links, text);
     }
+
     /* "watched": the servers already run elsewhere, and raftctl only probes them. */
     if (!export_is_local(spec) && !raft_spec_is_watched(spec)) {
         printf("for other hosts: use raftctl export, not up (raftctl-hosts(7))\n");
@@ -228,11 +245,13 @@ static int run_config(struct call *call)
     /* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
     const char *path = call->argc > 0 ? call->argv[0] : cluster_file_like(call);
     struct export_plan plan = {.call = call, .source = path}; /* `export` has the checks we need. */
+
     const char *option = options_given(&call->options, "like") ? "like" : "file";
     if (call->argc > 0 && options_given(&call->options, option)) {
         return complain(call, EXIT_USAGE, "two files are given: %s and --%s %s", path, option,
                         options_text(&call->options, option, ""));
     }
+
     /* Without a file, prints what the probes of the running cluster have read. */
     struct raft_json *probes = path == NULL && !call->json ? probes_fetch(call, NULL, NULL) : NULL;
     if (raft_json_count(probes) > 0) {
@@ -240,10 +259,12 @@ static int run_config(struct call *call)
         return EXIT_DONE;
     }
     raft_json_free(&probes);
+
     if (path == NULL) {
         return complain(call, EXIT_USAGE, "no file: give -f FILE (there is no ./%s)",
                         CLUSTER_FILE_DEFAULT);
     }
+
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
     if (export_is_local(&file->spec) || raft_spec_is_watched(&file->spec)) {
         export_fill(&plan, file); /* the checks of `up` */
@@ -251,11 +272,13 @@ static int run_config(struct call *call)
         export_take_file(&plan, file); /* those of `export systemd` */
         export_check_hosts(&plan);
     }
+
     if (call->json) {
         print_json(call, path, file, &plan.spec);
     } else {
         print_text(call, path, file, &plan.spec);
         probes_print(call, probes_fetch(call, &plan.spec, find_name(file)));
     }
+
     return EXIT_DONE;
 }

@@ -63,26 +63,32 @@ static void describe_watchers(const struct call *call, const struct raft_spec *e
     struct raft_spec *spec = &file->spec;
     *spec = *exported;
     file->given = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_NODES;
+
     /* A later `connect` compares this with spec.file to recognize the cluster. It is never 0. */
     file->digest =
         raft_hash_bytes(exported->cluster, exported->http_token, strlen(exported->http_token)) | 1;
+
     snprintf(spec->recipe, sizeof spec->recipe,
              "{\"identity\":\"%016" PRIx64 "\"," RECIPE_STATE "%s}", exported->cluster,
              strcmp(exported->app, "kv") == 0 ? RECIPE_PUT_GET : "");
+
     /* These settings of the exported cluster do not apply to its watchers. */
     spec->transport = RAFT_TRANSPORT_UDP;
     spec->lease_reads = false;
     spec->fast_failover = false;
     spec->faults_count = 0;
     spec->members_index = 0;
+
     for (uint32_t i = 0; i < exported->nodes_count; i++) {
         const struct raft_spec_node *node = &exported->nodes[i];
         if (node->http.port == 0 || raft_spec_is_foreign(exported)) {
             fatal(call, EXIT_USAGE, "%s: n%u is no raftnode with an HTTP port", call->argv[0],
                   node->id);
         }
+
         raft_spec_node_init(&spec->nodes[i], node->id, node->slot);
         memcpy(spec->nodes[i].name, node->name, sizeof node->name);
+
         /* HTTP that listens on all addresses is reached at the host of the node. */
         bool is_any = strcmp(node->http.host, "0.0.0.0") == 0 || strcmp(node->http.host, "::") == 0;
         memcpy(spec->nodes[i].server.host, is_any ? node->endpoint.host : node->http.host,
@@ -99,9 +105,11 @@ static void require_cluster_rule(const struct call *call, const char *path,
     char message[PATH_MAX + 256];
     uint32_t i = 0;
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
+
     while (i < recipe.probes_count && recipe.probes[i].rules[RAFT_RECIPE_CLUSTER][0] == 0) {
         i++;
     }
+
     if (i == recipe.probes_count || recipe.probes[i].source == RAFT_RECIPE_FILE) {
         fatal(call, EXIT_USAGE,
               "%s has no rule for cluster in a probe by http, tcp or command. raftctl needs it to "
@@ -120,11 +128,13 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
     const char *slash = strrchr(path, '/');
     enum raft_error error = raft_spec_read(path, &exported, message, sizeof message);
     bool has_export_name = strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0;
+
     if (error == RAFT_OK || has_export_name) {
         must_succeed(call, error, message);
         describe_watchers(call, &exported, &watchers);
         return &watchers;
     }
+
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
     if (!raft_spec_is_watched(&file->spec) || (file->given & RAFT_SPEC_GIVEN_NODES) == 0) {
         fatal(call, EXIT_USAGE,
@@ -132,6 +142,7 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
               "of nodes and without run",
               path);
     }
+
     require_cluster_rule(call, path, &file->spec);
     return file;
 }
@@ -162,14 +173,17 @@ static bool reuse_or_remove_former(struct call *call, const struct raft_spec_fil
     const char *name = call->paths.name;
     must(call_spec(call, &former));
     must(call_open(call, true));
+
     if (!raft_spec_is_watched(&former)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is one of this machine: give another name with -c NAME", name);
     }
+
     if (view_runs(call->view) && former.file != file->digest) {
         fatal(call, EXIT_REFUSED, "%s watches with another file (raftctl -c %s down ends that)",
               name, name);
     }
+
     if (view_runs(call->view)) {
         /* Only an export has a cluster id, and can have new addresses under the same digest. */
         if (file->spec.cluster != 0) {
@@ -177,6 +191,7 @@ static bool reuse_or_remove_former(struct call *call, const struct raft_spec_fil
         }
         return true;
     }
+
     raft_shm_close(&call->shm);
     must(remove_cluster(call));
     return false;
@@ -190,12 +205,16 @@ static void start_watchers(struct up *up)
         .name = call->paths.name, .file = up->file, .restart_crash = true, .sockets = &up->sockets};
     char path[PATH_MAX];
     char message[2 * PATH_MAX];
+
     must_succeed(call, raft_spec_make(&options, &spec, message, sizeof message), message);
     must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
+
+    /* Another command may have made a cluster here before this one got the lock. */
     up_lock_data(up);
     if (call_exists(call) || remove_has_leftovers(call)) {
         fatal(call, EXIT_REFUSED, "%s is in use: give another name with -c NAME", call->paths.data);
     }
+
     raft_paths_spec(&call->paths, path, sizeof path);
     must_succeed(call, raft_spec_write(path, &spec, message, sizeof message), message);
     up_start_supervisor(up, false);
@@ -207,28 +226,35 @@ static int run_connect(struct call *call)
     bool uses_name_of_file = (up.file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
                              !options_given(&call->options, "cluster") &&
                              strcmp(up.file->spec.name, call->paths.name) != 0;
+
     if (uses_name_of_file) {
         must(call_choose(call, up.file->spec.name));
     }
+
     if (!call_exists(call) || !reuse_or_remove_former(call, up.file)) {
         start_watchers(&up);
     }
+
     if (uses_name_of_file) {
         clusters_use(call);
         say(call, "%s is the current cluster now (raftctl use chooses another)", call->paths.name);
     }
+
     struct waiting waiting = {.timeout_ms = call_timeout(call, LEADER_MS)};
     int code = waiting_settle(call, &waiting, waiting_for(call, &waiting, "leader"));
+
     if (call->json) {
         print_object(status_json(call->view, NULL));
     } else if (!call->quiet) {
         status_print(call, NULL, false, false);
     }
+
     if (code != EXIT_DONE && !call->json) {
         probes_print(call, probes_fetch(call, NULL, call->paths.name));
         say(call, "raftctl goes on watching (raftctl down ends that)");
     } else if (code == EXIT_DONE) {
         print_seq(call, "connected", call->view->seq);
     }
+
     return code;
 }

@@ -54,6 +54,7 @@ static void clear_run_files(struct call *call)
 {
     char message[256];
     const struct raft_supervisor_start none = {.start_all = false};
+
     if (raft_supervisor_spawn(&call->paths, NULL, &none, message, sizeof message) != RAFT_OK ||
         !try_down(call, GRACE_MS)) {
         say(call, "run files are left in %s: the next up replaces them", call->paths.run);
@@ -84,6 +85,7 @@ static uint32_t choose_grace(const struct call *call)
     for (uint32_t i = 0; call->view != NULL && i < RAFT_FAULTS_MAX; i++) {
         has_fault |= call->view->faults.list[i].id != 0;
     }
+
     return request_timeout(call, has_fault && options_given(&call->options, "wipe") ? WIPE_GRACE_MS
                                                                                     : GRACE_MS);
 }
@@ -95,6 +97,7 @@ static int stop_cluster(struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
+
     uint32_t grace = choose_grace(call);
     if (call->view != NULL && call->view->is_probed) { /* The table cannot be read. */
         code = down_end_processes(call, grace);
@@ -103,16 +106,19 @@ static int stop_cluster(struct call *call)
         }
         return code;
     }
+
     if (!view_runs(call->view)) {
         say(call, "cluster %s is not running", call->paths.name);
         if (call->shm != NULL) { /* All its processes were killed. */
             clear_run_files(call);
         }
+
         if (call->json) {
             print_change(call, NULL, NULL, "nothing to do");
         }
         return EXIT_DONE;
     }
+
     code = send_to_supervisor(call, make_request(call, grace), grace + ANSWER_MS, &call->answer);
     if (code == EXIT_DONE) {
         bool is_here = raft_view_can(call->view, RAFT_CAN_CONTROL);
@@ -120,6 +126,7 @@ static int stop_cluster(struct call *call)
         print_change(call, call->answer, NULL,
                      is_here ? "%s is down" : "%s is not watched any more", call->paths.name);
     }
+
     return code;
 }
 
@@ -128,19 +135,25 @@ static int stop_and_wipe(struct call *call)
 {
     bool wipes = options_given(&call->options, "wipe");
     int code = wipes ? remove_check(call) : EXIT_DONE;
+
     /* Leftovers are data without a cluster.json. There is no cluster to stop then. */
     if (code == EXIT_DONE && !(wipes && remove_has_leftovers(call))) {
         code = stop_cluster(call);
     }
+
     raft_shm_close(&call->shm);
     if (code == EXIT_DONE && call->verbose && !wipes) {
         say(call, "the data stays in %s (down --wipe deletes it)", call->paths.data);
     }
+
     if (code != EXIT_DONE || !wipes) {
         return code;
     }
+
+    /* Ask before the removal deletes the file that tells it. */
     bool is_watched = raft_running_is_elsewhere(&call->paths);
     code = remove_cluster(call);
+
     if (code == EXIT_DONE) {
         clusters_forget(call);
         say(call,
@@ -155,6 +168,7 @@ static int down_all(struct call *call)
 {
     struct clusters clusters;
     int code = clusters_list(call, &clusters);
+
     /* One that cannot be stopped must not keep the others running. */
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call one;
@@ -162,14 +176,17 @@ static int down_all(struct call *call)
         if (one_code == EXIT_DONE) {
             one_code = stop_and_wipe(&one);
         }
+
         if (code == EXIT_DONE) {
             code = one_code;
         }
         call_close(&one);
     }
+
     if (code == EXIT_DONE && clusters.count == 0) {
         say(call, "no clusters");
     }
+
     clusters_free(&clusters);
     return code;
 }
@@ -177,6 +194,8 @@ static int down_all(struct call *call)
 static int run_down(struct call *call)
 {
     bool all = options_given(&call->options, "all");
+
+    /* The option also gets the value of RAFTCTL_CLUSTER, which does not contradict --all. */
     const char *name = options_text(&call->options, "cluster", NULL);
     const char *from_environment = getenv("RAFTCTL_CLUSTER");
     bool is_name_typed =
@@ -185,15 +204,19 @@ static int run_down(struct call *call)
         return complain(call, EXIT_USAGE, "either -c %s, or --all, which means every cluster",
                         name);
     }
+
     if (options_given(&call->options, "wipe")) {
         if (!all && !call_exists(call) && !remove_has_leftovers(call)) {
             return call_open(call, true); /* complains that there is no such cluster */
         }
+
         if (!all) {
             cluster_file_protect(call);
         }
+
         call_confirm(call, "Remove all data of %s%s?", all ? "all clusters" : "cluster ",
                      all ? "" : call->paths.name);
     }
+
     return all ? down_all(call) : stop_and_wipe(call);
 }

@@ -27,6 +27,7 @@ static bool is_unsafe(const struct call *call)
     if (call->shm == NULL || raft_view_can(call->view, RAFT_CAN_REPORT)) {
         return false;
     }
+
     raft_view_checks_init(&checks);
     raft_view_checks_read(&checks, call->shm);
     bool has_failed = check_count_failed(&checks) > 0;
@@ -96,20 +97,26 @@ static int run_ls(struct call *call)
     char current[RAFT_CLUSTER_NAME_MAX + 1] = "";
     char name_in_file[RAFT_CLUSTER_NAME_MAX + 1] = "";
     char message[256] = "";
+
+    /* Finds the current cluster as other commands do: -c, the cluster file here, raftctl use. */
     const char *wanted = options_text(&call->options, "cluster", NULL);
     if (wanted == NULL && cluster_file_name(call, name_in_file, sizeof name_in_file) == EXIT_DONE &&
         name_in_file[0] != 0) {
         wanted = name_in_file;
     }
+
     enum raft_error error =
         raft_paths_choose(wanted, current, sizeof current, message, sizeof message);
     must_succeed(call, error, message);
+
     must(clusters_list(call, &clusters));
+
     struct raft_json *json = new_object("raftctl.ls/1", NULL);
     struct raft_json *list = raft_json_add_array(json, "clusters");
     struct table table;
     table_begin(&table,
                 (const char *[]){"", "NAME", "HEALTH", "UP", "LEADER", "APP", "TIMING", NULL});
+
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call listed;
         struct raft_spec spec;
@@ -119,6 +126,7 @@ static int run_ls(struct call *call)
             call_close(&listed);
         }
     }
+
     if (call->json) {
         raft_json_print(json, stdout, false);
     } else if (clusters.count > 0) {
@@ -126,6 +134,7 @@ static int run_ls(struct call *call)
     } else {
         say(call, "no clusters yet (raftctl up makes one)");
     }
+
     raft_json_free(&json);
     table_free(&table);
     clusters_free(&clusters);

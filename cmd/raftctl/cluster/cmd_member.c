@@ -106,11 +106,13 @@ static int delete_files(struct call *call, raft_id id)
 {
     static const char *const endings[] = {".log", ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
     char path[PATH_MAX];
+
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         raft_paths_node_data(&call->paths, id, path, sizeof path);
         append(path, sizeof path, "%s", endings[i]);
         (void)nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS); /* There may be none. */
     }
+
     raft_paths_node_data(&call->paths, id, path, sizeof path);
     if (nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT) {
         return complain(call, exit_of_errno(errno), "cannot remove %s: %s", path, strerror(errno));
@@ -128,6 +130,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
         say(call, "if member ls shows a new node: promote makes it a voter, remove removes it");
     }
     must(code);
+
     raft_id id = (raft_id)raft_json_integer(run->answer, "id", 0);
     struct member_change change = {
         .call = call, .deadline = run->deadline, .count = 1, .goals = {{id, as}}};
@@ -135,6 +138,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
     if (code == EXIT_DONE) {
         return id;
     }
+
     if (change.is_taken) { /* A leader may have accepted it. */
         say(call, "n%u was started for it and runs (raftctl member remove n%u removes it)", id, id);
     } else {
@@ -143,6 +147,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
             (void)delete_files(call, id); /* Both print their own errors. */
         }
     }
+
     end_program(code);
 }
 
@@ -182,6 +187,7 @@ static bool change_node(struct member_run *run, const char *as)
 {
     struct member_change change = {
         .call = run->call, .deadline = run->deadline, .count = 1, .goals = {{run->node, as}}};
+
     must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
     must(member_change_run(&change));
     return !change.is_already;
@@ -200,6 +206,7 @@ static void run_demote(struct member_run *run)
     if (raft_view_find(call->view, run->node)->member == 0) {
         fatal(call, EXIT_FALSE, "n%u is no member of cluster %s", run->node, call->paths.name);
     }
+
     (void)change_node(run, "learner");
     must(await_state(run, run->node, "learner"));
     print_changed(run, run->node, "is a learner");
@@ -245,18 +252,22 @@ static void run_replace(struct member_run *run)
     if (node == NULL || !raft_view_is_voter(node)) {
         fatal(call, EXIT_FALSE, "n%u is no voter (use member remove and add)", old);
     }
+
     confirm_wipe(run);
     warn_of_leftovers(call, RAFT_MEMBER_LEARNER);
+
     raft_id added = start_and_add(run, "learner");
     struct member_change swap = {.call = call,
                                  .deadline = run->deadline,
                                  .count = 2,
                                  .goals = {{old, "none"}, {added, "voter"}}};
+
     must_replace(run, added, member_await_catch_up(call, added, run->deadline));
     must_replace(run, added, member_change_run(&swap));
     must_replace(run, added, await_state(run, old, "gone"));
     must_replace(run, added, wipe(call, old));
     must_replace(run, added, await_state(run, added, "voter"));
+
     char what[48];
     snprintf(what, sizeof what, "replaces n%u", old);
     print_changed(run, added, what);
@@ -291,6 +302,7 @@ static int run_member(struct call *call)
                         "no \"%s\" (there are ls, add, remove, promote, demote and replace)",
                         call->argv[0]);
     }
+
     for (size_t s = 0; s < sizeof verb_options / sizeof verb_options[0]; s++) {
         if (options_given(&call->options, verb_options[s]) &&
             strstr(verbs[i].options, verb_options[s]) == NULL) {
@@ -298,35 +310,44 @@ static int run_member(struct call *call)
                             verb_options[s]);
         }
     }
+
     uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
     if (call_exists(call) && !verbs[i].works_stopped) {
         must(call_open(call, true));
     }
+
     if (view_runs(call->view) && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return watched_member(call, timeout); /* The nodes run on other hosts. */
     }
+
     if (verbs[i].run == NULL) {
         return complain(call, EXIT_USAGE, "move is for a cluster on other hosts (raftctl connect)");
     }
+
     if (call->argc > 2) {
         return complain(call, EXIT_USAGE, "one argument too many, \"%s\"%s", call->argv[2],
                         verbs[i].run == run_add ? ": an address needs raftctl connect" : "");
     }
+
     if (call->argc > 1 && !verbs[i].takes_node) {
         return complain(call, EXIT_USAGE, "%s takes no node%s", verbs[i].name,
                         verbs[i].run == run_add ? " (the next id is given to it)" : "");
     }
+
     if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
         must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
     }
+
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
     if (verbs[i].takes_node && call->argc < 2) {
         return complain(call, EXIT_USAGE, "%s needs a node (raftctl member %s n2)", verbs[i].name,
                         verbs[i].name);
     }
+
     if (verbs[i].takes_node) {
         must(call_node(call, call->argv[1], &run.node));
     }
+
     verbs[i].run(&run);
     raft_json_free(&run.answer);
     return EXIT_DONE;

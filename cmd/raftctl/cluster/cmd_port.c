@@ -41,9 +41,11 @@ static int find_target(const struct call *call, const struct raft_spec *spec,
     if (view_runs(call->view)) {
         return call_target(call, text, target);
     }
+
     if (spec->recipe[0] == 0) {
         return call_stopped(call);
     }
+
     target->count = strcmp(text, "all") == 0 ? spec->nodes_count : 1;
     for (uint32_t i = 0; i < target->count; i++) {
         target->ids[i] = spec->nodes[i].id;
@@ -62,13 +64,16 @@ static const char *find_client_format(const struct call *call, const struct raft
     if (port == 0) {
         port = raft_recipe_count_ports(recipe->get.target);
     }
+
     if (recipe->client[0] != 0) {
         return recipe->client;
     }
+
     if (port == 0 && spec->nodes[0].server.ports[1] != 0) {
         say(call, "these are the first ports of the servers, which may be for peers: name the "
                   "port for clients in the recipe, as in client: '{host}:{port2}'");
     }
+
     snprintf(text, sizeof text, "{host}:{port%.0u}", port > 1 ? port : 0); /* %.0u omits 0. */
     return text;
 }
@@ -80,11 +85,13 @@ static int run_port(struct call *call)
     struct raft_target target = {.count = 0};
     char message[512];
     char folder[PATH_MAX];
+
     must(call_open(call, true));
     must(call_spec(call, &spec));
     must(find_target(call, &spec, &target));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, message, sizeof message),
                  message);
+
     const char *format = options_text(&call->options, "format", NULL);
     if (format == NULL) {
         format = find_client_format(call, &recipe, &spec);
@@ -92,12 +99,15 @@ static int run_port(struct call *call)
     if (!raft_recipe_check_words(format, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "--format: %s", message);
     }
+
     /* Without a recipe, {host} and {port} are the HTTP endpoint. */
     for (uint32_t i = 0; spec.recipe[0] == 0 && i < spec.nodes_count; i++) {
         struct raft_spec_server server = {.ports = {spec.nodes[i].http.port}};
         snprintf(server.host, sizeof server.host, "%s", spec.nodes[i].http.host);
         spec.nodes[i].server = server;
     }
+
+    /* Check all nodes first, so that an error does not follow half a line. */
     uint32_t highest_port = raft_recipe_count_ports(format);
     for (uint32_t i = 0; i < target.count; i++) {
         const struct raft_spec_node *node = raft_spec_find(&spec, target.ids[i]);
@@ -105,6 +115,7 @@ static int run_port(struct call *call)
             fatal(call, EXIT_FALSE, "n%u has no such port", target.ids[i]);
         }
     }
+
     for (uint32_t i = 0; i < target.count; i++) {
         raft_paths_node_data(&call->paths, target.ids[i], folder, sizeof folder);
         char *text = raft_recipe_text(

@@ -172,11 +172,13 @@ static void describe_change(const struct call *call, const struct raft_target *t
             node != NULL && is_unchanged(call->command->name, node) ? &unchanged : &changed;
         list->ids[list->count++] = target->ids[i];
     }
+
     text[0] = '\0';
     if (changed.count > 0 || unchanged.count == 0) {
         names_of(&changed, names, sizeof names);
         raft_text_append(text, bytes, "%s %s", done, names);
     }
+
     if (unchanged.count > 0) {
         names_of(&unchanged, names, sizeof names);
         raft_text_append(text, bytes, "%snothing to do for %s", changed.count > 0 ? "; " : "",
@@ -194,6 +196,7 @@ static void await_program_ends(const struct call *call, const struct raft_target
         char path[PATH_MAX];
         struct stat end;
         struct timespec now;
+
         disk_faults_await_tracer(call, target->ids[i]);
         raft_paths_node_data(&call->paths, target->ids[i], path, sizeof path);
         raft_text_append(path, sizeof path, ".ended");
@@ -228,17 +231,21 @@ static int change_nodes(struct call *call, const char *done, int signal)
     bool waits = is_fault && options_given(&call->options, "wait");
     int code = EXIT_DONE;
     uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
+
     must(call_open(call, false));
     must(call_target(call, call->argv[0], &target));
     if (waits) {
         successor_check(call);
     }
+
     describe_change(call, &target, done, text, sizeof text);
+
     struct raft_json *request = request_new(call, call->command->name);
     request_add_nodes(request, &target);
     if (signal != 0) {
         raft_json_add_integer(request, "signal", signal);
     }
+
     for (const struct option_row *row = kill_options; signal != 0 && row->name != NULL; row++) {
         enum raft_fault_kind kind = raft_fault_kind_named(row->name); /* such as --power */
         if (kind != RAFT_FAULT_KINDS && options_given(&call->options, row->name)) {
@@ -246,15 +253,19 @@ static int change_nodes(struct call *call, const char *done, int signal)
             raft_json_add_bool(request, row->name, true);
         }
     }
+
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
     const struct raft_json *answer =
         must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
+
     if (signal == SIGKILL || call->command == &command_stop) {
         await_program_ends(call, &target);
     }
+
     if (waits && call->json) {
         code = successor_wait(call, &target);
     }
+
     print_change(call, answer, &target, "%s", text);
     print_losses(call, raft_json_get(answer, "lost"));
     if (waits && !call->json) {
@@ -305,13 +316,16 @@ static int run_resume(struct call *call)
     struct raft_target nodes;
     must(call_open(call, false));
     must(call_target(call, call->argc > 0 ? call->argv[0] : "all", &nodes));
+
     if (call->view->frozen && !has_paused(call, &nodes)) {
         return complain(call, EXIT_FALSE,
                         "the cluster is frozen, not paused: raftctl thaw lets time go on");
     }
+
     if (call->argc == 0) {
         return complain(call, EXIT_USAGE, "an argument is missing: raftctl resume TARGET..");
     }
+
     return change_nodes(call, "resumed", 0);
 }
 
@@ -337,9 +351,11 @@ static int parse_signal(const char *text)
     if (raft_text_number(text, &number)) {
         return number >= 1 && number < 32 ? (int)number : 0;
     }
+
     if (strncasecmp(text, "SIG", 3) == 0) {
         text += 3;
     }
+
     for (int i = 1; i < 32; i++) {
         const char *name = signal_name(i);
         if (name != NULL && strcasecmp(name, text) == 0) {
@@ -372,10 +388,12 @@ static int run_kill(struct call *call)
     if (signal == 0) {
         return complain(call, EXIT_USAGE, "no signal \"%s\" (KILL, TERM, 15, ..)", text);
     }
+
     if (signal != SIGKILL &&
         (options_given(&call->options, "power") || options_given(&call->options, "torn"))) {
         return complain(call, EXIT_USAGE, "--power kills at once: leave out the signal");
     }
+
     char done[48] = "killed";
     if (signal != SIGKILL) {
         snprintf(done, sizeof done, "sent SIG%s to", signal_name(signal));

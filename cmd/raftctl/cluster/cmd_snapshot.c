@@ -38,6 +38,7 @@ static bool is_stored_or_dropped(const struct raft_shm_event *event, const struc
     if (event->node != waiting->node) {
         return false;
     }
+
     is_dropped =
         event->type == RAFT_SHM_EVENT_STORAGE && event->storage.state == RAFT_SHM_SNAPSHOT_DROPPED;
     return is_dropped ||
@@ -51,11 +52,13 @@ static int run_snapshot(struct call *call)
     must(call_open_node(call, &id));
     uint64_t after = call->view->seq; /* Only later events count. */
     uint32_t timeout = call_timeout(call, TIMEOUT_MS);
+
     struct raft_json *request = request_new(call, "snapshot");
     if (options_given(&call->options, "keep")) {
         raft_json_add_count(request, "keep", options_number(&call->options, "keep", 0));
     }
     const struct raft_json *answer = must_send_to_node(call, id, request, timeout);
+
     long long index = raft_json_integer(answer, "index", 0);
     bool is_new = raft_json_bool(answer, "taken", false); /* false: it had this snapshot */
     if (is_new) {
@@ -70,12 +73,14 @@ static int run_snapshot(struct call *call)
         char condition[32];
         snprintf(condition, sizeof condition, "up n%u", id);
         must(waiting_for(call, &waiting, condition));
+
         if (is_dropped) {
             fatal(call, EXIT_FALSE,
                   "n%u has not stored the snapshot; is its disk full? raftctl logs n%u says why",
                   id, id);
         }
     }
+
     struct raft_target target = {.count = 1, .ids = {id}};
     print_change(call, answer, &target, "n%u has a snapshot of entry %lld%s", id, index,
                  is_new ? "" : " already");

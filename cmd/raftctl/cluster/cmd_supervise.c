@@ -35,13 +35,16 @@ static int run_supervise(struct call *call)
     char message[256] = "";
     char raftnode[PATH_MAX];
     struct raft_spec spec;
+
     options_add(&options, rows);
     if (!options_parse(&options, call->argc, (char *const *)call->argv, false, message,
                        sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
     must(call_choose(call, options_text(&options, "cluster", "")));
     must(call_spec(call, &spec));
+
     /* Chooses the program of the nodes: for servers with a recipe, a user's program, or our own. */
     const char *name = "raftnode";
     if (spec.recipe[0] != 0) {
@@ -49,9 +52,11 @@ static int run_supervise(struct call *call)
     } else if (spec.program[0] != 0) {
         name = "raftadapter";
     }
+
     if (!find_node_program(name, raftnode, sizeof raftnode)) {
         fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
     }
+
     raft_process_log_start();
     struct raft_supervisor_options supervisor = {
         .paths = &call->paths,

@@ -68,6 +68,7 @@ static void wait_for_vote(struct call *call, raft_id id)
                               .node = id,
                               .needs_vote = true,
                               .late = "the node has no vote yet, so no transfer was begun"};
+
     if (node != NULL && call->view->leader != 0 && raft_condition_awaits_vote(call->view, node)) {
         must(waiting_for(call, &waiting, "leader"));
     }
@@ -78,24 +79,29 @@ static int run_transfer(struct call *call)
     raft_id to = 0; /* 0 = the leader chooses */
     must(call->argc > 0 ? call_open_node(call, &to) : call_open(call, false));
     wait_for_vote(call, to);
+
     raft_id leader = call->view->leader;
     uint64_t after = call->view->seq;
     const struct raft_view_node *node = to != 0 ? raft_view_find(call->view, to) : NULL;
     if (node != NULL && node->is_silent) {
         return complain(call, EXIT_FALSE, "n%u does not answer, so no transfer was begun", to);
     }
+
     if (leader == 0) {
         return complain(call, EXIT_NO_LEADER, "cluster %s has no %sleader that a majority follows",
                         call->paths.name,
                         call->view->health == RAFT_HEALTH_UNKNOWN ? "known " : "");
     }
+
     if (node != NULL && node->process != RAFT_SHM_PROCESS_UP) {
         return complain(call, EXIT_FALSE, "n%u is %s and cannot lead", to,
                         raft_shm_process_name(node->process));
     }
+
     if (to == leader) {
         return complain(call, EXIT_FALSE, "n%u leads already", to);
     }
+
     /* Nodes on this machine have a control socket; those on other hosts are reached over HTTP. */
     if (raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         struct raft_json *request = request_new(call, "transfer");
@@ -104,8 +110,10 @@ static int run_transfer(struct call *call)
     } else {
         watched_transfer(call, to);
     }
+
     const struct raft_json *answer = call->answer; /* to the request above */
     wait_for_handover(call, leader, to, after);
+
     struct raft_target target = {.count = 1, .ids = {call->view->leader}};
     print_change(call, answer, &target, "n%u leads now, term %llu", call->view->leader,
                  (unsigned long long)call->view->term);
@@ -119,8 +127,10 @@ static int run_campaign(struct call *call)
     if (id == call->view->leader) {
         return complain(call, EXIT_FALSE, "n%u leads already", id);
     }
+
     struct raft_json *answer =
         must_send_to_node(call, id, request_new(call, "campaign"), call_timeout(call, TIMEOUT_MS));
+
     /* Only a frozen node answers with "input": it has made one step of its election. */
     if (raft_json_get(answer, "input") != NULL) {
         parked_print(call, id, answer);

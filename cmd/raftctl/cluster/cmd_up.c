@@ -169,13 +169,16 @@ static void delete_cluster(struct up *up)
               "cluster %s runs: --fresh would delete its data (--force stops it first)",
               call->paths.name);
     }
+
     cluster_file_protect(call);
     call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
+
     if (up->runs) {
         must(remove_check(call));
         must(down_end_processes(call, WIPE_GRACE_MS));
         up->runs = false;
     }
+
     raft_shm_close(&call->shm);
     must(remove_cluster(call));
 }
@@ -183,6 +186,7 @@ static void delete_cluster(struct up *up)
 static int run_up(struct call *call)
 {
     check_timing(call);
+
     struct up up = {.call = call, .lock = -1};
     const char *app = options_text(&call->options, "app", NULL);
     const char *lab = options_text(&call->options, "lab", NULL);
@@ -190,54 +194,67 @@ static int run_up(struct call *call)
     if (app != NULL && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "no app \"%s\" (there is: " RAFT_APP_NAMES ")", app);
     }
+
     if (!fresh && options_given(&call->options, "force")) {
         fatal(call, EXIT_USAGE, "--force needs --fresh");
     }
+
     up.nodes = read_node_count(call, call->argc - up_read_program(&up));
     up.path = cluster_file_like(call);
+
     /* If the current cluster is an exercise of `raftctl lab`, a plain `up` resumes it. An `up` that
      * describes a cluster switches to the cluster "default". */
     bool is_described = call->argc > 0 || up.nodes != 0 || up.path != NULL || lab != NULL;
     if (is_described && clusters_leave_exercise(call, "default")) {
         (void)unlink(call->paths.current);
     }
+
     read_file(&up);
     up_read_recipe(&up);
     up_read_names(&up);
+
     if (!fresh) {
         refuse_watched(call);
     }
+
     if (lab != NULL) {
         lab_plan(call, lab, fresh || !call_exists(call), up.program);
     }
+
     bool existed = call_exists(call);
     if (existed) {
         must(call_open(call, true));
     }
     up.runs = view_runs(call->view);
+
     if (fresh && (existed || remove_has_leftovers(call))) {
         delete_cluster(&up);
     }
+
     char origin[PATH_MAX];
     if (cluster_file_is_foreign(call, origin) && up.file != NULL) {
         call_warn(call, "cluster %s was made from %s; name: in %s gives it a cluster of its own",
                   call->paths.name, origin, up.path);
     }
+
     up_prepare_data(&up);
     if ((fresh || !existed) && up.file != NULL) {
         cluster_file_remember(call, up.path);
     }
+
     lab_build(call);
     uint64_t seq;
     int code = up_start(&up, &seq);
     make_current(&up);
     must(code);
+
     if (existed && !fresh && up.file != NULL && up.file->has_starts && up.program[0] == 0) {
         say(call,
             "cluster %s keeps its logs; those of the file are for a new cluster (raftctl down "
             "--wipe deletes this one)",
             call->paths.name);
     }
+
     warn_of_data_folder(call);
     return print_result(call, seq, up.runs);
 }
@@ -250,16 +267,20 @@ static uint64_t read_node_count(const struct call *call, int count)
         fatal(call, EXIT_USAGE, "one argument too many, \"%s\": raftctl up %s", call->argv[1],
               command_up.usage);
     }
+
     if (count == 0) {
         return options_number(&call->options, "nodes", 0);
     }
+
     if (options_given(&call->options, "nodes")) {
         fatal(call, EXIT_USAGE, "the number of nodes is given twice: %s and --nodes %s",
               call->argv[0], options_text(&call->options, "nodes", ""));
     }
+
     if (raft_text_number(call->argv[0], &nodes) && nodes > 0 && nodes <= RAFT_NODES_MAX) {
         return nodes;
     }
+
     if (access(call->argv[0], F_OK) == 0) {
         fatal(call, EXIT_USAGE, "a cluster file is given with -f: raftctl up -f %s",
               raft_quote_word(call->argv[0]).text);
@@ -286,6 +307,7 @@ static void read_file(struct up *up)
     if (up->path != NULL && (is_file_given || (up->nodes == 0 && !is_existing_named))) {
         up->file = cluster_file_read(call, up->path, false);
     }
+
     bool has_recipe = up->file != NULL && up->file->spec.recipe[0] != 0;
     if (has_recipe && up->file->spec.program[0] == 0 && up->program[0] == 0) {
         fatal(call, EXIT_USAGE,
@@ -293,6 +315,7 @@ static void read_file(struct up *up)
               "watches servers that run elsewhere)",
               up->path);
     }
+
     if (is_named_by_file(up)) {
         must(call_choose(call, up->file->spec.name));
     }
@@ -338,12 +361,14 @@ static void warn_of_data_folder(const struct call *call)
             "it",
             home, about.st_uid);
     }
+
     if (call->paths.is_temporary) {
         say(call,
             "the data is in %s, which is emptied at each boot: there is no home directory (set "
             "HOME or RAFTCTL_HOME)",
             call->paths.data);
     }
+
     char warning[PATH_MAX + 256];
     if (raft_disk_is_remote(call->paths.data, warning, sizeof warning)) {
         say(call, "%s (set RAFTCTL_HOME)", warning);
@@ -354,20 +379,25 @@ static void warn_of_data_folder(const struct call *call)
 static int print_result(struct call *call, uint64_t seq, bool was_running)
 {
     seq = MAX(seq, call->view->seq);
+
     if (call->json) {
         print_object(status_json(call->view, NULL));
     }
+
     if (call->json || call->quiet) {
         print_seq(call, "", seq);
         return up_explain_nodes(call);
     }
+
     status_print(call, NULL, false, false);
     print_seq(call, was_running ? "runs" : "up", seq);
     int code = up_explain_nodes(call);
+
     if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||
         tcgetpgrp(STDIN_FILENO) != getpgrp()) { /* no terminal, or `up &` */
         return code;
     }
+
     fflush(stdout);
     struct raft_top_options top = {.paths = &call->paths, .no_colour = !call->colour};
     int top_code = raft_top_run(&top);

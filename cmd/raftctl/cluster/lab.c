@@ -27,6 +27,7 @@ static int run_script(const struct call *call, const char *mode, const char *fol
     if (!find_node_program("../" SCRIPT, script, sizeof script) || access(script, R_OK) != 0) {
         return complain(call, EXIT_FALSE, "cannot find " SCRIPT " (install raftctl again)");
     }
+
     const char *argv[] = {"/bin/sh", script, mode, folder, program, NULL};
     int code = run_for_line((char *const *)argv, output, PATH_MAX);
     if (code == 0) {
@@ -44,6 +45,7 @@ static void warn_if_beside(const struct call *call, const char *folder, const ch
     if (realpath(folder, given) == NULL || realpath(found, real) == NULL) {
         return;
     }
+
     size_t length = strlen(given);
     if (strncmp(real, given, length) != 0 || (real[length] != '/' && real[length] != '\0')) {
         call_warn(call, "only the Raft in %s runs, not the code in %s", found, folder);
@@ -58,6 +60,7 @@ bool lab_folder(const char *line, char folder[PATH_MAX])
     bool is_lab = raft_words_split(line, &(struct raft_words_rules){.value = NULL}, &words, message,
                                    sizeof message) &&
                   words.count == 2 && strcmp(words.words[0], "../" PROGRAM) == 0;
+
     if (is_lab) {
         snprintf(folder, PATH_MAX, "%s", words.words[1]);
     }
@@ -72,8 +75,10 @@ void lab_plan(const struct call *call, const char *folder, bool is_new,
     if (is_new) {
         say(call, "building the lab in %s", folder);
     }
+
     must(run_script(call, is_new ? "--check" : "--find", folder, NULL, found));
     warn_if_beside(call, folder, found);
+
     snprintf(line, RAFT_SPEC_PROGRAM_BYTES, "../" PROGRAM);
     if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES, found)) {
         fatal(call, EXIT_USAGE, "the path %s is too long", found);
@@ -111,6 +116,7 @@ void lab_build(const struct call *call)
     if (!read_lab(call, program, folder)) {
         return;
     }
+
     uint64_t before = read_mtime_ns(program);
     must(run_script(call, "--update", folder, program, found));
     if (before != 0 && before != read_mtime_ns(program)) {
@@ -125,12 +131,15 @@ int lab_build_cached(const struct call *call, const char *folder, char program[P
     char found[PATH_MAX];
     char message[512] = "";
     struct raft_paths paths;
+
     must(run_script(call, "--find", folder, NULL, found));
     warn_if_beside(call, folder, found);
+
     must_succeed(call, raft_paths_for("lab", &paths, message, sizeof message), message);
     paths.data[0] = 0;
     append(paths.data, sizeof paths.data, "%s/.labs", paths.datas);
     must_succeed(call, raft_paths_make_data(&paths, message, sizeof message), message);
+
     program[0] = 0;
     append(program, PATH_MAX, "%s/%016llx", paths.data,
            (unsigned long long)raft_hash_bytes(RAFT_HASH_SEED, found, strlen(found)));
@@ -143,6 +152,7 @@ void lab_restart_old(struct call *call)
     char folder[PATH_MAX];
     char names[512];
     struct raft_target old = {.count = 0};
+
     uint64_t built = read_lab(call, program, folder) ? read_mtime_ns(program) : 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
@@ -150,9 +160,11 @@ void lab_restart_old(struct call *call)
             old.ids[old.count++] = node->id;
         }
     }
+
     if (old.count == 0) {
         return;
     }
+
     names_of(&old, names, sizeof names);
     say(call, "restarting %s with the new build; the data stays", names);
     struct raft_json *request = request_new(call, "restart");

@@ -44,6 +44,7 @@ static bool is_reached(const struct raft_config *config, const struct member_goa
     if (strcmp(goal->as, "joining") == 0) { /* It may have become a voter already. */
         return (flags & (RAFT_MEMBER_JOINING | RAFT_MEMBER_VOTER)) != 0;
     }
+
     return strcmp(raft_view_member_name(flags), goal->as) == 0;
 }
 
@@ -62,12 +63,14 @@ static struct raft_json *make_request(const struct member_change *change)
 {
     struct raft_json *request = raft_json_object();
     raft_json_add_string(request, "verb", "change");
+
     if (!options_given(&change->call->options, "force")) {
         /* Only replies since the command began count: a node may have been killed just before. */
         raft_time now = change->call->view->now;
         raft_time age_ms = now > change->began ? (now - change->began) / 1000 : 0;
         raft_json_add_count(request, "heard_within_ms", age_ms > 0 ? age_ms : 1);
     }
+
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t i = 0; i < change->count; i++) {
         struct raft_json *member = raft_json_add_object(members, NULL);
@@ -112,6 +115,7 @@ static bool leaves_no_quorum(const struct member_change *change)
     if (options_given(&change->call->options, "force") || !find_voters(change, &after)) {
         return false;
     }
+
     if (view->leader != 0) {
         return are_half_down(view, &after);
     }
@@ -123,10 +127,12 @@ static int refuse_for_quorum(const struct member_change *change)
     struct raft_config after;
     (void)find_voters(change, &after);
     uint32_t voters = raft_config_count(&after, RAFT_MEMBER_VOTER);
+
     if (voters == 0) {
         return complain(change->call, EXIT_REFUSED, "n%u is the last voter of cluster %s",
                         change->goals[0].id, change->call->paths.name);
     }
+
     /* Tells a dashboard that has started this command to offer --force. */
     raft_spawn_result_write((struct raft_spawn_result){.can_force = true});
     return complain(change->call, EXIT_REFUSED,
@@ -143,10 +149,12 @@ static int handle_answer(struct member_change *change, const char *refusal)
         strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
         return refuse_for_quorum(change);
     }
+
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_IMPOSSIBLE)) == 0) {
         return complain(change->call, EXIT_FALSE,
                         "the leader calls that no possible configuration");
     }
+
     /* is_taken: a leader has accepted the change, or may have. */
     change->is_taken |= strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NONE)) == 0;
     change->is_already = strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_ALREADY)) == 0;
@@ -160,12 +168,15 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
     char message[160] = "";
     struct raft_json *answer = NULL;
     struct raft_json *request = make_request(change);
+
     uint32_t left = member_left_ms(change->deadline);
     raft_id leader = call->view->leader;
+
     raft_paths_node_socket(&call->paths, leader, path, sizeof path);
     enum raft_error error = raft_control_request(path, request, left < ANSWER_MS ? left : ANSWER_MS,
                                                  &answer, message, sizeof message);
     raft_json_free(&request);
+
     int code = PENDING;
     if (error != RAFT_OK) {
         snprintf(why, why_bytes, "n%u did not answer: %.120s", leader,
@@ -177,6 +188,7 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
         snprintf(why, why_bytes, "n%u: %.150s", leader, raft_json_string(answer, "why", ""));
         code = handle_answer(change, raft_json_string(answer, "refusal", ""));
     }
+
     raft_json_free(&answer);
     return code;
 }
@@ -189,10 +201,12 @@ static int report_timeout(const struct member_change *change, const char *why)
                         "the change is not committed yet, and may still be (raftctl member ls "
                         "shows it)");
     }
+
     if (call->view->leader == 0) {
         return complain(call, EXIT_NO_LEADER, "cluster %s has no leader that a majority follows",
                         call->paths.name);
     }
+
     return complain(call, EXIT_TIMEOUT, "the change was not made (%s)", why);
 }
 
@@ -202,22 +216,30 @@ int member_change_run(struct member_change *change)
     char why[192] = "there was no leader";
     int code = PENDING;
     change->began = call->view->now;
+
     while (code == PENDING) {
+        /* Read the bell before the table, so that a change in between ends the wait. */
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
         bool in_config = is_in_config(change);
         if (in_config && call->view->config_committed && !call->view->joint && change->is_taken) {
             return EXIT_DONE;
         }
+
         if (raft_clock_ns() >= change->deadline) {
             return report_timeout(change, why);
         }
+
         if (!change->is_taken && leaves_no_quorum(change)) {
             return refuse_for_quorum(change);
         }
+
+        /* A leader may lose an accepted change. Then it is not in the configuration any more, and
+         * is sent again. */
         if (call->view->leader != 0 && !(in_config && change->is_taken)) {
             code = send_request(change, why, sizeof why);
         }
+
         if (code == PENDING) {
             wait_for_event(call, bell, change->deadline);
         }
@@ -243,11 +265,13 @@ int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline)
     raft_index goal = call->view->commit;
     while (find_match(call->view, id) < goal) {
         uint32_t bell = raft_shm_bell(call->shm);
+
         if (raft_clock_ns() >= deadline) {
             return complain(call, EXIT_TIMEOUT,
                             "n%u has not caught up: it has %" PRIu64 " of %" PRIu64 " entries", id,
                             find_match(call->view, id), goal);
         }
+
         wait_for_event(call, bell, deadline);
         call_refresh(call);
     }

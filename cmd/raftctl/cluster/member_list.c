@@ -35,11 +35,13 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
     struct raft_json *json = new_object("raftctl.members/1", spec->name);
     struct raft_json *members = raft_json_array();
     raft_json_add_integer(json, "next_id", spec->next_id);
+
     if (call->view != NULL) {
         raft_json_add(json, "config", status_json_config(call->view));
     } else {
         raft_json_add_null(json, "config");
     }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         struct raft_json *row = raft_json_add_object(members, NULL);
@@ -49,6 +51,7 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
         raft_json_add_string(row, "member", name_member(call, node));
         raft_json_add_string(row, "process", name_process(call, spec, node->id));
         raft_json_add_integer(row, "slot", node->slot);
+
         raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
         bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
         bool is_watched = raft_spec_is_watched(spec);
@@ -58,6 +61,7 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
         raft_json_add_string(row, "udp", is_tcp || is_watched ? NULL : endpoint);
         raft_json_add_string(row, "tcp", is_tcp ? endpoint : NULL);
     }
+
     raft_json_add(json, "members", members);
     return json;
 }
@@ -70,6 +74,7 @@ static void print_headline(const struct call *call, const struct raft_spec *spec
                raft_spec_is_watched(spec) ? "watched" : "running", spec->members_index);
         return;
     }
+
     printf("%s: %u voter%s, quorum %u%s", spec->name, view->voters, view->voters == 1 ? "" : "s",
            view->quorum, view->joint ? " of both halves (joint)" : "");
     if (view->config_index > 0) {
@@ -95,6 +100,7 @@ static void add_row(struct table *table, const struct call *call, const struct r
     char endpoint[80];
     table_add(table, PLAIN, "n%u", node->id);
     table_add(table, PLAIN, "%s", node->name[0] != 0 ? node->name : "-");
+
     const struct raft_view_node *shown_node =
         call->view != NULL ? raft_view_find(call->view, node->id) : NULL;
     bool lacks_vote =
@@ -102,6 +108,7 @@ static void add_row(struct table *table, const struct call *call, const struct r
     const char *vote_remark = lacks_vote ? ", no vote" : "";
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
               leads ? ", leader" : vote_remark);
+
     table_add(table, PLAIN, "%s", name_process(call, spec, node->id));
     table_add(table, PLAIN, "%u", node->slot);
     raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
@@ -116,10 +123,12 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
     if (raft_spec_is_watched(spec)) {
         transport = "HTTP";
     }
+
     table_begin(&table,
                 (const char *[]){"ID", "NAME", "MEMBER", "PROCESS", "SLOT", transport, NULL});
     table.hidden = has_names(spec) ? 0 : UINT64_C(1) << 1; /* the column NAME */
     table.right = UINT64_C(1) << 4;                        /* the column SLOT */
+
     print_headline(call, spec);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         add_row(&table, call, spec, &spec->nodes[i]);
@@ -131,12 +140,14 @@ void member_list(struct call *call)
 {
     struct raft_spec spec;
     must(call_spec(call, &spec));
+
     /* For nodes on other hosts (`connect`), shows their HTTP address as the endpoint. */
     for (uint32_t i = 0; raft_spec_is_watched(&spec) && i < spec.nodes_count; i++) {
         struct raft_spec_node *node = &spec.nodes[i];
         memcpy(node->endpoint.host, node->server.host, sizeof node->server.host);
         node->endpoint.port = node->server.ports[0];
     }
+
     if (call->json) {
         print_object(render_json(call, &spec));
     } else {

@@ -31,11 +31,13 @@ static bool is_raftctl_file(const char *name)
         "record",       "origin",    "client-keys", RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
+
     const char *ending = skip_node_name(name);
     for (size_t i = 0; ending == NULL && i < sizeof names / sizeof names[0]; i++) {
         size_t bytes = strlen(names[i]);
         ending = strncmp(name, names[i], bytes) == 0 ? name + bytes : NULL;
     }
+
     for (size_t i = 0; ending != NULL && i < sizeof endings / sizeof endings[0]; i++) {
         if (strcmp(ending, endings[i]) == 0) {
             return true;
@@ -55,6 +57,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
     if (walk == NULL) {
         return complain(call, EXIT_FALSE, "cannot remove %s: %s", path, strerror(errno));
     }
+
     int code = EXIT_DONE;
     bool has_user_files = false;
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
@@ -67,6 +70,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
             has_user_files = true;
             continue;
         }
+
         /* A directory is visited before its content (FTS_D), and removed after it (FTS_DP). */
         bool is_root = entry->fts_level == 0;
         if (entry->fts_info == FTS_D || (is_root && has_user_files)) {
@@ -75,6 +79,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
         if (is_root && entry->fts_info == FTS_NS) {
             continue; /* it was never there */
         }
+
         bool is_directory = entry->fts_info == FTS_DP;
         if ((is_directory ? rmdir(entry->fts_path) : unlink(entry->fts_path)) != 0 &&
             errno != ENOENT) {
@@ -82,6 +87,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
                             strerror(errno));
         }
     }
+
     fts_close(walk);
     return code;
 }
@@ -96,6 +102,7 @@ static int remove_data(const struct call *call)
                                : complain(call, exit_of_errno(errno), "cannot remove %s: %s", path,
                                           strerror(errno));
     }
+
     int code = remove_tree(call, real, false);
     (void)unlink(path); /* the link, if it is one */
     return code;
@@ -133,6 +140,7 @@ int remove_cluster(const struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
+
     enum raft_error error = raft_running_exclude(&call->paths, &lock, message, sizeof message);
     if (error == RAFT_BUSY) {
         return complain(call, EXIT_REFUSED,
@@ -142,13 +150,17 @@ int remove_cluster(const struct call *call)
     if (error != RAFT_OK && error != RAFT_NOT_FOUND) {
         return complain(call, exit_of(error), "%s", message);
     }
+
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);
+
     /* Removes cluster.json first. After an interruption, the rest does not count as a cluster. */
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
+
     code = has_run_files ? remove_tree(call, running.run, true) : EXIT_DONE;
     (void)rmdir(call->paths.runs); /* fails if other clusters run */
+
     int data_code = remove_data(call);
     raft_file_close(&lock);
     return code == EXIT_DONE ? data_code : code;

@@ -24,6 +24,7 @@ void up_lock_data(struct up *up)
     if (up->lock >= 0) {
         return;
     }
+
     up->lock = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (up->lock < 0 || flock(up->lock, LOCK_EX) != 0) {
         fatal(up->call, exit_of_errno(errno),
@@ -87,23 +88,28 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
         .program_folder = up->folder[0] != 0 ? up->folder : NULL,
         .recipe = up->recipe[0] != 0 ? up->recipe : NULL,
         .sockets = &up->sockets};
+
     if (options.program != NULL && up->file != NULL && up->file->has_starts) {
         call_warn(call, RAFT_STARTS_IGNORED);
     }
+
     enum raft_error error = raft_spec_make(&options, &spec, message, message_bytes);
     if (error == RAFT_OK && spec.program[0] != 0 && spec.election_timeout_max != 0) {
         call_warn(call, "a program or server draws its own election timeouts: the end of the range "
                         "has no effect");
     }
+
     if (error == RAFT_OK && up_refuse_names(up, &spec) != NULL) {
         error =
             raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", up_refuse_names(up, &spec));
     }
+
     if (error == RAFT_OK) {
         (void)up_change_names(up, &spec, false); /* It is written in any case. */
         spec.disk_faults |= options_given(given, "disk-faults");
         error = disk_faults_check(&spec, message, message_bytes);
     }
+
     raft_paths_spec(&call->paths, path, sizeof path);
     raft_paths_start(&call->paths, start, sizeof start);
     (void)unlink(start); /* An `up` that was killed may have left this file. */
@@ -113,6 +119,7 @@ static enum raft_error make_spec(struct up *up, char *message, size_t message_by
     if (error == RAFT_OK) {
         error = raft_spec_write(path, &spec, message, message_bytes);
     }
+
     if (error != RAFT_OK) {
         (void)unlink(start); /* It may not be there. */
     }
@@ -125,20 +132,26 @@ static void make_cluster(struct up *up)
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
     enum raft_error error = raft_paths_make(&call->paths, message, sizeof message);
+
     if (error == RAFT_OK) {
         up_lock_data(up);
+
+        /* Look again with the lock held. */
         if (call_exists(call)) {
             raft_file_close(&up->lock);
             return;
         }
+
         if (remove_has_leftovers(call)) {
             fatal(call, EXIT_REFUSED,
                   "%s has the data of a cluster, but its cluster.json is gone: put the file "
                   "back, or delete the data (raftctl -c %s down --wipe)",
                   call->paths.data, call->paths.name);
         }
+
         error = make_spec(up, message, sizeof message);
     }
+
     if (error != RAFT_OK) {
         up_remove_empty(call);
         fatal(call, exit_of(error), "%s", message);
@@ -173,6 +186,7 @@ static bool file_differs(const struct up *up, const struct raft_spec *spec, char
     struct raft_spec named = *spec;
     memcpy(named.program_fields, up->file->spec.program_fields, sizeof named.program_fields);
     memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
+
     if (!up->runs) {
         named.fast_failover = up->file->spec.fast_failover;
     }
@@ -199,18 +213,21 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
         {"--restart", options_text(options, "restart", NULL),
          spec->restart_crash ? "crash" : "never"},
     };
+
     uint64_t every = options_number(options, "snapshot-every", 0);
     if (up->nodes != 0 && up->nodes != spec->nodes_count) {
         snprintf(text, bytes, "%u node%s, not %llu", spec->nodes_count,
                  spec->nodes_count == 1 ? "" : "s", (unsigned long long)up->nodes);
         return true;
     }
+
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (words[i].wanted != NULL && strcmp(words[i].wanted, words[i].stored) != 0) {
             snprintf(text, bytes, "%s %s, not %s", words[i].name, words[i].stored, words[i].wanted);
             return true;
         }
     }
+
     if (every != 0 && every != raft_spec_snapshot_every(spec)) {
         snprintf(text, bytes, "--snapshot-every %u, not %llu", raft_spec_snapshot_every(spec),
                  (unsigned long long)every);
@@ -241,17 +258,20 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
     if (up->file == NULL || !up_recipe_fits(&up->file->spec, spec)) {
         return false;
     }
+
     struct raft_spec edited = *spec;
     memcpy(edited.recipe, up->file->spec.recipe, sizeof edited.recipe);
     if (find_difference(up, &edited, message, sizeof message)) {
         return false;
     }
+
     if (up->runs) {
         fatal(call, EXIT_USAGE,
               "cluster %s has another recipe than %s: end it first (raftctl -c %s down), then "
               "repeat this command; the data stays",
               call->paths.name, up->path, call->paths.name);
     }
+
     *spec = edited;
     spec->file = up->file->digest;
     write_spec(call, spec);
@@ -266,15 +286,18 @@ static void update_names(const struct up *up, struct raft_spec *spec, bool is_fi
     if (up_refuse_names(up, spec) != NULL) {
         fatal(call, EXIT_USAGE, "%s", up_refuse_names(up, spec));
     }
+
     if (!up_change_names(up, spec, is_file_new)) {
         return;
     }
+
     if (up->runs) {
         fatal(call, EXIT_USAGE,
               "cluster %s has other program_fields or another proto: end it first (raftctl -c %s "
               "down), then repeat this command; the data stays",
               call->paths.name, call->paths.name);
     }
+
     if (is_file_new) {
         spec->file = up->file->digest;
     }
@@ -292,6 +315,7 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
     if (is_open == spec->http_open) {
         return;
     }
+
     if (up->runs) {
         fatal(call, EXIT_REFUSED,
               "cluster %s runs and %sserves HTTP to %s: end it first (raftctl -c %s down), "
@@ -299,6 +323,7 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
               call->paths.name, spec->recipe[0] != 0 ? "raftctl's process beside each server " : "",
               spec->http_open ? "every user" : "you and root only", call->paths.name);
     }
+
     spec->http_open = is_open;
     must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
     write_spec(call, spec);
@@ -312,6 +337,7 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
     bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_DISK_FAULTS) != 0;
     bool is_on = options_given(&call->options, "disk-faults") ||
                  (is_in_file ? up->file->spec.disk_faults : spec->disk_faults);
+
     if (is_on != spec->disk_faults) {
         if (up->runs) {
             fatal(call, EXIT_REFUSED,
@@ -319,10 +345,12 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
                   "repeat this command",
                   call->paths.name, is_on ? "without" : "with", call->paths.name);
         }
+
         spec->disk_faults = is_on;
         must_succeed(call, disk_faults_check(spec, message, sizeof message), message);
         write_spec(call, spec);
     }
+
     disk_faults_drop_records(call, spec);
 }
 
@@ -338,10 +366,12 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
     if (is_on == spec->fast_failover) {
         return;
     }
+
     spec->fast_failover = is_on;
     if (is_in_new_file) {
         spec->file = up->file->digest;
     }
+
     must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
     write_spec(call, spec);
 }
@@ -363,6 +393,7 @@ static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool mus
               "have other ports than those from %u on (raftctl up --fresh begins anew)",
               raft_spec_base_port(spec));
     }
+
     if (raft_spec_complete(spec, &(struct raft_spec_ports){0}, message, sizeof message) !=
         RAFT_OK) {
         must_succeed(up->call, raft_ports_move(spec, 0, &up->sockets, message, sizeof message),
@@ -381,13 +412,16 @@ static void prepare_stopped(struct up *up, uint16_t port)
     char original[PATH_MAX];
     char message[MESSAGE_BYTES] = "";
     struct raft_spec spec;
+
     read_spec(call, &spec);
     uint16_t former_port = raft_spec_base_port(&spec);
     bool is_copy = raft_data_is_copy(&call->paths, original);
     bool needs_new_ports = is_copy || (port != 0 && port != former_port);
+
     if (spec.recipe[0] != 0) {
         prepare_server_ports(up, &spec, needs_new_ports);
     }
+
     /* Scripts rely on ports that the user chose, so a copy gets new ones only on request. */
     if (is_copy && spec.has_own_ports && port == 0) {
         fatal(call, EXIT_REFUSED,
@@ -395,6 +429,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
               "%s up --base-port %u starts the copy as a cluster of its own",
               name, base_name(original), original, former_port, name, raft_ports_find_base(&spec));
     }
+
     must_succeed(call, raft_data_copy_hard_links(&call->paths, message, sizeof message), message);
     if (needs_new_ports) {
         must_succeed(call, raft_ports_move(&spec, port, &up->sockets, message, sizeof message),
@@ -404,11 +439,13 @@ static void prepare_stopped(struct up *up, uint16_t port)
         must_succeed(call, raft_data_detach_copy(&call->paths, &spec, message, sizeof message),
                      message);
     }
+
     uint16_t base = raft_spec_base_port(&spec);
     if (is_copy || base != former_port || strcmp(spec.name, name) != 0) {
         snprintf(spec.name, sizeof spec.name, "%s", name);
         write_spec(call, &spec);
     }
+
     if (is_copy) {
         say(call,
             "%s is a copy of cluster %s (%s): it is a cluster of its own now, with ports from %u "
@@ -426,9 +463,11 @@ void up_prepare_data(struct up *up)
     uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
     char message[MESSAGE_BYTES] = "";
     struct raft_spec spec;
+
     if (!call_exists(call)) {
         make_cluster(up);
     }
+
     read_spec(call, &spec);
     bool is_file_new = up->file != NULL && up->file->digest != spec.file &&
                        (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
@@ -438,7 +477,9 @@ void up_prepare_data(struct up *up)
               "anew; -c OTHER makes another cluster)",
               name, message, name, up->runs ? "takes" : "resumes", up->runs ? " --force" : "");
     }
+
     update_names(up, &spec, is_file_new);
+
     uint64_t seed = options_number(&call->options, "seed", 0);
     if (seed != 0 && seed != spec.seed) {
         call_warn(call,
@@ -447,6 +488,7 @@ void up_prepare_data(struct up *up)
                   name, (unsigned long long)spec.seed, (unsigned long long)seed,
                   up->runs ? " --force" : "");
     }
+
     if (options_given(&call->options, "like") && up->file->digest == spec.file &&
         !is_like_stored(up, &spec)) {
         call_warn(call,
@@ -454,9 +496,11 @@ void up_prepare_data(struct up *up)
                   "begins anew)",
                   name);
     }
+
     update_http_open(up, &spec);
     update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
+
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */
         must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
         up_lock_data(up);
@@ -467,6 +511,7 @@ void up_prepare_data(struct up *up)
         }
         read_spec(call, &spec); /* Another `up` has started it meanwhile. */
     }
+
     if (port != 0 && port != raft_spec_base_port(&spec)) {
         fatal(call, EXIT_USAGE,
               "cluster %s runs with ports from %u on (raftctl -c %s down, then up "

@@ -17,15 +17,19 @@ void up_read_names(struct up *up)
     const char *proto = options_text(&call->options, "proto", NULL);
     struct raft_program_names names = {0};
     char why[PATH_MAX + 256];
+
     if (strlen(fields) >= RAFT_SPEC_FIELDS_BYTES) {
         fatal(call, EXIT_USAGE, "--fields has more than %d bytes", RAFT_SPEC_FIELDS_BYTES - 1);
     }
     if (!raft_program_names_add(&names, fields, why, sizeof why)) {
         fatal(call, EXIT_USAGE, "--fields: %s", why);
     }
+
     if (proto != NULL && !raft_spec_find_file(".", proto, up->proto)) {
         fatal(call, EXIT_USAGE, "--proto: there is no file %s", proto);
     }
+
+    /* Parse the file here, so that an error in it is reported before a node starts. */
     const char *path = proto == NULL && up->file != NULL ? up->file->spec.proto : up->proto;
     if (path[0] != 0) {
         struct raft_proto *parsed = raft_proto_load(path, why, sizeof why);
@@ -63,6 +67,7 @@ bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_n
     bool is_changed =
         change_text(spec->program_fields, options_text(&up->call->options, "fields", NULL),
                     is_file_new ? up->file->spec.program_fields : NULL);
+
     is_changed |= change_text(spec->proto, up->proto[0] != 0 ? up->proto : NULL,
                               is_file_new ? up->file->spec.proto : NULL);
     return is_changed;

@@ -20,10 +20,12 @@ static void add_flags(struct up *up, char *const *flags, size_t count)
     const char *run = cluster_file_read(up->call, cluster_file_like(up->call), false)->spec.program;
     size_t head = strncmp(run, "java ", strlen("java ")) == 0 ? strlen("java") : strlen(run);
     (void)snprintf(up->program, sizeof up->program, "%.*s", (int)head, run);
+
     if (raft_spec_program_extend(flags, count, ".", up->program, message, sizeof message) !=
         RAFT_OK) {
         fatal(up->call, EXIT_USAGE, "%s", message);
     }
+
     if (strlen(up->program) + strlen(run + head) >= sizeof up->program) {
         fatal(up->call, EXIT_USAGE, "the command line of the server is too long");
     }
@@ -36,11 +38,13 @@ int up_read_program(struct up *up)
     const struct call *call = up->call;
     const struct options *options = &call->options;
     const char *folder = options_text(options, "folder", NULL);
+
     int words = options->argc - options->plain; /* the words after `--` */
     uint64_t number = 0;
     if (words == 1 && raft_text_number(options->argv[options->plain], &number)) {
         words = 0; /* `up -- 3` gives the number of nodes, not a program. */
     }
+
     if (options_given(options, "lab") &&
         (words > 0 || folder != NULL || options_given(options, "like"))) {
         const char *surplus = "--like";
@@ -51,6 +55,7 @@ int up_read_program(struct up *up)
         }
         fatal(call, EXIT_USAGE, "--lab makes the program itself: leave out %s", surplus);
     }
+
     char *const *given = (char *const *)(options->argv + options->plain);
     if (words > 0 && given[0][0] == '-' && options_given(options, "like")) {
         add_flags(up, given, (size_t)words);
@@ -58,11 +63,13 @@ int up_read_program(struct up *up)
                                       sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
     bool is_server = raft_recipe_marks_server(up->program);
     if (is_server &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
     if (folder != NULL && words == 0) {
         fatal(call, EXIT_USAGE,
               "--folder is where a program of your own runs: raftctl up 3 --folder %s -- PROGRAM",
@@ -71,6 +78,7 @@ int up_read_program(struct up *up)
     if (folder != NULL && realpath(folder, up->folder) == NULL) {
         fatal(call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));
     }
+
     return words;
 }
 
@@ -83,6 +91,7 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
             snprintf(text, bytes, "other words after --");
             return true;
         }
+
         char stored_lab[PATH_MAX];
         char given_lab[PATH_MAX];
         bool was_lab = lab_folder(stored->program, stored_lab);
@@ -93,6 +102,7 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
                  is_lab ? given_lab : up->program);
         return true;
     }
+
     if (up->folder[0] != 0 && strcmp(up->folder, stored->program_folder) != 0) {
         snprintf(text, bytes, "--folder %.90s, not %.90s",
                  stored->program_folder[0] != 0 ? stored->program_folder : "of each node",

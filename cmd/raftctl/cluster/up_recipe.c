@@ -20,18 +20,22 @@ static void add_option(const struct up *up, struct raft_json *recipe, const char
     if (text == NULL) {
         return;
     }
+
     if (up->file != NULL && up->file->spec.recipe[0] != 0) {
         fatal(up->call, EXIT_USAGE, "%s has a recipe: leave out --%s, and set the field %s there",
               up->path, name, name);
     }
+
     if (up->program[0] == 0) {
         fatal(up->call, EXIT_USAGE,
               "--%s needs the command of a server: raftctl up 3 --%s %s -- PROGRAM {peers}", name,
               name, raft_quote_word(text).text);
     }
+
     if (text[0] == 0 || strlen(text) >= bytes) {
         fatal(up->call, EXIT_USAGE, "--%s needs a text of 1 to %zu bytes", name, bytes - 1);
     }
+
     raft_json_add_string(recipe, name, text);
 }
 
@@ -42,15 +46,18 @@ void up_read_recipe(struct up *up)
     if (!options_given(options, "each") && !options_given(options, "join")) {
         return;
     }
+
     if (!raft_recipe_check_words(options_text(options, "each", ""), 0, why, sizeof why)) {
         fatal(up->call, EXIT_USAGE, "--each: %s", why);
     }
     if (!raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, why, sizeof why)) {
         fatal(up->call, EXIT_USAGE, "%s", why);
     }
+
     struct raft_json *recipe = raft_json_object();
     add_option(up, recipe, "each", RAFT_RECIPE_TEXT_BYTES);
     add_option(up, recipe, "join", RAFT_RECIPE_RULE_BYTES);
+
     char *text = raft_json_text(recipe);
     (void)snprintf(up->recipe, sizeof up->recipe, "%s", text);
     free(text);
@@ -75,10 +82,12 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
     if (up->recipe[0] == 0) {
         return false;
     }
+
     if (stored->recipe[0] == 0) {
         (void)snprintf(text, bytes, "a program on stdin, not a server");
         return true;
     }
+
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     bool differs = raft_recipe_read(stored, "recipe", recipe, text, bytes) != RAFT_OK ||
                    option_differs(up, "each", recipe->each, text, bytes) ||
@@ -93,6 +102,7 @@ void up_hint_at_recipes(const struct call *call)
     if (call_spec(call, &spec) != EXIT_DONE || spec.recipe[0] != 0) {
         return;
     }
+
     const char *word = raft_recipe_find_node_word(spec.program);
     if (word != NULL) {
         say(call,
@@ -130,8 +140,10 @@ void up_sync_disks(struct call *call)
     static struct raft_recipe recipe;
     struct raft_target nodes;
     char why[256];
+
     must(call_spec(call, &spec));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+
     if (recipe.sync_at_up && disk_faults_are_on(call)) {
         struct raft_json *request = request_new(call, "sync");
         must(call_target(call, "all", &nodes));
@@ -149,10 +161,12 @@ bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stor
         (ports > 0 && stored->nodes[0].server.ports[ports - 1] == 0)) {
         return false;
     }
+
     struct raft_recipe *both = raft_calloc(2, sizeof *both);
     bool fits = raft_recipe_read(wanted, "recipe", &both[0], why, sizeof why) == RAFT_OK &&
                 raft_recipe_read(stored, "recipe", &both[1], why, sizeof why) == RAFT_OK &&
                 starts_same_servers(&both[0], &both[1]);
+
     free(both);
     return fits;
 }

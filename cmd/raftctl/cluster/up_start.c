@@ -47,10 +47,12 @@ int up_explain_nodes(struct call *call)
     if (down.count == 0) {
         return EXIT_DONE;
     }
+
     const char *why = call->view->supervised ? ask_why(call, &down) : "";
     if (why[0] != 0) {
         return complain(call, EXIT_FALSE, "%.2047s", why);
     }
+
     for (uint32_t i = 0; i < down.count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, down.ids[i]);
         char state[RAFT_FIELD_TEXT_BYTES];
@@ -60,6 +62,7 @@ int up_explain_nodes(struct call *call)
                        "n%u did not start, it is %s (raftctl events and logs n%u say more)",
                        node->id, state, node->id);
     }
+
     return EXIT_FALSE;
 }
 
@@ -68,8 +71,10 @@ void up_start_supervisor(struct up *up, bool is_frozen)
     struct call *call = up->call;
     const struct raft_spec_sockets *sockets = &up->sockets;
     char message[512] = "";
+
     raft_shm_close(&call->shm);
     up_lock_data(up);
+
     const struct raft_supervisor_start start = {.start_all = true,
                                                 .frozen = is_frozen,
                                                 .sockets = sockets->fds,
@@ -83,6 +88,7 @@ void up_start_supervisor(struct up *up, bool is_frozen)
               "the supervisor did not start: %s (its log: %s/supervisor.log)",
               message[0] != 0 ? message : raft_error_text(error), call->paths.data);
     }
+
     must(call_open(call, false));
     raft_spec_sockets_close(&up->sockets);
     raft_file_close(&up->lock);
@@ -97,6 +103,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
     struct raft_spec spec;
     char text[RAFT_SHM_SENTENCE];
     uint64_t missing = 0;
+
+    /* Several nodes warn of the same fields. Print a warning only if it names a new one. */
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
         bool is_warning = event.type == RAFT_SHM_EVENT_PROGRAM && event.program.check_number == 0;
         uint64_t fields = is_warning ? event.program.unread : 0;
@@ -106,9 +114,11 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
             say(call, "%s", text);
         }
     }
+
     if (missing == 0 || call_spec(call, &spec) != EXIT_DONE) {
         return;
     }
+
     struct raft_program_names names = {0};
     (void)raft_program_names_add(&names, spec.program_fields, text, sizeof text); /* It is valid. */
     text[0] = '\0';
@@ -119,11 +129,13 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
             raft_text_append(list, sizeof names.list[i], "%sNAME%s", list[0] != '\0' ? "," : "",
                              is_result ? ":VALUE_FOR_YES" : "");
         }
+
         if (list[0] != '\0') {
             raft_text_append(text, sizeof text, strchr(list, ' ') != NULL ? " %s=\"%s\"" : " %s=%s",
                              raft_program_field_name((enum raft_program_field)i), list);
         }
     }
+
     say(call, "what needs these fields is not shown or checked; complete this line in a cluster "
               "file (man raftctl-own-nodes):");
     say(call, "program_fields:%s", text);
@@ -169,9 +181,11 @@ static void listen_for_leader(struct call *call, uint64_t limit_ms)
         if (progress == TRAFFIC_UNREADABLE || raft_clock_ms() >= began + MIN(ms, limit_ms)) {
             return;
         }
+
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
         call_refresh(call);
     }
+
     for (began = raft_clock_ms(); call->view->health == RAFT_HEALTH_DEGRADED &&
                                   raft_clock_ms() < began + patience_ms / TIMEOUTS;) {
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
@@ -187,18 +201,21 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     struct waiting waiting = {.after = start_seq,
                               .timeout_ms = options_number(&call->options, "timeout", START_MS),
                               .quorum_matters = true};
+
     call_refresh(call);
     bool is_timeout_long = call->view->cluster.election_timeout / 1000 >= START_MS &&
                            !call->view->frozen && !options_given(&call->options, "timeout");
     bool reads_traffic = raft_view_reads_traffic(call->view);
     bool has_roles = raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) && !reads_traffic;
     const char *goal = call->view->frozen || is_timeout_long ? "quorum" : "leader";
+
     int code = waiting_for(call, &waiting, has_roles ? goal : "up all");
     if (code == EXIT_DONE && reads_traffic) {
         listen_for_leader(call, waiting.timeout_ms);
         explain_traffic(call);
         return code;
     }
+
     if (code == EXIT_DONE && !has_roles) {
         say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
     } else if (code == EXIT_DONE && is_timeout_long && needs_election(call->view)) {
@@ -207,14 +224,17 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     } else if (code == EXIT_DONE && is_timeout_long) {
         code = waiting_for(call, &waiting, "leader");
     }
+
     code = waiting_settle(call, &waiting, code);
     report_missing_fields(call, start_seq);
     if (code == EXIT_FALSE) {
         (void)up_explain_nodes(call); /* only adds the reasons */
     }
+
     if (code != EXIT_DONE && call->view->up == 0) {
         up_hint_at_recipes(call);
     }
+
     for (uint32_t i = 0; code == EXIT_TIMEOUT && i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_STARTING) {
@@ -224,6 +244,7 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
                             node->id, node->id, describe_start(call->view));
         }
     }
+
     bool probe_names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
     if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && runs_servers(call->view) &&
         !probe_names_cause) {
@@ -246,6 +267,7 @@ static void start_empty_nodes(struct call *call)
             empty.ids[empty.count++] = node->id;
         }
     }
+
     if (empty.count > 0) {
         struct raft_json *request = request_new(call, "start");
         request_add_nodes(request, &empty);
@@ -265,11 +287,14 @@ static uint64_t start_missing(struct call *call)
         say(call, "cluster %s runs already", call->paths.name);
         return seq;
     }
+
     names_of(&down, names, sizeof names);
     say(call, "cluster %s runs already; starting %s, which %s down", call->paths.name, names,
         down.count == 1 ? "was" : "were");
+
     struct raft_json *request = request_new(call, "start");
     request_add_nodes(request, &down);
+
     uint32_t ms = call_timeout(call, START_MS);
     ms = MIN(MAX(ms, (uint32_t)START_MS), (uint32_t)INT32_MAX);
     raft_json_add_count(request, "timeout_ms", ms);
@@ -307,17 +332,21 @@ int up_start(struct up *up, uint64_t *seq)
             start_seq = 0; /* A new status table counts from 0. */
         }
     }
+
     if (up->runs) {
         lab_restart_old(call);
     }
+
     int code = wait_for_leader(call, start_seq);
     if (code == EXIT_DONE && call->view->leader != 0 &&
         raft_view_can(call->view, RAFT_CAN_REPORT)) {
         start_empty_nodes(call);
     }
+
     if (code == EXIT_DONE && !up->runs && runs_servers(call->view)) {
         up_sync_disks(call);
     }
+
     if (code == EXIT_DONE && !up->runs && call->view->frozen) {
         struct raft_target parked;
         if (raft_view_can(call->view, RAFT_CAN_REPORT)) {
@@ -328,5 +357,6 @@ int up_start(struct up *up, uint64_t *seq)
         say(call, "cluster %s still runs (raftctl -c %s down stops it)", call->paths.name,
             call->paths.name);
     }
+
     return code;
 }

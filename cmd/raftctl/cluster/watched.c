@@ -63,26 +63,33 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     struct raft_kv_result result = {.status = RAFT_KV_BAD, .value = {"", 0}};
     struct raft_json *json = NULL;
     uint8_t bytes[2048] = {RAFT_RECIPE_REST_MARK};
+
     char *text = raft_json_text(body);
     const struct raft_kv_command put = {RAFT_KV_PUT, ask_span(route), .value = ask_span(text)};
     struct raft_span command = {bytes, 1 + raft_kv_encode(&put, bytes + 1, sizeof bytes - 1)};
     free(text);
+
     client_id_make(&id);
     must(ask_open_client(call, &id, &client));
     raft_client_call(client, command, call->view->leader, 0, ANSWER_MS, &answer);
+
     bool is_answered =
         answer.outcome == RAFT_CLIENT_OK && raft_kv_result(answer.result, &result) &&
         raft_json_parse(result.value.data, result.value.bytes, &json, why, WHY_BYTES) == RAFT_OK;
+
     snprintf(why, WHY_BYTES, "%.255s",
              raft_json_string(json, "error", answer.said[0] != 0 ? answer.said : answer.why));
     told->index = raft_json_integer(json, "index", 0);
+
     const char *refusal = raft_json_string(json, "refusal", NULL);
     /* A node of a former release sends only the text of the refusal; its wording is frozen. */
     told->is_no_voter = refusal != NULL
                             ? strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_SUCH_PEER)) == 0
                             : strcmp(why, "no such voter") == 0;
+
     raft_json_free(&json);
     raft_client_close(&client);
+
     if (is_answered) {
         return result.status == RAFT_KV_OK ? EXIT_DONE : EXIT_REFUSED;
     }
@@ -109,6 +116,7 @@ void watched_transfer(struct call *call, raft_id to)
 {
     struct raft_json *body = raft_json_object();
     struct leader_answer told;
+
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         bool may_lead = raft_view_is_voter(node) && (to == 0 || to == node->id);
@@ -116,14 +124,17 @@ void watched_transfer(struct call *call, raft_id to)
             say(call, "warning: n%u: %s", node->id, node->cause.text);
         }
     }
+
     raft_json_add_integer(body, "id", to);
     log_command(call);
     int code = send_to_leader(call, "leader", body, &told);
     raft_json_free(&body);
+
     if (told.is_no_voter && to != 0) {
         fatal(call, code,
               "n%u cannot lead: it is no voter (raftctl member promote n%u makes it one)", to, to);
     }
+
     if (code != EXIT_DONE) {
         fatal(call, code, "%s",
               told.is_no_voter ? "no node can take over: there is no other voter, or its data "
@@ -154,6 +165,7 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
             (index == 0 || has_watcher == (flags != 0))) {
             return;
         }
+
         if (raft_clock_ms() >= end_ms) {
             fatal(call, EXIT_UNKNOWN,
                   "the leader has accepted the change, and it may still be completed: n%u is "
@@ -171,6 +183,7 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
     struct leader_answer told;
     for (int code; (code = send_to_leader(call, "members", body, &told)) != EXIT_DONE;) {
         may_have_run |= code == EXIT_UNKNOWN;
+
         if (raft_clock_ms() >= (code == EXIT_REFUSED ? refusal_end_ms : end_ms)) {
             fatal(call, may_have_run ? EXIT_UNKNOWN : code, "%s: %s",
                   may_have_run ? "outcome unknown" : "not done", told.why);
@@ -205,10 +218,12 @@ static void check_address(struct call *call, raft_id id)
         raft_endpoint_read_name(call->argv[call->argc - 1], &http) != RAFT_OK) {
         return; /* The leader explains a malformed address. */
     }
+
     const struct raft_spec_node *own = raft_spec_find(&spec, id);
     if (call->argc <= ARG_HTTP && own != NULL) { /* No HTTP port is given: keeps the known one. */
         http.port = own->server.ports[0];
     }
+
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = &spec.nodes[i];
         bool contradicts = node == own ? !is_probed_at(node, &http)
@@ -231,6 +246,7 @@ static bool find_probed_address(struct call *call, raft_id id, char text[ADDRESS
     struct raft_endpoint http = {.port = 0};
     must(call_spec(call, &spec));
     const struct raft_spec_node *node = raft_spec_find(&spec, id);
+
     if (node != NULL) {
         memcpy(http.host, node->server.host, sizeof node->server.host);
         http.port = node->server.ports[0];
@@ -250,6 +266,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     char probed[ADDRESS_BYTES];
     char name[16];
     snprintf(name, sizeof name, "n%u", id);
+
     bool is_answering = find_probed_address(call, id, probed) && is_node_answering(call, id);
     const char *leader_has = raft_json_string(raft_json_get(note, "http"), name, probed);
     if (!is_forced && is_answering && (verb->takes_address || strcmp(leader_has, probed) != 0)) {
@@ -266,6 +283,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
               "HOST:HTTP_PORT to this command",
               id);
     }
+
     raft_json_free(&note);
 }
 
@@ -277,6 +295,7 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
     if (verb->takes_address && !is_forced) {
         check_address(call, id);
     }
+
     struct raft_json *body = raft_json_object();
     struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
     raft_json_add_bool(body, "force", is_forced);
@@ -288,9 +307,11 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
         raft_json_add_bytes(member, i == ARG_ADDRESS ? "endpoint" : "http", call->argv[i],
                             strnlen(call->argv[i], ADDRESS_BYTES));
     }
+
     if ((verb->takes_address || verb->gives_vote) && raft_json_get(member, "http") == NULL) {
         add_http(call, verb, id, member);
     }
+
     await_member(call, id, verb->kind, request_change(call, body, end_ms), end_ms);
     raft_json_free(&body);
 }
@@ -332,6 +353,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     while (verb < verbs + VERBS && strcmp(verb->name, call->argv[ARG_VERB]) != 0) {
         verb++;
     }
+
     raft_id id = call->argc > ARG_NODE ? raft_text_node(call->argv[ARG_NODE]) : 0;
     if (verb == verbs + VERBS ||
         (verb->takes_address ? call->argc <= ARG_ADDRESS : call->argc != ARG_NODE + 1) ||
@@ -340,6 +362,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
               "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
               "NODE, promote NODE, demote NODE (man raftctl-hosts)");
     }
+
     must(verb->is_new ? EXIT_DONE : call_node(call, call->argv[ARG_NODE], &id));
     uint32_t flags = raft_config_flags(&call->view->config, id);
     if (verb->is_new && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
@@ -348,8 +371,10 @@ int watched_member(struct call *call, uint64_t timeout_ms)
               "learner a voter)",
               id);
     }
+
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     log_command(call);
+
     /* A node gets its vote only after it has answered as a learner. */
     if (verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0 &&
         !options_given(&call->options, "force")) {
@@ -358,10 +383,12 @@ int watched_member(struct call *call, uint64_t timeout_ms)
         }
         await_http_answer(call, id, end_ms);
     }
+
     change_member(call, verb, id, end_ms);
     if (verb == &verbs[MOVE]) {
         await_probes(call, id);
     }
+
     bool is_silent = verb == &verbs[MOVE] && !is_node_answering(call, id);
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
                  verb->done, is_silent ? ", and it has not answered yet" : "");

@@ -66,12 +66,16 @@ static void move_to_former(const struct export_plan *plan, const char *name, con
     char older[PATH_MAX + 16];
     struct stat about;
     uint32_t number = 0;
+
     snprintf(former, sizeof former, "%s/former", plan->folder);
     (void)mkdir(former, 0700);
     snprintf(former, sizeof former, "%s/former/%s", plan->folder, name);
+
+    /* Find the first NAME.NUMBER that is free. */
     do {
         snprintf(older, sizeof older, "%s.%u", former, ++number);
     } while (lstat(older, &about) == 0);
+
     bool exists = lstat(path, &about) == 0;
     if (exists && (rename(former, older) == 0 || errno == ENOENT)) { /* `former` is free. */
         (void)rename(path, former);
@@ -85,6 +89,7 @@ FILE *export_create(const struct export_plan *plan, const char *name)
     if (plan->is_update) {
         move_to_former(plan, name, path);
     }
+
     FILE *file = fopen(path, "wxe");
     if (file == NULL) {
         fatal(plan->call, EXIT_FALSE, "cannot write %s: %s", path, strerror(errno));
@@ -117,6 +122,7 @@ static void write_key(const struct export_plan *plan, bool is_from_file)
     char path[PATH_MAX];
     char message[PATH_MAX + 256] = "";
     struct raft_keys keys;
+
     if (is_from_file) {
         snprintf(path, sizeof path, "%s/key", plan->folder);
         if (access(path, F_OK) == 0) {
@@ -128,8 +134,10 @@ static void write_key(const struct export_plan *plan, bool is_from_file)
         must_succeed(plan->call, raft_key_create(path, message, sizeof message), message);
         return;
     }
+
     raft_paths_key(&plan->call->paths, path, sizeof path);
     must_succeed(plan->call, raft_key_read(path, &keys, message, sizeof message), message);
+
     FILE *file = export_create(plan, "key");
     (void)fwrite(keys.list, RAFT_KEY_BYTES, keys.count, file); /* export_finish() checks it. */
     export_finish(plan, file, "key");
@@ -141,11 +149,13 @@ static void write_all(const struct export_plan *plan, const struct export_format
     char path[PATH_MAX];
     char message[PATH_MAX + 256] = "";
     const struct call *call = plan->call;
+
     (void)umask(077); /* The files hold the key and the token. */
     if (mkdir(plan->folder, 0700) != 0 && errno != EEXIST) {
         fatal(call, exit_of_errno(errno), "cannot make the folder %s: %s", plan->folder,
               strerror(errno));
     }
+
     snprintf(path, sizeof path, "%s/cluster.json", plan->folder);
     if (!plan->is_update && access(path, F_OK) == 0) {
         fatal(call, EXIT_REFUSED,
@@ -153,9 +163,11 @@ static void write_all(const struct export_plan *plan, const struct export_format
               "with --update (raftctl-hosts(7))",
               path);
     }
+
     if (!plan->is_update) {
         write_key(plan, is_from_file);
     }
+
     format->write(plan);
     must_succeed(call, raft_spec_write(path, &plan->spec, message, sizeof message), message);
 }
@@ -201,6 +213,7 @@ static void check_options(const struct export_plan *plan, const struct export_fo
     if (plan->is_update && format != &export_systemd && !options_given(&call->options, "image")) {
         fatal(call, EXIT_USAGE, "--update needs --image: the one that the nodes are to run");
     }
+
     const struct {
         const char *option;
         const char *purpose;
@@ -215,6 +228,7 @@ static void check_options(const struct export_plan *plan, const struct export_fo
                   format->name);
         }
     }
+
     if (!is_image_name(plan->image)) {
         fatal(call, EXIT_USAGE,
               "--image: \"%s\" is no name of an image, such as example.org/raftctl:1", plan->image);
@@ -230,13 +244,16 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
     } else {
         read_cluster(plan);
     }
+
     if (raft_spec_is_foreign(&plan->spec)) {
         fatal(plan->call, EXIT_USAGE, "cluster %s runs a %s, not raftnode", plan->spec.name,
               plan->spec.recipe[0] != 0 ? "server" : "program of your own");
     }
+
     if (is_from_file && format == &export_systemd) {
         export_check_hosts(plan);
     }
+
     format->place(plan);
     if (plan->is_update) {
         export_continue(plan, format);
@@ -265,19 +282,23 @@ static int run_export(struct call *call)
                                .source = options_text(&call->options, "file", NULL),
                                .is_update = options_given(&call->options, "update"),
                                .image = options_text(&call->options, "image", "raftctl")};
+
     bool is_from_file = plan.source != NULL;
     check_options(&plan, format);
     make_plan(&plan, format, is_from_file);
     if (!is_from_file) {
         warn_of_unlisted(call);
     }
+
     write_all(&plan, format, is_from_file);
+
     if (!plan.has_founding && plan.spec.founding == RAFT_FOUNDING_MAJORITY &&
         plan.spec.nodes_count > 2 && raft_founders_find_removed(&plan.spec) == 0 && !call->json &&
         !call->quiet) {
         say(call, "recommended: set founding: all, so that a majority of emptied nodes cannot "
                   "begin a second cluster");
     }
+
     print_done(&plan, format);
     return EXIT_DONE;
 }

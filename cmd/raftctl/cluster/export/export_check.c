@@ -17,6 +17,7 @@ static bool is_placeholder(const char *text)
             return true;
         }
     }
+
     return text[0] == '$' && text[1] != 0 &&
            text[1 + strspn(text + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")] == 0;
 }
@@ -32,6 +33,7 @@ static void check_token(const struct export_plan *plan)
               "| raftctl export -f - ..",
               plan->source);
     }
+
     if (token[0] != 0 && token[strlen(token) - 1] == ' ') {
         fatal(plan->call, EXIT_USAGE,
               "%s: http_token ends with a blank, which HTTP drops: remove it", plan->source);
@@ -44,10 +46,12 @@ void export_take_file(struct export_plan *plan, const struct raft_spec_file *fil
         fatal(plan->call, EXIT_USAGE, "%s: the cluster has no name: add one, such as name: shop",
               plan->source);
     }
+
     if (file->has_starts || file->spec.faults_count != 0) {
         fatal(plan->call, EXIT_USAGE,
               "%s: start states and faults are for experiments: remove them", plan->source);
     }
+
     export_fill(plan, file);
     plan->without_http = file->without_http;
     plan->has_founding = (file->given & RAFT_SPEC_GIVEN_FOUNDING) != 0;
@@ -79,6 +83,7 @@ static bool is_own_machine(const struct raft_endpoint *endpoint, bool accepts_wi
     if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
         return false;
     }
+
     bool is_wildcard = address.any.sa_family == AF_INET
                            ? address.v4.sin_addr.s_addr == htonl(INADDR_ANY)
                            : IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr);
@@ -111,6 +116,7 @@ static void check_pair(const struct export_plan *plan, const struct raft_spec_no
               "or the name of its host",
               plan->source, node->id, other->id, other->endpoint.host, node->endpoint.host);
     }
+
     if (raft_endpoint_parse(&node->endpoint, &to) == RAFT_OK && to.any.sa_family == AF_INET6 &&
         raft_endpoint_parse(&other->endpoint, &from) == RAFT_OK && from.any.sa_family == AF_INET) {
         fatal(plan->call, EXIT_USAGE,
@@ -128,6 +134,7 @@ static void check_ports(const struct export_plan *plan, const struct raft_spec_n
         fatal(plan->call, EXIT_USAGE, "%s: n%u has no port: add one, such as port: 9100",
               plan->source, node->id);
     }
+
     if (has_http && node->http.port == 0) {
         fatal(plan->call, EXIT_USAGE,
               "%s: n%u has no port for HTTP: add one, such as http: 8100, or http: none",
@@ -142,12 +149,15 @@ void export_check_hosts(struct export_plan *plan)
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool has_http = (plan->without_http >> i & 1) == 0;
         check_ports(plan, &spec->nodes[i], has_http);
+
         for (uint32_t j = 0; j < spec->nodes_count; j++) {
             check_pair(plan, &spec->nodes[i], &spec->nodes[j]);
         }
+
         if (!has_http) {
             memset(&spec->nodes[i].http, 0, sizeof spec->nodes[i].http);
         }
     }
+
     export_check_spec(plan);
 }

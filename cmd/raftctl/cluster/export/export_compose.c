@@ -19,6 +19,7 @@ static void place_nodes(struct export_plan *plan)
               "with a letter or a digit",
               plan->source, name);
     }
+
     snprintf(plan->before, sizeof plan->before, "n"); /* The host names are n1, n2 and so on. */
     export_place_in_containers(plan);
 }
@@ -47,6 +48,7 @@ static void write_service(FILE *file, const struct export_plan *plan, uint32_t n
     snprintf(id, sizeof id, "%u", number);
     fprintf(file, "  n%s:\n    <<: *node\n    command: ", id);
     export_write_start(plan, file, id);
+
     fprintf(file,
             "\n    volumes: [\".:" EXPORT_CONFIG ":ro,z\", \"n%s:" EXPORT_DATA "\"]\n"
             "    healthcheck:\n"
@@ -67,12 +69,14 @@ static void write_compose(const struct export_plan *plan)
             write_service(file, plan, spec->nodes[i].id);
         }
     }
+
     fprintf(file, "volumes:\n");
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].member != RAFT_SPEC_GONE) {
             fprintf(file, "  n%u:\n", spec->nodes[i].id);
         }
     }
+
     export_finish(plan, file, "compose.yaml");
 }
 
@@ -83,6 +87,7 @@ static void write_files(const struct export_plan *plan)
         .list = "docker compose config --services | sed -n 's/^n\\([0-9]*\\)$/\\1/p'",
         .run = "docker compose exec -T \"n$1\"",
         .restart = "restart() { docker compose up -d --no-deps --force-recreate \"n$1\"; }\n"};
+
     write_compose(plan);
     export_write_update_script(plan, &engine);
 }

@@ -17,10 +17,12 @@ void export_place_in_containers(struct export_plan *plan)
               "one, such as http_token: SECRET",
               plan->source);
     }
+
     if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY &&
         raft_founders_find_removed(spec) == 0) {
         spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all founders anyway. */
     }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         char *host = node->endpoint.host;
@@ -32,15 +34,18 @@ void export_place_in_containers(struct export_plan *plan)
                   "namespace or domain",
                   plan->source, plan->before, node->id, plan->after);
         }
+
         if ((plan->without_http >> i & 1) != 0) {
             fatal(plan->call, EXIT_USAGE,
                   "%s: n%u has no HTTP, by which an engine checks it: remove http: none",
                   plan->source, node->id);
         }
+
         node->endpoint.port = EXPORT_PORT;
         node->http = node->endpoint;
         node->http.port = EXPORT_HTTP_PORT;
     }
+
     export_check_spec(plan);
 }
 
@@ -130,6 +135,7 @@ void export_write_update_script(const struct export_plan *plan, const struct exp
         plan->spec.name, engine->list, engine->run);
     export_write_status(plan, file, "$1");
     fprintf(file, " 2>/dev/null || true; }\n%s\n%s", engine->restart, update_script);
+
     (void)fchmod(fileno(file), 0700); /* `sh update` needs no execute bit. */
     export_finish(plan, file, "update");
 }

@@ -28,6 +28,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     if (old == NULL) {
         return;
     }
+
     const char *host = old->endpoint.host;
     bool is_in_container = plan->before[0] != 0; /* `before` is the prefix of their host names. */
     if (is_in_container && strncmp(node->endpoint.host, host, strlen(host)) != 0) {
@@ -36,6 +37,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
               "--domain of the first export, or edit the files",
               node->id, host, plan->folder, node->endpoint.host);
     }
+
     for (uint32_t i = 0; i < former->nodes_count; i++) {
         const struct raft_spec_node *other = &former->nodes[i];
         if (other != old && raft_endpoint_is_same(&other->endpoint, &node->endpoint)) {
@@ -57,17 +59,21 @@ void export_tighten_founding(struct export_plan *plan, bool has_grown)
         const struct raft_spec_node *node = &spec->nodes[i];
         has_grown |= node->member != RAFT_SPEC_GONE && !raft_spec_is_founder(spec, node->id);
     }
+
     /* A cluster file does not say which nodes vote, so an update cannot count them. */
     bool is_needed = plan->is_update ? has_grown : raft_founders_can_split(spec);
+
     raft_founders_explain_all(spec, cost);
     if (plan->is_update && !plan->has_founding && spec->founding == RAFT_FOUNDING_ALL &&
         cost[0] != '\0' && (has_grown || spec->founders_count > 1)) {
         say(plan->call, "warning: %s: founding is all, the default for containers%s", plan->source,
             cost);
     }
+
     if (!is_needed || spec->founding != RAFT_FOUNDING_MAJORITY) {
         return;
     }
+
     spec->founding = RAFT_FOUNDING_ALL;
     if (plan->has_founding || !plan->is_update || cost[0] != '\0') {
         say(plan->call,
@@ -100,17 +106,20 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     struct raft_spec *spec = &plan->spec;
     char path[PATH_MAX];
     char message[PATH_MAX + 256] = "";
+
     snprintf(path, sizeof path, "%s/cluster.json", plan->folder);
     enum raft_error error = raft_spec_read(path, &former, message, sizeof message);
     if (error != RAFT_OK) {
         fatal(plan->call, exit_of(error), "--update needs the folder of an export: %s", message);
     }
+
     const struct export_format *former_format = format; /* systemd has no file of a fixed name */
     if (has_file(plan, "compose.yaml")) {
         former_format = &export_compose;
     } else if (has_file(plan, "nodes.yaml")) {
         former_format = &export_kubernetes;
     }
+
     if (former_format != format || strcmp(former.name, spec->name) != 0 ||
         strcmp(former.app, spec->app) != 0 || former.transport != spec->transport) {
         fatal(plan->call, EXIT_REFUSED,
@@ -119,9 +128,12 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
               plan->folder, former.name, former.app, raft_transport_name(former.transport),
               former_format->name);
     }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         check_node(plan, &former, &spec->nodes[i]);
     }
+
+    /* The nodes must recognize their stores and each other, so the identity stays. */
     spec->cluster = former.cluster;
     spec->stores = former.stores;
     spec->seed = former.seed;
@@ -129,8 +141,10 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     spec->next_id = MAX(spec->next_id, former.next_id);
     spec->founders_count = former.founders_count;
     memcpy(spec->founders, former.founders, sizeof spec->founders);
+
     /* It stays "all" if a node has joined later, even if that node has left again. */
     export_tighten_founding(plan, former.founding == RAFT_FOUNDING_ALL &&
                                       !raft_spec_is_founder(spec, spec->next_id - 1));
+
     warn_of_leftover_units(plan, &former);
 }

@@ -35,12 +35,14 @@ static bool count_nodes(const struct raft_spec *spec, struct names *names)
         if (node->member == RAFT_SPEC_GONE) {
             continue;
         }
+
         if (names->count == 0) {
             names->first = node->id;
         }
         if (node->id != names->first + names->count) {
             return false;
         }
+
         names->count++;
     }
     return names->count > 0;
@@ -62,6 +64,7 @@ static void name_stateful_set(struct export_plan *plan, size_t domain_bytes)
     const char *name = plan->spec.name;
     size_t rest = strlen("-99...svc..") + strlen(plan->space) + domain_bytes;
     int room = (HOST_MAX - (int)rest) / 2; /* SET occurs twice */
+
     snprintf(plan->set, sizeof plan->set, "%s", name);
     if ((int)strlen(name) > room && room > HASH_BYTES) {
         unsigned hash = raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name)) & 0xffff;
@@ -78,10 +81,12 @@ static void choose_names(struct export_plan *plan)
         fatal(plan->call, EXIT_USAGE,
               "--namespace: Kubernetes does not accept \"%s\": use a-z, 0-9 and -", plan->space);
     }
+
     if (!raft_endpoint_is_name(domain)) {
         fatal(plan->call, EXIT_USAGE, "--domain: \"%s\" is no DNS domain, such as cluster.local",
               domain);
     }
+
     size_t bytes = strlen(domain) - (domain[strlen(domain) - 1] == '.'); /* without a final dot */
     name_stateful_set(plan, bytes);
     snprintf(plan->before, sizeof plan->before, "%s-", plan->set);
@@ -100,12 +105,14 @@ static void place(struct export_plan *plan)
               "with a letter",
               plan->source, name);
     }
+
     if (!count_nodes(&plan->spec, &names)) {
         fatal(plan->call, EXIT_USAGE,
               "%s: the ids of the nodes have a gap, and the numbers of pods have none: use "
               "ids without a gap, or compose",
               plan->source);
     }
+
     choose_names(plan);
     export_place_in_containers(plan);
 }
@@ -204,6 +211,7 @@ static void write_container(FILE *file, const struct export_plan *plan, const ch
             "          command: [sh, -c, exec ",
             plan->image);
     export_write_start(plan, file, "$NODE");
+
     fprintf(file, "]\n"
                   "          readinessProbe:\n"
                   "            periodSeconds: 5\n"
@@ -211,6 +219,7 @@ static void write_container(FILE *file, const struct export_plan *plan, const ch
                   "            exec:\n"
                   "              command: [sh, -c, exec ");
     export_write_status(plan, file, "$NODE");
+
     fprintf(file,
             "]\n"
             "          ports:\n"
@@ -265,10 +274,12 @@ static void write_update(const struct export_plan *plan)
     char restart[1536];
     const struct export_engine engine = {.list = list, .run = run, .restart = restart};
     const char *name = plan->spec.name;
+
     snprintf(kubectl, sizeof kubectl, "kubectl -n %s", plan->space);
     snprintf(list, sizeof list, "%s get pods -l raft-cluster=%s -o name | sed 's/.*-//'", kubectl,
              name);
     snprintf(run, sizeof run, "%s exec \"%s-$1\" --", kubectl, plan->set);
+
     snprintf(restart, sizeof restart,
              "restart() {\n"
              "  %s delete pod \"%s-$1\"\n"
@@ -284,6 +295,7 @@ static void write_update(const struct export_plan *plan)
              "  %s getent ahosts \"%s$2%s\" | grep -q \"^$address \"\n"
              "} 2>/dev/null\n",
              kubectl, plan->set, kubectl, plan->set, run, plan->before, plan->after);
+
     export_write_update_script(plan, &engine);
 }
 
@@ -292,6 +304,7 @@ static void write_files(const struct export_plan *plan)
     struct names names = {.name = plan->spec.name, .set = plan->set};
     (void)count_nodes(&plan->spec, &names); /* place() has checked them. */
     snprintf(names.label, sizeof names.label, "{raft-cluster: \"%s\"}", names.name);
+
     write_nodes(plan, &names);
     write_kustomization(plan);
     write_update(plan);

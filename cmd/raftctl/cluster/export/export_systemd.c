@@ -19,6 +19,7 @@ static bool is_valid_path(const char *path)
             return false;
         }
     }
+
     return path[0] == '/' && path[text.bytes - 1] != '/' && raft_input_decode(&text, &fault);
 }
 
@@ -31,11 +32,13 @@ static void choose_program(struct export_plan *plan)
         snprintf(plan->program, sizeof plan->program, "raftnode");
         return;
     }
+
     if (given != NULL) {
         snprintf(plan->program, sizeof plan->program, "%s", given);
     } else if (!find_node_program("raftnode", plan->program, sizeof plan->program)) {
         fatal(plan->call, EXIT_FALSE, "the program raftnode is not beside raftctl");
     }
+
     if (!is_valid_path(plan->program)) {
         fatal(plan->call, EXIT_USAGE,
               "systemd cannot start \"%s\": give --raftnode an absolute path in UTF-8, "
@@ -60,6 +63,7 @@ static void write_unit(const struct export_plan *plan, const struct raft_spec_no
     const char *name = plan->spec.name;
     snprintf(unit, sizeof unit, "%s-n%u.service", name, node->id);
     FILE *file = export_create(plan, unit);
+
     fprintf(file,
             "[Unit]\n"
             "Description=Node n%u of the Raft cluster %s\n"
@@ -88,6 +92,7 @@ static void write_unit(const struct export_plan *plan, const struct raft_spec_no
             "[Install]\n"
             "WantedBy=multi-user.target\n",
             name, node->id, name, node->id, name, name);
+
     export_finish(plan, file, unit);
 }
 
