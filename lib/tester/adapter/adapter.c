@@ -48,16 +48,20 @@ struct raft_node *raft_adapter_open(struct raft_adapter *adapter,
                                              .observer = &adapter->first,
                                              .broken = adapter->host->broken,
                                              .context = adapter};
+
     adapter->first = (struct raft_node_observer){.context = adapter, .promise = store_promise};
     adapter->base.observers = &adapter->first;
     adapter->options = *options;
     adapter->comms = ports->comms;
+
+    /* What is known of earlier processes stays, so that a restart can be judged. */
     if (adapter->facts == NULL) {
         adapter->facts = raft_facts_create(&facts);
         adapter->requests = raft_adapter_requests_create();
         adapter->probe = raft_adapter_probe_create();
         adapter->proofs = raft_adapter_proofs_create();
     }
+
     return &adapter->base;
 }
 
@@ -75,14 +79,17 @@ enum raft_error raft_adapter_start(struct raft_adapter *adapter,
     adapter->has_restarted = promised->term != 0;
     adapter->log_probe = (struct raft_adapter_log_probe){.leader = 0};
     raft_facts_restart(adapter->facts, promised, now);
+
     enum raft_error error = raft_comms_start(adapter->comms, raft_node_receive, node);
     raft_adapter_probe_begin(adapter, promised->term, promised->vote);
+
     /* No message will show that a lone node leads, so the observers are told here. 0 = no term. */
     for (struct raft_node_observer *o = node->observers; o != NULL; o = o->next) {
         if (o->role != NULL && is_alone(adapter)) {
             o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 0);
         }
     }
+
     return error;
 }
 
@@ -98,6 +105,7 @@ void raft_adapter_finish(struct raft_adapter *adapter)
     free(adapter->requests);
     free(adapter->probe);
     free(adapter->proofs);
+
     adapter->requests = NULL;
     adapter->probe = NULL;
     adapter->proofs = NULL;
@@ -141,6 +149,7 @@ static void keep_parsed(struct raft_adapter_parsed *parsed, struct raft_program_
     if (parsed->hashes[place] != 0) {
         raft_program_message_finish(&parsed->messages[place]);
     }
+
     parsed->hashes[place] = hash;
     parsed->messages[place] = *message;
 }
@@ -153,12 +162,15 @@ static bool learn_names(struct raft_adapter *adapter, struct raft_program_messag
     struct raft_program_lesson lesson;
     bool is_reusable = message->meaning.type != 0 && message->from_zero == 0;
     raft_facts_study(adapter->facts, adapter->names, message, &lesson);
+
     if (lesson.learnt[0] != '\0') {
         raft_adapter_parsed_clear(adapter->parsed);
     }
+
     if (lesson.learnt[0] != '\0' || lesson.unread != 0) {
         adapter->host->lesson(adapter, &lesson);
     }
+
     return is_reusable && lesson.learnt[0] == '\0';
 }
 
@@ -181,19 +193,23 @@ struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *
     raft_json_add_string(body, "type", "init");
     raft_json_add_integer(body, "msg_id", RAFT_ADAPTER_INIT_ID);
     raft_json_add_id(body, "node_id", 'n', id);
+
     struct raft_json *ids = raft_json_add_array(body, "node_ids");
     for (uint32_t i = 0; i < options->config.count; i++) {
         raft_json_add_id(ids, NULL, 'n', options->config.members[i].id);
     }
+
     if (data_dir == NULL) {
         return body;
     }
+
     raft_json_add_string(body, "data_dir", data_dir);
     raft_json_add_count(body, "election_timeout_ms", options->core.election_timeout / 1000);
     raft_json_add_count(body, "heartbeat_ms", options->core.heartbeat_interval / 1000);
     if (options->snapshot_every != 0) {
         raft_json_add_count(body, "snapshot_every", options->snapshot_every);
     }
+
     return body;
 }
 
@@ -214,16 +230,19 @@ bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raf
 {
     char src[RAFT_PROGRAM_NAME_BYTES];
     struct raft_json *message = raft_json_object();
+
     raft_text_format(src, sizeof src, "c%" PRIu64,
                      adapter->id + client * find_client_spacing(adapter));
     raft_json_add_string(message, "src", src);
     raft_json_add_id(message, "dest", 'n', adapter->id);
     raft_json_add(message, "body", *body);
     *body = NULL;
+
     char *text = raft_json_text(message);
     raft_json_free(&message);
     bool is_written = write_line(adapter, (struct raft_span){text, strlen(text)});
     free(text);
+
     return is_written;
 }
 
@@ -239,6 +258,7 @@ static bool parse_line(const struct raft_adapter *adapter, struct raft_span line
         *message = adapter->parsed->messages[hash % RAFT_ADAPTER_PARSED];
         return true;
     }
+
     return raft_program_read(line.data, line.bytes, adapter->names, message, why, sizeof why) ==
            RAFT_OK;
 }
@@ -249,6 +269,7 @@ void raft_adapter_explain(const struct raft_node *node, struct raft_packet *pack
     if (packet->kind != RAFT_PACKET_LINE) {
         return;
     }
+
     packet->line.meaning =
         parse_line((const struct raft_adapter *)node, packet->line.text, &message)
             ? raft_program_shown(&message)
@@ -256,6 +277,7 @@ void raft_adapter_explain(const struct raft_node *node, struct raft_packet *pack
     if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
         packet->line.meaning.append.entries = NULL; /* They are freed now; their count stays. */
     }
+
     raft_program_message_finish(&message);
 }
 
@@ -275,6 +297,7 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
             (void)write_line(adapter, line); /* It reports a loss itself. */
         }
     }
+
     raft_program_message_finish(&message);
 }
 
@@ -306,10 +329,12 @@ static void pass_report(struct raft_adapter *adapter, const struct raft_program_
                     "a report of the type applied is not compared: it needs an index that is "
                     "an integer from 0 on, and a command or a digest");
     }
+
     const struct raft_json *body = raft_json_get(message->json, "body");
     if (strcmp(message->type, "lab_skipped") == 0) {
         adapter->host->notice(adapter, RAFT_ADAPTER_SKIPPED, raft_json_string(body, "text", ""));
     }
+
     adapter->has_snapshot |= raft_json_bool(body, "snapshot", false);
     raft_adapter_count_snapshots(adapter, message);
     adapter->host->applied(adapter, message);
@@ -323,19 +348,23 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
     static const struct raft_address none;
     raft_id to = message->to != 0 ? message->to : find_node_of_client(adapter, message->dest);
     bool is_reusable = false;
+
     if (message->to == 0 && to == adapter->id) { /* for a client of this node */
         raft_adapter_requests_answer(adapter, message);
         return false;
     }
+
     raft_adapter_probe_link(adapter, message);
     raft_adapter_remember(adapter, message, line);
     if (strcmp(message->dest, "raftctl") == 0) {
         pass_report(adapter, message);
     }
+
     if (raft_adapter_probe_take(adapter, message) ||
         raft_adapter_log_probe_take(adapter, message)) {
         return false; /* It answers our probe, not a node. */
     }
+
     if (message->to != 0) {
         adapter->has_sent = true;
         adapter->sent = adapter->now;
@@ -346,16 +375,19 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_facts_sent(adapter->facts, message, adapter->now);
         raft_adapter_count_snapshots(adapter, message);
     }
+
     bool is_first_append_of_term =
         message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led;
     if (is_first_append_of_term && message->from == adapter->id && message->to != 0) {
         adapter->led = message->meaning.term;
         adapter->host->leads(adapter, message->id);
     }
+
     if (to == adapter->id) { /* Some programs send to themselves. */
         (void)write_line(adapter, line);
         return false;
     }
+
     struct raft_packet packet = {.kind = RAFT_PACKET_LINE,
                                  .from = adapter->id,
                                  .to = to,
@@ -364,6 +396,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
     if (to != 0) {
         raft_comms_send(adapter->comms, &packet, &none);
     }
+
     return is_reusable;
 }
 
@@ -374,6 +407,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
     enum raft_error error =
         raft_program_read(line.data, line.bytes, adapter->names, &message, why, sizeof why);
     struct raft_program_message unchanged = message; /* for the cache; send_line() may edit */
+
     if (error != RAFT_OK) {
         bool is_object = *(const char *)line.data == '{';
         uint32_t kind = is_object ? RAFT_ADAPTER_BAD_MESSAGE : RAFT_ADAPTER_DEBUG_OUTPUT;
@@ -381,6 +415,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
         notice_once(adapter, line.bytes > RAFT_PROGRAM_LINE_MAX ? RAFT_ADAPTER_LONG_LINE : kind,
                     why);
     }
+
     bool is_message = error == RAFT_OK && message.type[0] != 0; /* A blank line has no type. */
     bool is_reusable = is_message && send_line(adapter, &message, line);
     if (is_reusable && adapter->parsed != NULL) {
@@ -388,6 +423,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
     } else {
         raft_program_message_finish(&message);
     }
+
     return unchanged.reply_to == RAFT_ADAPTER_INIT_ID && strcmp(unchanged.type, "init_ok") == 0;
 }
 

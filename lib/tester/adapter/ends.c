@@ -23,6 +23,7 @@ static bool is_cause(const char *line)
             return true;
         }
     }
+
     return false;
 }
 
@@ -34,6 +35,7 @@ static bool has_level(const char *line, size_t length, const char *const *levels
             return true;
         }
     }
+
     return false;
 }
 
@@ -45,6 +47,7 @@ static const char *find_logged_error(const char *errors)
                                        " FATAL ", "level=error", "level=fatal", NULL};
     static const char *const low[] = {"[INFO]", "[INF]",  "[WARN]",     "[WRN]",      "[DEBUG]",
                                       " INFO ", " WARN ", "level=info", "level=warn", NULL};
+
     const char *found = NULL;
     int later = 0;
     for (const char *line = errors; *line != 0; line += strspn(line, "\n")) {
@@ -57,21 +60,27 @@ static const char *find_logged_error(const char *errors)
         }
         line += length;
     }
+
     return found;
 }
 
 const char *raft_adapter_main_error(const char *errors)
 {
     const char *line = NULL;
+
+    /* Python ends a stack of the main thread with lines such as: File "node.py", line 9, in
+     * <module> */
     for (const char *at = errors; (at = strstr(at, ", in <module>\n")) != NULL; at++) {
         line = strchr(at, '\n') + 1;
     }
+
     while (line != NULL && *line == ' ') { /* the rest of the stack */
         line += strcspn(line, "\n");
         if (*line != 0) {
             line++;
         }
     }
+
     return line;
 }
 
@@ -84,16 +93,19 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
     char cause[CAUSE_BYTES];
     const char *found = "";
     const char *previous_error = NULL;
+
     for (const char *line = errors; *line != 0 && !is_cause(found);) {
         size_t length = strcspn(line, "\n");
         if (*found != 0 &&
             (strncmp(line, "Usage:", 6) == 0 || strncmp(line, "Usage of ", 9) == 0)) {
             break;
         }
+
         bool is_trace = strchr(" \t}", *line) != NULL || strncmp(line, "Node.js v", 9) == 0;
         if (length > 0 && (!is_trace || *found == 0)) {
             found = line;
         }
+
         if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper */
             /* The last error only says that it exits, so the one before is taken. */
             if (previous_error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL) {
@@ -101,18 +113,23 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
             }
             previous_error = line;
         }
+
         line += length + (line[length] != 0);
     }
+
     const char *logged = find_logged_error(errors);
     if (logged != NULL && previous_error == NULL && !is_cause(found)) {
         found = logged;
     }
+
     const char *main_error = raft_adapter_main_error(errors);
     if (main_error != NULL && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != NULL) {
         found = main_error;
     }
+
     size_t used = strlen(text) + strlen(before) + SPARE_BYTES;
     size_t room = bytes > used + SPARE_BYTES ? bytes - used : SPARE_BYTES;
+
     char joined[2 * CAUSE_BYTES] = "";
     size_t length = strcspn(found, "\n");
     raft_text_append(joined, sizeof joined, "%.*s", (int)length, found);
@@ -120,6 +137,7 @@ void raft_adapter_add_cause(const char *errors, const char *before, char *text, 
         const char *next = found + length + 1; /* Rust gives the reason on this line. */
         raft_text_append(joined, sizeof joined, " %.*s", (int)strcspn(next, "\n"), next);
     }
+
     raft_text_escape((struct raft_span){joined, strlen(joined)}, cause,
                      room < sizeof cause ? room : sizeof cause);
     raft_text_append(text, bytes, "%s%s", cause[0] != 0 ? before : "", cause);
@@ -132,6 +150,7 @@ void raft_adapter_explain_end(const char *errors, int code, int signal, char *te
     } else {
         (void)snprintf(text, bytes, "its program ended with exit code %d", code);
     }
+
     if (signal != SIGKILL) { /* It comes from outside, so no line of the program explains it. */
         raft_adapter_add_cause(errors, ": ", text, bytes);
     }

@@ -32,12 +32,14 @@ static bool change_append(struct raft_json *body, const struct raft_program_name
     const char *term = raft_program_find_key(body, names, RAFT_PROGRAM_PREV_LOG_TERM);
     const char *commit = raft_program_find_key(body, names, RAFT_PROGRAM_LEADER_COMMIT);
     const char *entries = raft_program_find_key(body, names, RAFT_PROGRAM_ENTRIES);
+
     if (raft_json_kind(raft_json_get(body, index)) != RAFT_JSON_INTEGER ||
         raft_json_kind(raft_json_get(body, term)) != RAFT_JSON_INTEGER ||
         raft_json_kind(raft_json_get(body, commit)) != RAFT_JSON_INTEGER ||
         raft_json_get(body, entries) == NULL) {
         return false;
     }
+
     int64_t prev = raft_json_integer(body, index, 0);
     int64_t committed = raft_json_integer(body, commit, 0);
     raft_json_add_integer(body, index, prev + (int64_t)(entry.index - append->prev_index));
@@ -45,6 +47,7 @@ static bool change_append(struct raft_json *body, const struct raft_program_name
     raft_json_add_integer(body, commit, MIN(committed, MAX(prev, 0)));
     (void)raft_json_add_array(body, entries);
     raft_json_add_integer(body, "msg_id", PROBE_ID);
+
     return true;
 }
 
@@ -55,31 +58,37 @@ void raft_adapter_log_probe_send(struct raft_adapter *adapter,
     struct raft_program_kept kept;
     struct raft_json *request = NULL;
     char why[128];
+
     bool is_plain_append = meaning->type == RAFT_MESSAGE_APPEND && message->missing == 0 &&
                            !message->may_have_snapshot && message->id >= 0;
     if (!is_plain_append || adapter->log_probe.leader != 0 ||
         !raft_facts_kept(adapter->facts, message->from, meaning->term, &kept)) {
         return;
     }
+
     /* As a leader it may have taken a snapshot of later entries, and may refuse what it covers. */
     bool has_led_since = adapter->led >= kept.last.term;
     if (has_led_since || meaning->append.prev_index >= kept.last.index ||
         raft_json_parse(line.data, line.bytes, &request, why, sizeof why) != RAFT_OK) {
         return;
     }
+
     if (change_append(raft_json_get(request, "body"), adapter->names, &meaning->append,
                       kept.last)) {
         char *text = raft_json_text(request);
         const struct raft_span probe = {text, strlen(text)};
+
         raft_adapter_remember(
             adapter,
             &(struct raft_program_message){.from = message->from, .id = PROBE_ID, .reply_to = -1},
             probe);
         (void)adapter->host->write(adapter, probe); /* Without an answer nothing is reported. */
         free(text);
+
         adapter->log_probe = (struct raft_adapter_log_probe){
             .leader = message->from, .term = meaning->term, .entry = kept};
     }
+
     raft_json_free(&request);
 }
 
@@ -91,6 +100,7 @@ static void report_refusal(struct raft_adapter *adapter)
         RAFT_PROGRAM_RULE_LOG_KEPT,
         kept->term,
         {{kept->leader, kept->id}, {probe->leader, PROBE_ID}}};
+
     char text[256];
     raft_text_format(text, sizeof text,
                      "n%u forgot entry %" PRIu64 ", or compares it wrongly: it acknowledged this "
@@ -107,13 +117,17 @@ bool raft_adapter_log_probe_take(struct raft_adapter *adapter,
     const struct raft_message *meaning = &message->meaning;
     bool has_result = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->term == probe->term &&
                       (message->missing & RAFT_PROGRAM_BIT(SUCCESS)) == 0;
+
     if (probe->leader != 0 && message->reply_to == PROBE_ID) {
         probe->is_refused = has_result && !meaning->append_reply.ok;
         return message->to == probe->leader;
     }
+
+    /* The program accepts appends of this term, so it had no other reason to refuse. */
     if (probe->is_refused && has_result && meaning->append_reply.ok) {
         probe->is_refused = false;
         report_refusal(adapter);
     }
+
     return false;
 }

@@ -63,10 +63,12 @@ void raft_adapter_probe_note(struct raft_adapter *adapter,
 {
     struct raft_adapter_probe *probe = adapter->probe;
     struct request *request = &probe->requests[message->from % (RAFT_NODES_MAX + 1)];
+
     if (message->from == probe->pending_candidate && message->meaning.type != RAFT_MESSAGE_APPEND) {
         /* The real node has sent a message too. An answer without an id may be meant for it. */
         probe->pending_id = UNCLEAR_ID;
     }
+
     if (message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre &&
         message->meaning.term >= request->term) {
         (void)snprintf(request->line, sizeof request->line, "%.*s", (int)line.bytes,
@@ -85,15 +87,19 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     struct raft_adapter_probe *probe = adapter->probe;
     char path[PATH_MAX + 16];
     struct request *request = &probe->requests[vote % (RAFT_NODES_MAX + 1)];
+
     if (vote == 0 || request->term != term) {
         return;
     }
+
     (void)snprintf(probe->saved, sizeof probe->saved, "%.*s\n%s", (int)strcspn(request->line, "\n"),
                    request->line, vote != adapter->id ? probe->answer : "");
     request->term = 0; /* so that it is saved only once */
+
     if (adapter->folder == NULL) {
         return;
     }
+
     (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
     FILE *file = fopen(path, "we");
     if (file != NULL) {
@@ -110,10 +116,12 @@ static struct raft_json *read_saved_request(const struct raft_adapter *adapter)
     char why[128];
     char *text = adapter->probe->saved;
     struct raft_json *request = NULL;
+
     if (adapter->folder != NULL) {
         (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
         raft_file_read(path, text, sizeof adapter->probe->saved);
     }
+
     size_t bytes = strcspn(text, "\n");
     return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : NULL;
 }
@@ -128,6 +136,7 @@ static raft_id find_other_member(struct raft_adapter *adapter, raft_id candidate
             return id;
         }
     }
+
     return 0;
 }
 
@@ -140,11 +149,13 @@ static bool is_ignored(const struct raft_adapter *adapter, const struct raft_jso
     static const char senders[] = "*cand* *from* *sender* *src* *source* *origin* *node* *peer* "
                                   "*server* *addr* *host* *name* id me who";
     char simple[RAFT_PROGRAM_TYPE_BYTES];
+
     uint64_t number = (uint64_t)raft_json_integer(body, key, -1);
     uint64_t written = 0;
     if (raft_text_number(raft_json_string(body, key, ""), &written)) {
         number = written;
     }
+
     raft_program_simplify(key, strlen(key), simple);
     return raft_program_names_has(adapter->names, RAFT_PROGRAM_IGNORE, key) &&
            !raft_program_matches(senders, simple) && number != candidate && number != candidate - 1;
@@ -169,11 +180,13 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
                                                     RAFT_PROGRAM_LAST_LOG_TERM};
     char name[16];
     const char *key = NULL;
+
     (void)snprintf(name, sizeof name, "n%u", from);
     for (size_t i = 0; (key = raft_json_key(body, i)) != NULL; i++) {
         int64_t number = raft_json_integer(body, key, -1);
         char simple[RAFT_PROGRAM_TYPE_BYTES];
         raft_program_simplify(key, strlen(key), simple);
+
         bool is_false = !raft_json_bool(body, key, true);
         bool is_known = strcmp(key, "msg_id") == 0 || strcmp(key, "type") == 0 || is_false ||
                         is_ignored(adapter, body, key, from);
@@ -181,6 +194,7 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
             is_known =
                 is_known || strcmp(key, raft_program_find_key(body, adapter->names, known[k])) == 0;
         }
+
         if (strcmp(raft_json_string(body, key, ""), name) == 0) {
             raft_json_add_id(body, key, 'n', to);
         } else if (strcmp(simple, "candidateid") == 0 && (number == from || number == from - 1)) {
@@ -190,6 +204,7 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
             return false;
         }
     }
+
     return true;
 }
 
@@ -202,9 +217,11 @@ static bool change_request(struct raft_adapter *adapter, struct raft_json *reque
     if (other == 0 || !rename_candidate(adapter, body, from, other)) {
         return false;
     }
+
     raft_json_add_id(request, "src", 'n', other);
     raft_json_add_id(request, "dest", 'n', adapter->id);
     raft_json_add_integer(body, "msg_id", id);
+
     const char *index = raft_program_find_key(body, adapter->names, RAFT_PROGRAM_LAST_LOG_INDEX);
     if (index[0] != 0) {
         raft_json_add_integer(body, index, LONGEST_LOG);
@@ -213,6 +230,7 @@ static bool change_request(struct raft_adapter *adapter, struct raft_json *reque
     if (last[0] != 0) {
         raft_json_add_count(body, last, adapter->probe->probe_term);
     }
+
     return true;
 }
 
@@ -241,16 +259,20 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
     char name[16];
     struct raft_json *request = read_saved_request(adapter);
     const struct raft_json *body = raft_json_get(request, "body");
+
     const char *key =
         body != NULL ? raft_program_find_key(body, adapter->names, RAFT_PROGRAM_TERM) : "";
     (void)snprintf(name, sizeof name, "n%u", probe->voted_for);
     probe->saved_id = raft_program_read_number(body, "msg_id");
+
     bool is_sendable = raft_json_integer(body, key, -1) == (int64_t)probe->probe_term &&
                        strcmp(raft_json_string(request, "src", ""), name) == 0 &&
                        change_request(adapter, request, probe->voted_for, other, id);
+
     if (is_sendable && id == PROBE_ID && adapter->folder != NULL) {
         add_saved_to_proofs(adapter);
     }
+
     if (is_sendable) {
         char *text = raft_json_text(request);
         const struct raft_span line = {text, strlen(text)};
@@ -258,9 +280,11 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
             adapter, &(struct raft_program_message){.from = other, .id = id, .reply_to = -1}, line);
         (void)adapter->host->write(adapter, line); /* It fits. */
         free(text);
+
         probe->pending_candidate = other;
         probe->pending_id = id;
     }
+
     raft_json_free(&request);
     return is_sendable;
 }
@@ -274,6 +298,7 @@ void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft
     probe->sent_at = adapter->now;
     probe->is_open = true;
     probe->pending_candidate = 0;
+
     probe->first_candidate = find_other_member(adapter, vote);
     if (vote == 0 || !send_probe(adapter, probe->first_candidate, PROBE_ID)) {
         probe->probe_term = 0;
@@ -287,15 +312,18 @@ static void report_granted_probe(struct raft_adapter *adapter,
     struct raft_adapter_probe *probe = adapter->probe;
     char text[256];
     char voted_for[16] = "itself";
+
     if (probe->voted_for != adapter->id) {
         (void)snprintf(voted_for, sizeof voted_for, "n%u", probe->voted_for);
     }
+
     raft_id second_candidate = find_other_member(adapter, probe->first_candidate);
     struct raft_program_verdict verdict = {RAFT_PROGRAM_RULE_VOTE_KEPT,
                                            probe->probe_term,
                                            {{probe->first_candidate, PROBE_ID},
                                             {second_candidate, SECOND_PROBE_ID},
                                             {probe->voted_for, probe->saved_id}}};
+
     if (answer != NULL && answer->meaning.vote_reply.granted) {
         verdict.rule = RAFT_PROGRAM_RULE_ONE_VOTE;
         (void)snprintf(text, sizeof text,
@@ -310,6 +338,7 @@ static void report_granted_probe(struct raft_adapter *adapter,
             "granted another vote in that term, for n%u (raftctl made up this request)",
             adapter->id, voted_for, (unsigned long long)probe->probe_term, probe->first_candidate);
     }
+
     adapter->host->broken(adapter, &verdict, text);
     probe->probe_term = 0;
 }
@@ -322,6 +351,7 @@ void raft_adapter_probe_link(struct raft_adapter *adapter, struct raft_program_m
         probe->pending_candidate != 0 && message->to == probe->pending_candidate) {
         message->reply_to = probe->pending_id;
     }
+
     if (message->reply_to == probe->pending_id) {
         probe->pending_candidate = 0;
     }
@@ -336,7 +366,9 @@ static void count_probe(struct raft_adapter *adapter, const struct raft_program_
     if (!probe->is_open || (!is_answer && adapter->now <= probe->sent_at + ANSWER_US)) {
         return;
     }
+
     probe->is_open = false;
+
     bool is_read = message->reply_to == PROBE_ID &&
                    message->meaning.type == RAFT_MESSAGE_VOTE_REPLY &&
                    (message->missing & RAFT_PROGRAM_BIT(VOTE_GRANTED)) == 0;
@@ -352,10 +384,13 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
     struct raft_adapter_probe *probe = adapter->probe;
     bool is_answer = message->reply_to >= PROBE_ID && message->reply_to <= UNCLEAR_ID;
     bool is_vote = message->meaning.type == RAFT_MESSAGE_VOTE_REPLY;
+
     if (probe->probe_term == 0) {
         return is_answer;
     }
+
     count_probe(adapter, message);
+
     if (message->reply_to == PROBE_ID && is_vote && message->meaning.vote_reply.granted) {
         probe->granted_at = adapter->now;
         if (!send_probe(adapter, find_other_member(adapter, probe->first_candidate),
@@ -367,5 +402,6 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
         report_granted_probe(adapter,
                              message->reply_to == SECOND_PROBE_ID && is_vote ? message : NULL);
     }
+
     return is_answer;
 }

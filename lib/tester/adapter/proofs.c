@@ -74,15 +74,18 @@ static bool note_vote_keys(struct raft_adapter *adapter, const struct raft_progr
     const struct raft_message *meaning = &message->meaning;
     bool is_request = meaning->type == RAFT_MESSAGE_VOTE;
     bool may_be_pre = is_request;
+
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
         message->from == adapter->id) {
         may_be_pre = proofs->has_granted && proofs->granted_hash != message->unread_hash;
         proofs->has_granted = true;
         proofs->granted_hash = message->unread_hash;
     }
+
     if (!may_be_pre || message->unread_hash == 0 || proofs->vote_message != NULL) {
         return false;
     }
+
     proofs->vote_message = is_request ? "request_vote" : "the answer to request_vote";
     proofs->vote_unnamed = message->unnamed;
     memcpy(proofs->vote_keys, message->unread_keys, sizeof proofs->vote_keys);
@@ -96,13 +99,16 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
     struct raft_adapter_proofs *proofs = adapter->proofs;
     uint32_t *found = proofs->found;
     enum raft_message_type type = message->meaning.type;
+
     /* An empty list does not show that entries can be read. */
     proofs->has_entries |= type == RAFT_MESSAGE_APPEND && message->meaning.append.count > 0;
     uint32_t unread_entries =
         proofs->has_entries ? 0 : (message->missing | proofs->unread) & BIT(ENTRIES);
+
     if (type == 0 || type > RAFT_MESSAGE_APPEND_REPLY) {
         return;
     }
+
     bool has_new_vote_keys = note_vote_keys(adapter, message);
     bool has_new_doubts =
         (message->has_partial_commands && !proofs->has_partial) ||
@@ -112,6 +118,7 @@ static void note_unread(struct raft_adapter *adapter, const struct raft_program_
         proofs->ignores_replies != raft_facts_ignores_replies(adapter->names);
     bool has_new_fields = (~message->missing & ~found[type]) != 0 ||
                           unread_entries != (proofs->unread & BIT(ENTRIES));
+
     if (has_new_vote_keys || has_new_doubts || has_new_fields) {
         found[type] |= ~message->missing;
         proofs->unread = unread_entries;
@@ -138,6 +145,7 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
     if (message->dest[0] == 'c' || message->src[0] == 'c') {
         return; /* from or to a client */
     }
+
     struct kept_message *kept = &proofs->ring[proofs->count++ % RING];
     const char *text = line.data;
     bool is_long = line.bytes > HEAD_BYTES + TAIL_BYTES;
@@ -147,11 +155,14 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
                                   .reply_to = message->reply_to,
                                   .term = message->meaning.term,
                                   .type = message->meaning.type};
+
     kept->is_granted = kept->type == RAFT_MESSAGE_VOTE_REPLY && message->meaning.vote_reply.granted;
     adapter->has_snapshot |= kept->type == RAFT_MESSAGE_SNAPSHOT;
+
     (void)snprintf(kept->text, sizeof kept->text, "%.*s%s%.*s",
                    is_long ? HEAD_BYTES : (int)line.bytes, text, is_long ? " ... " : "",
                    is_long ? TAIL_BYTES : 0, is_long ? text + line.bytes - TAIL_BYTES : "");
+
     note_unread(adapter, message);
 }
 
@@ -186,9 +197,11 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
             LOG | BIT(LAST_LOG_INDEX) | BIT(LAST_LOG_TERM) | BIT(VOTE_GRANTED) | BIT(LEADER_COMMIT),
         [RAFT_LIVE_MONOTONE] = LOG | BIT(LEADER_COMMIT),
         [RAFT_LIVE_PROMISES] = LOG | BIT(LAST_LOG_INDEX) | BIT(VOTE_GRANTED)};
+
     if (adapter->proofs == NULL) {
         return false;
     }
+
     uint32_t lacked = needs[check] & adapter->proofs->unread;
     if (check == RAFT_LIVE_MONOTONE && raft_facts_went_back(adapter->facts) != NULL) {
         (void)snprintf(why, why_bytes, "%s", raft_facts_went_back(adapter->facts));
@@ -234,6 +247,7 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
     } else {
         return false;
     }
+
     return true;
 }
 
@@ -261,6 +275,7 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
 {
     uint64_t first = proofs->count > RING ? proofs->count - RING : 0;
     uint64_t at = UINT64_MAX; /* of the request; if none is found, the second loop does not run */
+
     for (uint64_t i = first; i < proofs->count && proof.from != 0 && proof.id >= 0; i++) {
         const struct kept_message *kept = &proofs->ring[i % RING];
         if (is_request_of(kept, proof) &&
@@ -268,13 +283,16 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
             at = i;
         }
     }
+
     for (uint64_t i = at, answers = 0; i < proofs->count && answers < ANSWERS_MAX; i++) {
         const struct kept_message *kept = &proofs->ring[i % RING];
         bool is_answer = kept->to == proof.from && kept->reply_to == proof.id;
+
         if (answers > 0 && is_request_of(kept, proof) &&
             strcmp(kept->text, proofs->ring[at % RING].text) != 0) {
             return; /* The id is used again. */
         }
+
         is_shown[i % RING] |= i == at || is_answer;
         if (is_answer) {
             answers++;
@@ -293,15 +311,18 @@ static void mark_votes_or_acks(const struct raft_adapter *adapter,
     bool is_election = rule == RAFT_PROGRAM_RULE_MAJORITY || rule == RAFT_PROGRAM_RULE_ONE_LEADER;
     uint64_t followers = 0; /* those whose newest reply is marked */
     uint32_t count = 0;
+
     for (uint64_t i = proofs->count; i > 0 && i + RING > proofs->count; i--) {
         const struct kept_message *kept = &proofs->ring[(i - 1) % RING];
         bool is_own = kept->from == adapter->id;
         const struct raft_program_proof request = {adapter->id, is_own ? kept->id : kept->reply_to};
         uint64_t bit = UINT64_C(1) << kept->from % 64;
+
         bool is_vote =
             is_election && kept->type == (is_own ? RAFT_MESSAGE_VOTE : RAFT_MESSAGE_VOTE_REPLY);
         bool is_ack = rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY && (followers & bit) == 0 &&
                       kept->type == RAFT_MESSAGE_APPEND_REPLY && !is_own;
+
         if ((is_vote || is_ack) && kept->term == verdict->term && count++ < COUNTED_MAX) {
             followers |= bit;
             is_shown[(i - 1) % RING] = true;
@@ -323,6 +344,7 @@ static bool is_copy(const struct raft_adapter_proofs *proofs, uint64_t place)
             return true;
         }
     }
+
     return false;
 }
 
@@ -339,6 +361,7 @@ static uint32_t find_clues(const struct raft_adapter *adapter,
     uint64_t old = 0;
     uint32_t clues = (adapter->has_restarted ? RAFT_CLUE_RESTART : 0U) |
                      (adapter->has_snapshot ? RAFT_CLUE_SNAPSHOT : 0U);
+
     for (uint64_t i = proofs->count > RING ? proofs->count - RING : 0; i < proofs->count; i++) {
         const struct kept_message *kept = &proofs->ring[i % RING];
         bool is_older = kept->term != 0 && kept->term < verdict->term;
@@ -361,14 +384,17 @@ static uint32_t find_clues(const struct raft_adapter *adapter,
             }
         }
     }
+
     if (verdict->rule == RAFT_PROGRAM_RULE_LOG_KEPT && verdict->proofs[2].from != 0 &&
         verdict->proofs[2].id >= 0 && (clues & RAFT_CLUE_SNAPSHOT_IN_PROOF) == 0) {
         clues |= RAFT_CLUE_LATE_APPEND;
     }
+
     if (old != 0 && (is_election || verdict->rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY)) {
         is_shown[old % RING] = true;
         clues |= RAFT_CLUE_OLD_REPLY;
     }
+
     return clues;
 }
 
@@ -376,6 +402,7 @@ static uint32_t find_clues(const struct raft_adapter *adapter,
 static void quote(const char *line, char *text, size_t bytes)
 {
     raft_text_escape((struct raft_span){line, strcspn(line, "\r\n")}, text, bytes);
+
     const char *from = text;
     while (*from != '\0') {
         if (from[0] == '\\' && from[1] == '\\') {
@@ -407,21 +434,25 @@ void raft_adapter_add_exchange(const struct raft_adapter *adapter, raft_id peer,
     bool is_newest[RING] = {false};
     uint32_t answers = 0;
     uint32_t count = 0;
+
     for (uint64_t i = proofs->count; i > 0 && i + RING > proofs->count; i--) {
         const struct kept_message *kept = &proofs->ring[(i - 1) % RING];
         if (kept->from != peer && kept->to != peer) {
             continue;
         }
+
         is_newest[(i - 1) % RING] = count++ < 2 * EXCHANGES;
         if (kept->from == peer && kept->reply_to >= 0) {
             mark_proof(proofs, (struct raft_program_proof){adapter->id, kept->reply_to}, kept->term,
                        is_answered);
             answers++;
         }
+
         if (answers == EXCHANGES || (answers == 0 && count == UNANSWERED_MAX)) {
             break;
         }
     }
+
     add_shown(proofs, answers == EXCHANGES ? is_answered : is_newest, messages);
 }
 
@@ -436,10 +467,13 @@ static uint32_t add_messages(const struct raft_adapter *adapter, struct raft_jso
     for (size_t i = 0; i < sizeof verdict->proofs / sizeof verdict->proofs[0]; i++) {
         mark_proof(proofs, verdict->proofs[i], verdict->term, is_shown);
     }
+
     uint32_t clues = find_clues(adapter, verdict, is_shown);
+
     if (proofs->count > 0) {
         is_shown[(proofs->count - 1) % RING] = true;
     }
+
     add_shown(proofs, is_shown, messages);
     return clues;
 }
@@ -453,14 +487,17 @@ struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
     raft_json_add_string(note, "rule", raft_adapter_rule(verdict->rule)->rule);
     raft_json_add_id(note, "node", 'n', node);
     raft_json_add_count(note, "cluster_time_ms", adapter->now / 1000);
+
     struct raft_json *messages = raft_json_add_array(note, "messages");
     if (other != NULL) {
         raft_json_add_string(messages, NULL, other);
     }
+
     char causes[512] = "";
     raft_adapter_causes(verdict->rule, add_messages(adapter, messages, verdict), causes,
                         sizeof causes);
     raft_json_add_string(note, "causes", causes);
+
     return note;
 }
 
@@ -482,19 +519,23 @@ void raft_adapter_tell_entries(struct raft_adapter *adapter,
         const struct raft_entry *entry = &append->entries[i];
         char note[RAFT_ADAPTER_NOTE_BYTES];
         char data[ENTRY_BYTES];
+
         uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, entry->index), entry->term);
         hash = raft_hash_words(hash, entry->data, entry->bytes);
         if (proofs->entry_hashes[entry->index % HASHES] == hash) {
             continue;
         }
+
         proofs->entry_hashes[entry->index % HASHES] = hash;
         int used =
             snprintf(note, sizeof note, "%" PRIu64 " %" PRIu64 " ", entry->index, entry->term);
         raft_adapter_newest(adapter, note + used, sizeof note - (size_t)used);
+
         if (strlen(note + used) > HEAD_BYTES + TAIL_BYTES) {
             raft_text_escape((struct raft_span){entry->data, entry->bytes}, data, sizeof data);
             raft_text_append(note, sizeof note, " (entry %" PRIu64 ": %s)", entry->index, data);
         }
+
         adapter->host->entry(adapter, hash, note);
     }
 }

@@ -100,8 +100,10 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
         memcpy(request->client, wanted->client, sizeof request->client);
         request->seq = wanted->seq;
     }
+
     request->address = *from;
     request->packet_id = packet->id;
+
     if (is_duplicate && request->is_answered) {
         finish(adapter, request, request->status,
                (struct raft_span){request->result, request->result_bytes});
@@ -120,6 +122,7 @@ void raft_adapter_submit(struct raft_node *node, const struct raft_session_name 
 {
     struct raft_adapter *adapter = (struct raft_adapter *)node;
     (void)name; /* Programs have no sessions. */
+
     struct adapter_request *request = make_request(adapter);
     request->done = done;
     request->context = context;
@@ -136,6 +139,7 @@ static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
             return request;
         }
     }
+
     return NULL;
 }
 
@@ -147,13 +151,16 @@ static void reserve_ids(struct raft_adapter *adapter)
     char path[PATH_MAX + 16];
     char text[200];
     uint64_t used = 0;
+
     raft_text_format(path, sizeof path, "%s.ids", adapter->folder);
     raft_file_read(path, text, sizeof text);
+
     bool is_first_time = adapter->requests->reserved == 0;
     if (is_first_time && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
         (int64_t)used > adapter->request_id) {
         adapter->request_id = (int64_t)used;
     }
+
     adapter->requests->reserved = adapter->request_id + RESERVED_IDS;
     raft_text_format(text, sizeof text, "%lld", (long long)adapter->requests->reserved);
     if (!raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
@@ -170,12 +177,16 @@ static struct adapter_request *make_request(struct raft_adapter *adapter)
 {
     struct adapter_request *request =
         &adapter->requests->list[adapter->requests->next++ % REQUESTS_MAX];
+
+    /* The table is full, and the program may still run the command of the oldest request. */
     if (request->id != 0 && !request->is_answered) {
         finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
     }
+
     if (adapter->folder != NULL && adapter->request_id >= adapter->requests->reserved) {
         reserve_ids(adapter);
     }
+
     free(request->result);
     *request = (struct adapter_request){.id = ++adapter->request_id, .begun = raft_clock_ms()};
     return request;
@@ -191,8 +202,10 @@ static bool read_integer(struct raft_span text, int64_t *value)
     if (text.bytes == 0 || text.bytes >= sizeof digits) {
         return false;
     }
+
     memcpy(digits, text.data, text.bytes);
     *value = strtoll(digits, NULL, 10);
+
     (void)snprintf(again, sizeof again, "%lld", (long long)*value);
     return strcmp(digits, again) == 0;
 }
@@ -218,6 +231,7 @@ static bool is_sendable(struct raft_span text)
             return false;
         }
     }
+
     return true;
 }
 
@@ -228,10 +242,12 @@ static uint16_t find_idle_sender(const struct raft_adapter_requests *requests,
 {
     bool is_busy[REQUESTS_MAX] = {false};
     uint16_t sender = 0;
+
     for (uint32_t i = 0; i < REQUESTS_MAX && i < requests->next; i++) {
         const struct adapter_request *other = &requests->list[i];
         is_busy[other->sender] |= other != request && other->id != 0 && !other->is_answered;
     }
+
     while (is_busy[sender]) {
         sender++;
     }
@@ -243,10 +259,12 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
 {
     struct raft_kv_command command;
     char refusal[128] = {RAFT_KV_BAD}; /* The text follows the status byte of the app. */
+
     if (!raft_kv_decode(encoded, &command) || command.op == RAFT_KV_DEL) {
         finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, 1});
         return;
     }
+
     const char *bad = NULL;
     if (!is_sendable(command.key)) {
         bad = "key";
@@ -263,6 +281,7 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
         finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, strlen(refusal)});
         return;
     }
+
     struct raft_json *body = raft_json_object();
     raft_json_add_string(body, "type", types[command.op]);
     if (command.op == RAFT_KV_PUT) {
@@ -271,9 +290,11 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
         add_value(body, "from", command.expected);
         add_value(body, "to", command.value);
     }
+
     add_value(body, "key", command.key);
     request->op = (uint8_t)command.op;
     raft_json_add_integer(body, "msg_id", request->id);
+
     request->sender = find_idle_sender(adapter->requests, request);
     if (!raft_adapter_send(adapter, request->sender, &body)) {
         finish(adapter, request, RAFT_REPLY_BUSY, (struct raft_span){0});
@@ -290,12 +311,15 @@ static char *read_value(const struct raft_json *body)
     if (kind == RAFT_JSON_NONE || kind == RAFT_JSON_NULL) {
         return NULL;
     }
+
     const char *text = raft_json_string(body, "value", NULL);
     char *json = text != NULL ? strdup(text) : raft_json_text(value);
+
     char *dot = kind == RAFT_JSON_NUMBER ? strchr(json, '.') : NULL;
     if (dot != NULL && strcmp(dot, ".0") == 0) { /* Some libraries read each number as a double. */
         *dot = '\0';
     }
+
     return json;
 }
 
@@ -310,6 +334,7 @@ static const char *find_other_value(const struct raft_json *body)
             return name;
         }
     }
+
     return NULL;
 }
 
@@ -321,6 +346,7 @@ static void finish_success(struct raft_adapter *adapter, struct adapter_request 
     char *result = raft_malloc(bytes + 2);
     result[0] = request->op == RAFT_KV_GET && value == NULL ? RAFT_KV_NOT_FOUND : RAFT_KV_OK;
     (void)snprintf(result + 1, bytes + 1, "%s", value != NULL ? value : "");
+
     finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){result, bytes + 1});
     free(result);
     free(value);
@@ -336,6 +362,7 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
     char what[80];
     char result[256] = {RAFT_KV_BAD};
     enum raft_reply_status status = RAFT_REPLY_OK;
+
     if (code >= 0) {
         (void)snprintf(what, sizeof what, "error %lld", (long long)code);
     } else if (is_error && raft_json_string(body, "code", NULL) != NULL) {
@@ -350,6 +377,7 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
         (void)snprintf(what, sizeof what, "\"%.40s\", not %s_ok or error", type,
                        types[request->op]);
     }
+
     switch (code) {
     case CODE_NO_KEY:
         result[0] = RAFT_KV_NOT_FOUND;
@@ -373,12 +401,14 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
     default:
         status = RAFT_REPLY_UNKNOWN;
     }
+
     if (status == RAFT_REPLY_OK) { /* The text follows the status byte of the app. */
         (void)snprintf(result + 1, sizeof result - 1, "%s", text);
     } else {
         (void)snprintf(result, sizeof result, "n%u answered %s with %s%s%s", adapter->id,
                        types[request->op], what, text[0] != 0 ? ": " : "", text);
     }
+
     finish(adapter, request, status, (struct raft_span){result, strlen(result)});
 }
 
@@ -392,6 +422,7 @@ static bool check_stray(struct raft_adapter *adapter, const struct raft_program_
     if (has_own_id || !raft_program_matches("write_ok read_ok cas_ok error", message->type)) {
         return false;
     }
+
     (void)snprintf(requests->stray, sizeof requests->stray,
                    message->reply_to < 0 ? "%.20s without a number in in_reply_to"
                                          : "%.20s with in_reply_to %lld",
@@ -404,12 +435,14 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
     bool is_stray = check_stray(adapter, message);
+
     for (uint32_t i = 0; i < REQUESTS_MAX && i < adapter->requests->next; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
         request->has_stray |= is_stray;
         if (request->id == 0 || request->id != message->reply_to || request->is_answered) {
             continue;
         }
+
         char success[16];
         (void)snprintf(success, sizeof success, "%s_ok", types[request->op]);
         if (strcmp(message->type, success) == 0 &&
@@ -427,6 +460,7 @@ static void store_answer(struct adapter_request *request, enum raft_reply_status
 {
     request->is_answered = true;
     request->status = status;
+
     if (result.bytes > 0 && request->result != result.data) {
         free(request->result);
         request->result = raft_malloc(result.bytes);
@@ -442,13 +476,16 @@ static void finish(struct raft_adapter *adapter, struct adapter_request *request
 {
     struct raft_node_status now;
     raft_node_status(&adapter->base, &now);
+
     store_answer(request, status, result);
+
     if (request->done != NULL) {
         raft_node_done done = request->done;
         request->done = NULL;
         done(request->context, status, 0, result);
         return;
     }
+
     /* The index of a command's entry is unknown (0). A hello (seq 0) needs any index above 0. */
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REPLY,
@@ -460,6 +497,7 @@ static void finish(struct raft_adapter *adapter, struct adapter_request *request
                   .result = result}};
     memcpy(packet.reply.client, request->client, sizeof packet.reply.client);
     raft_comms_send(adapter->comms, &packet, &request->address);
+
     if (status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN) {
         request->id = 0; /* The same command may come again. */
     }
@@ -486,11 +524,13 @@ void raft_adapter_requests_end(struct raft_adapter *adapter)
 {
     char text[64];
     (void)snprintf(text, sizeof text, "n%u ended before it answered", adapter->id);
+
     for (uint32_t i = 0; i < REQUESTS_MAX && i < adapter->requests->next; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
         if (request->id != 0 && !request->is_answered) {
             finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
         }
+
         free(request->result);
         *request = (struct adapter_request){.id = 0};
     }

@@ -25,6 +25,7 @@ static void note_offered(struct raft_adapter *adapter, raft_term term, raft_inde
     if (term >= status.core.term && index > MAX(status.core.commit, adapter->snapshot)) {
         adapter->offered = index;
     }
+
     adapter->snapshot = MAX(adapter->snapshot, index);
 }
 
@@ -33,6 +34,7 @@ void raft_adapter_count_snapshots(struct raft_adapter *adapter,
 {
     const struct raft_message *meaning = &message->meaning;
     bool is_sent = message->from == adapter->id;
+
     if (message->to == 0) {
         int64_t index = raft_program_read_number(raft_json_get(message->json, "body"), "index");
         if (strcmp(message->type, "snapshot_taken") == 0 && index > 0) {
@@ -45,6 +47,7 @@ void raft_adapter_count_snapshots(struct raft_adapter *adapter,
         if (adapter->snapshot == 0 && adapter->has_restarted && adapter->folder != NULL) {
             adapter->snapshot = meaning->snapshot.index;
         }
+
         note_taken(adapter, meaning->snapshot.index);
     } else if (meaning->type == RAFT_MESSAGE_APPEND_REPLY && is_sent && meaning->append_reply.ok &&
                adapter->offered != 0 && meaning->append_reply.index > adapter->offered) {
