@@ -24,12 +24,15 @@ static bool is_reply_to(const struct raft_etcd_message *message,
         return request->type == RAFT_MESSAGE_VOTE && request->term == meaning->term &&
                !meaning->vote_reply.pre;
     }
+
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY || request->type != RAFT_MESSAGE_APPEND) {
         return false;
     }
+
     if (!reply->ok && reply->index == 0) {
         return request->term < meaning->term;
     }
+
     bool is_request_heartbeat = request->missing != 0; /* It lacks the previous entry. */
     return request->term == meaning->term && message->is_heartbeat == is_request_heartbeat &&
            reply->index == (reply->ok ? request->last.index : request->prev.index);
@@ -43,6 +46,7 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
     uint64_t count = peer != NULL ? peer->received.count : 0;
     struct raft_program_request *found = NULL;
     bool has_index = message->common.meaning.append_reply.index != 0;
+
     for (uint64_t i = 1; i <= count && i <= RAFT_PROGRAM_REQUESTS; i++) {
         struct raft_program_request *request =
             &peer->received.list[(count - i) % RAFT_PROGRAM_REQUESTS];
@@ -51,6 +55,7 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
             found = request;
         }
     }
+
     if (found != NULL) {
         found->is_answered = true;
         message->common.reply_to = found->id;
@@ -67,10 +72,12 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     if (agrees || (is_known && !is_sure)) {
         return agrees;
     }
+
     facts->known |= role_and_term;
     if (term > facts->term) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_VOTE;
     }
+
     /* Reports the start or the win of an election; 0 votes = we have not seen a majority. */
     if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* We may see no vote request. */
         NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
@@ -80,10 +87,12 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
         uint32_t voters = facts->options.config.count;
         NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
     }
+
     bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* no new term */
     if (is_pre_vote && facts->role == RAFT_ROLE_LEADER) {
         raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     }
+
     raft_facts_raise_term(facts, term, role);
     facts->asks_pre_votes = is_pre_vote;
     raft_facts_set_role(facts, role);
@@ -112,6 +121,7 @@ static bool handle_sent_append(struct raft_facts *facts, const struct raft_etcd_
         facts->rules.explained = MAX(facts->rules.explained, meaning->append.commit);
         return false;
     }
+
     /* A message that is read after the node has stepped down does not make it leader again. */
     return meaning->term == facts->rules.led_term && facts->role != RAFT_ROLE_LEADER;
 }
@@ -124,9 +134,11 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
     const struct raft_message *meaning = &message->common.meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
     bool lacks_request = message->common.reply_to < 0;
+
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         return is_sent && handle_sent_append(facts, message);
     }
+
     if (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre && is_sent) {
         /* A pre-vote request names the next term, and shows that its sender does not lead. It may
          * be read late, so only a probe makes the node a candidate. */
@@ -136,19 +148,23 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
             (void)raft_etcd_follow(facts, RAFT_ROLE_FOLLOWER, meaning->term - 1, true);
         }
     }
+
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         return meaning->vote.pre;
     }
+
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
         bool is_vote_with_request = meaning->type == RAFT_MESSAGE_VOTE_REPLY && !lacks_request;
         return !is_vote_with_request;
     }
+
     if (is_sent) { /* An acknowledgement without a request follows a snapshot (not decoded). */
         if (lacks_request && reply->ok && reply->index > facts->commit) {
             facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
         }
         return lacks_request;
     }
+
     /* The node has received a reply to an append. Only a refusal with a request is passed on. */
     peer->heard = facts->now;
     if (reply->ok && meaning->term == facts->term) { /* It counts also without its request. */
@@ -158,6 +174,7 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
         facts->rules.has_acks = true;
         raft_rules_acknowledged(facts);
     }
+
     return reply->ok || lacks_request;
 }
 
@@ -167,8 +184,10 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     struct raft_program_message *common = &message->common;
     bool is_sent = common->from == facts->options.self;
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? common->to : common->from);
+
     facts->now = now;
     facts->rules.is_exact = true; /* The protocol is known, so the rules can be stricter. */
+
     if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {

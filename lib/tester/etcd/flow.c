@@ -56,6 +56,7 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
         flow->last = message;
         flow->emit(flow->context, bytes, message.sender != 0 ? &message : NULL, buffer);
     }
+
     raft_program_message_finish(&message.common);
 }
 
@@ -69,9 +70,11 @@ static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
     size_t bytes = (size_t)snprintf((char *)head, sizeof head, "%zx\r\n%s",
                                     strlen(form) + 8 + buffer.bytes, form);
     raft_bytes_put(head + bytes, buffer.bytes, 8);
+
     raft_http_text_add(&chunk, head, bytes + 8);
     raft_http_text_add(&chunk, buffer.data, buffer.bytes);
     raft_http_text_add(&chunk, "\r\n", 2);
+
     emit_message(flow, (struct raft_span){chunk.data, chunk.bytes},
                  (struct raft_span){chunk.data + bytes + 8, buffer.bytes});
     free(chunk.data);
@@ -99,11 +102,13 @@ static void expand_short_append(const struct raft_etcd_flow *flow, struct raft_r
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         add_field(buffer, (uint8_t)(KEY_STEP * (i + 1)), fields[i]);
     }
+
     for (uint64_t count = raft_reader_number(reader, 8); count > 0 && !reader->bad; count--) {
         struct raft_span entry = raft_reader_span(reader, raft_reader_number(reader, 8));
         add_field(buffer, KEY_ENTRY, entry.bytes);
         raft_http_text_add(buffer, entry.data, entry.bytes);
     }
+
     add_field(buffer, KEY_COMMIT, raft_reader_number(reader, 8));
 }
 
@@ -113,6 +118,7 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
     struct raft_http_text expanded = {0};
     uint64_t form = flow->has_appends ? raft_reader_number(&reader, 1) : LONG_APPEND;
     struct raft_span buffer = none;
+
     if (form == ALIVE) { /* The frame is one zero byte: emits it as a chunk. */
         flow->emit(flow->context, (struct raft_span){"1\r\n\0\r\n", 6}, NULL, none);
     } else if (form == LONG_APPEND) {
@@ -121,9 +127,11 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
         expand_short_append(flow, &reader, &expanded);
         buffer = (struct raft_span){expanded.data, expanded.bytes};
     }
+
     if (form != ALIVE && !reader.bad) {
         emit_chunk(flow, buffer); /* An unknown form leaves it empty, which is no message. */
     }
+
     free(expanded.data);
     return reader.bad ? 0 : bytes - reader.left;
 }
@@ -136,10 +144,12 @@ static void take_all(struct raft_etcd_flow *flow, struct raft_http_text *text,
     for (size_t taken = 1; taken > 0 && at < text->bytes && !flow->is_plain; at += taken) {
         taken = take(flow, text->data + at, text->bytes - at);
     }
+
     if (at > 0) {
         text->bytes -= at;
         memmove(text->data, text->data + at, text->bytes + 1);
     }
+
     if (text->bytes > RAFT_ETCD_BYTES_MAX && !flow->is_plain) {
         (void)stop_decoding(flow, TOO_LONG);
     }
@@ -153,9 +163,11 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
     if (digits > 8 || (bytes >= line && (digits == 0 || memcmp(data + digits, "\r\n", 2) != 0))) {
         return stop_decoding(flow, NOT_UNDERSTOOD);
     }
+
     if (bytes < line + size + 2) {
         return 0;
     }
+
     flow->is_chunked = size > 0; /* An empty chunk ends the body. */
     if (flow->is_stream && size > 0) {
         raft_http_text_add(&flow->frames, data + line, size);
@@ -163,6 +175,7 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
         take_all(flow, &flow->frames, take_frame);
         flow->emit(flow->context, (struct raft_span){data, line + size + 2}, NULL, none);
     }
+
     return line + size + 2;
 }
 
@@ -182,15 +195,19 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
     if (flow->is_chunked) {
         return take_chunk(flow, data, bytes);
     }
+
     const char *end = FIND("\r\n\r\n");
     if (data[0] < 'A' || data[0] > 'Z' || (end == NULL && head < bytes)) {
         return stop_decoding(flow, data[0] == TLS_HANDSHAKE ? "its peers use TLS"
                                                             : "its peers do not use HTTP/1.1");
     }
+
     if (end == NULL) {
         return 0;
     }
+
     head = (size_t)(end - data) + 4;
+
     const char *length = FIND("\nContent-Length: ");
     const char *digits = length != NULL ? length + strlen("\nContent-Length: ") : NULL;
     if (digits != NULL && (*digits < '0' || *digits > '9')) {
@@ -198,27 +215,33 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
         return stop_decoding(flow, NOT_UNDERSTOOD);
     }
     size_t body = digits != NULL ? strtoul(digits, NULL, 10) : 0;
+
     bool is_post = FIND("POST /raft HTTP/") == data;
     bool has_appends = starts_with(flow->request, "GET /raft/stream/msgapp/");
     bool is_stream = FIND("HTTP/1.1 200 ") == data &&
                      (has_appends || starts_with(flow->request, "GET /raft/stream/message/"));
+
     if ((is_post || is_stream) && FIND("\nX-Server-Version: 3.4.") == NULL &&
         FIND("\nX-Server-Version: 3.5.") == NULL && FIND("\nX-Server-Version: 3.6.") == NULL) {
         return stop_decoding(flow, "the version is not 3.4, 3.5 or 3.6");
     }
+
     flow->is_plain = FIND("HTTP/") == data && !is_stream; /* any other response */
     if (flow->is_plain || body > bytes - head) {
         return 0;
     }
+
     flow->is_chunked = FIND("\nTransfer-Encoding: chunked") != NULL;
     flow->is_stream = is_stream;
     flow->has_appends = has_appends;
+
     const struct raft_span whole = {data, head + body};
     if (!is_post) {
         flow->emit(flow->context, whole, NULL, none);
     } else {
         emit_message(flow, whole, (struct raft_span){data + head, body});
     }
+
     return flow->is_plain ? 0 : whole.bytes;
 }
 
@@ -227,10 +250,12 @@ void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes)
     raft_http_text_add(&flow->input, bytes.data, bytes.bytes);
     take_all(flow, &flow->input, take_http);
     take_all(flow, &flow->frames, take_frame);
+
     if (flow->is_plain && !flow->is_broken && flow->input.bytes > 0) {
         flow->emit(flow->context, (struct raft_span){flow->input.data, flow->input.bytes}, NULL,
                    none);
     }
+
     if (flow->is_plain) {
         flow->input.bytes = 0;
     }

@@ -40,6 +40,7 @@ static uint64_t read_varint(struct raft_reader *reader)
         raft_reader_require(reader, shift < 63 || byte <= 1);
         value |= (uint64_t)(byte & 127) << shift;
     }
+
     return value;
 }
 
@@ -53,6 +54,7 @@ static struct raft_span read_field(struct raft_reader *reader, uint64_t *fields,
     uint64_t number = key / 8;
     bool is_string = key % 8 == 2;
     fields[number < FIELDS ? number : 0] = value; /* fields[0] is never read. */
+
     raft_reader_require(reader, key % 8 == 0 || is_string);
     const uint8_t *data = is_string ? raft_reader_take(reader, value) : NULL;
     return (struct raft_span){number == wanted ? data : NULL, (size_t)value};
@@ -70,6 +72,7 @@ static bool read_entry(struct raft_span bytes, struct raft_entry *entry, bool *c
             *entry = (struct raft_entry){.data = data.data, .bytes = (uint32_t)data.bytes};
         }
     }
+
     entry->index = fields[ENTRY_INDEX];
     entry->term = fields[ENTRY_TERM];
     entry->type = entry->bytes > 0 ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_NOOP;
@@ -98,6 +101,7 @@ static void fill_raft_message(struct raft_program_message *common, const uint64_
     } else if (meaning->type == RAFT_MESSAGE_READ_REPLY) {
         meaning->read_reply.index = fields[INDEX];
     }
+
     common->missing = fields[TYPE] == HEARTBEAT ? RAFT_PROGRAM_BIT(PREV_LOG_INDEX) : 0;
 }
 
@@ -108,6 +112,7 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
     uint64_t fields[FIELDS] = {0};
     size_t room = 0;
     uint32_t count = 0;
+
     *message = (struct raft_etcd_message){.common = {.id = -1, .reply_to = -1}}; /* -1 = none */
     while (reader.left > 0 && !reader.bad) {
         struct raft_span entry = read_field(&reader, fields, ENTRIES);
@@ -118,17 +123,21 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
                          !read_entry(entry, &common->entries[count++], &message->changes_members);
         }
     }
+
     uint64_t type = fields[TYPE] < TYPES ? fields[TYPE] : 0;
     for (uint32_t i = 0; i < count && types[type].type == RAFT_MESSAGE_APPEND; i++) {
         raft_reader_require(&reader, common->entries[i].index == fields[INDEX] + i + 1);
     }
+
     common->meaning = (struct raft_message){.type = types[type].type, .term = fields[TERM]};
     fill_raft_message(common, fields, count);
     (void)snprintf(common->type, sizeof common->type, "%s",
                    types[type].name != NULL ? types[type].name : "");
+
     message->sender = fields[FROM];
     message->receiver = fields[TO];
     message->is_heartbeat = type == HEARTBEAT || type == HEARTBEAT_REPLY;
+
     /* Terms and indexes stay below 2^62, so that sums of them fit into int64_t. */
     return !reader.bad && (types[type].type != 0 || types[type].name != NULL) &&
            (fields[TERM] | fields[LOG_TERM] | fields[INDEX] | fields[COMMIT]) >> 62 == 0;
