@@ -17,6 +17,7 @@ const struct raft_traffic_claim *raft_traffic_find_claim(const struct raft_traff
             return &record->claims[i];
         }
     }
+
     return NULL;
 }
 
@@ -36,6 +37,7 @@ struct raft_traffic_claim *raft_traffic_add_claim(struct raft_traffic_record *re
     } else if (record->claims_count == RAFT_TRAFFIC_CLAIMS_MAX) {
         raft_traffic_drop_claim(record, 0);
     }
+
     struct raft_traffic_claim *claim = &record->claims[record->claims_count++];
     *claim = (struct raft_traffic_claim){.term = term};
     return claim;
@@ -52,6 +54,7 @@ static bool share_a_port(const struct raft_traffic_ports *one,
             }
         }
     }
+
     return false;
 }
 
@@ -61,10 +64,12 @@ bool raft_traffic_prove(const struct raft_traffic_claim *one,
     char names[64] = "";
     bool have_campaigned = one->has_campaigned && other->has_campaigned;
     bool name_one_leader = one->leader[0] != 0 && strcmp(one->leader, other->leader) == 0;
+
     raft_traffic_compare_marks(&one->marks, &other->marks, names, sizeof names);
     if (one->has_free_port && other->has_free_port && !share_a_port(&one->ports, &other->ports)) {
         raft_text_append(names, sizeof names, ",port");
     }
+
     if (names[0] != 0) {
         raft_traffic_doubt_groups(names, doubt, doubt_bytes);
     } else if (one->is_vague || other->is_vague) {
@@ -75,6 +80,7 @@ bool raft_traffic_prove(const struct raft_traffic_claim *one,
     } else {
         return true;
     }
+
     return false;
 }
 
@@ -85,15 +91,18 @@ static void write_claim(const struct raft_traffic_claim *claim, struct raft_json
     char term[24];
     raft_text_format(term, sizeof term, "%llu", (unsigned long long)claim->term);
     struct raft_json *json = raft_json_add_object(claims, term);
+
     raft_json_add_count(json, "term", claim->term);
     raft_json_add_bool(json, "campaigned", claim->has_campaigned);
     raft_json_add_bool(json, "vague", claim->is_vague);
     raft_json_add_string(json, "leader", claim->leader);
     raft_json_add_string(json, "line", claim->line);
     raft_json_add(json, "unread", raft_traffic_write_marks(&claim->marks));
+
     if (!claim->has_free_port) {
         return;
     }
+
     struct raft_json *ports = raft_json_add_object(json, "ports");
     for (uint32_t i = 0; i < claim->ports.count; i++) {
         const struct raft_traffic_port *port = &claim->ports.list[i];
@@ -119,22 +128,27 @@ struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *re
     struct raft_json *claims = raft_json_add_object(json, "claims");
     struct raft_json *promise = raft_json_add_object(json, "promise");
     struct raft_json *commit = raft_json_add_object(json, "commit");
+
     raft_json_add_count(json, "node", record->node);
     raft_json_add_bool(json, "restarted", record->has_restarted);
     for (uint32_t i = 0; i < record->claims_count; i++) {
         write_claim(&record->claims[i], claims);
     }
+
     raft_json_add_count(promise, "term", record->promise.term);
     raft_json_add_count(promise, "vote", record->promise.vote);
     raft_json_add_string(promise, "line", record->promise.line);
+
     raft_json_add_count(commit, "term", record->commit.term);
     raft_json_add_count(commit, "index", record->commit.index);
     raft_json_add_bool(commit, "of_term", record->commit.is_of_term);
     raft_json_add_string(commit, "line", record->commit.line);
+
     raft_json_add_count(json, "had", record->had);
     write_sample(&record->votes, json, "vote_marks");
     write_sample(&record->appends, json, "append_marks");
     raft_json_add_string(json, "group_doubt", record->group_doubt);
+
     return json;
 }
 
@@ -153,12 +167,14 @@ static void read_claim(const struct raft_json *json, struct raft_traffic_record 
     struct raft_traffic_claim *claim = raft_traffic_add_claim(record, read_count(json, "term"));
     const struct raft_json *ports = raft_json_get(json, "ports");
     const char *node = NULL;
+
     claim->has_campaigned = raft_json_bool(json, "campaigned", false);
     claim->is_vague = raft_json_bool(json, "vague", true);
     claim->has_free_port = ports != NULL;
     read_text(json, "leader", claim->leader, sizeof claim->leader);
     read_text(json, "line", claim->line, sizeof claim->line);
     raft_traffic_read_marks(raft_json_get(json, "unread"), &claim->marks);
+
     for (size_t i = 0; i < RAFT_NODES_MAX && (node = raft_json_key(ports, i)) != NULL; i++) {
         claim->ports.list[claim->ports.count++] =
             (struct raft_traffic_port){.node = (raft_id)strtoul(node + 1, NULL, 10),
@@ -178,19 +194,24 @@ void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_
     const struct raft_json *promise = raft_json_get(json, "promise");
     const struct raft_json *commit = raft_json_get(json, "commit");
     const char *term = NULL;
+
     record->node = (raft_id)read_count(json, "node");
     record->has_restarted = raft_json_bool(json, "restarted", false);
+
     record->claims_count = 0;
     for (size_t i = 0; (term = raft_json_key(claims, i)) != NULL; i++) {
         read_claim(raft_json_get(claims, term), record);
     }
+
     record->promise.term = read_count(promise, "term");
     record->promise.vote = (raft_id)read_count(promise, "vote");
     read_text(promise, "line", record->promise.line, sizeof record->promise.line);
+
     record->commit.term = read_count(commit, "term");
     record->commit.index = read_count(commit, "index");
     record->commit.is_of_term = raft_json_bool(commit, "of_term", false);
     read_text(commit, "line", record->commit.line, sizeof record->commit.line);
+
     record->had = read_count(json, "had");
     read_sample(raft_json_get(json, "vote_marks"), &record->votes);
     read_sample(raft_json_get(json, "append_marks"), &record->appends);

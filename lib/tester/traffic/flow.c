@@ -25,6 +25,7 @@ struct raft_traffic_connection *raft_traffic_open(const struct raft_traffic_sink
         connection->flows[side].connection = connection;
         connection->flows[side].side = side;
     }
+
     return connection;
 }
 
@@ -37,6 +38,7 @@ static bool is_http1(const void *first)
             return true;
         }
     }
+
     return false;
 }
 
@@ -46,12 +48,16 @@ static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
     if (flow->read != NULL) {
         return flow->read(flow, bytes);
     }
+
     if (bytes.bytes < CHOICE_BYTES) {
         return 0;
     }
+
+    /* A record of TLS begins with the type "handshake" and a version 3.x. */
     if (memcmp(first, "\x16\x03", 2) == 0 && first[2] != 0) {
         return raft_traffic_stop(flow, "it is encrypted with TLS");
     }
+
     bool is_settings = flow->side == RAFT_TRAFFIC_ACCEPTOR && memcmp(first, "\0\0", 2) == 0 &&
                        memcmp(first + 3, "\4\0\0\0\0", 5) == 0; /* RFC 9113, 3.4 */
     if (is_settings || memcmp(first, "PRI * HT", CHOICE_BYTES) == 0) {
@@ -63,6 +69,7 @@ static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
     } else {
         flow->read = raft_traffic_read_values;
     }
+
     return flow->read(flow, bytes);
 }
 
@@ -84,12 +91,15 @@ void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_tra
 {
     struct raft_traffic_flow *flow = &connection->flows[side];
     struct raft_http_text *input = &flow->input;
+
     if (connection->is_stopped || bytes.bytes == 0) {
         return;
     }
+
     size_t kept = MIN(bytes.bytes, sizeof flow->first - flow->first_bytes);
     memcpy(flow->first + flow->first_bytes, bytes.data, kept);
     flow->first_bytes += kept;
+
     raft_http_text_add(input, bytes.data, bytes.bytes);
     size_t done = 0;
     while (done < input->bytes && !connection->is_stopped) {
@@ -99,13 +109,16 @@ void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_tra
         }
         done += used;
     }
+
     if (done > 0) {
         input->bytes -= done;
         memmove(input->data, input->data + done, input->bytes);
     }
+
     if (input->bytes > RAFT_TRAFFIC_BYTES_MAX) {
         raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
     }
+
     if (connection->is_stopped) {
         free_flows(connection);
     }
@@ -119,6 +132,7 @@ void raft_traffic_close(struct raft_traffic_connection **connection)
     if (flow->count == 0 && flow->input.bytes > 0 && !has_format) {
         raft_traffic_stop(flow, "its format is not known");
     }
+
     free_flows(*connection);
     free(*connection);
     *connection = NULL;
@@ -135,6 +149,7 @@ static void open_json_rpc(struct raft_traffic_value *value)
         raft_json_get(value->body, "id") == NULL) {
         return;
     }
+
     struct raft_json *id = raft_json_take(value->body, "id");
     if (value->part == RAFT_TRAFFIC_SINGLE) {
         char *text = raft_json_text(id);
@@ -143,6 +158,7 @@ static void open_json_rpc(struct raft_traffic_value *value)
         free(text);
     }
     raft_json_free(&id);
+
     struct raft_json *only = raft_json_count(params) == 1 ? raft_json_at(params, 0) : NULL;
     if (raft_json_kind(only) == RAFT_JSON_OBJECT) {
         struct raft_json *fields = raft_json_object();
@@ -174,6 +190,7 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
 {
     const struct raft_traffic_sink *sink = &flow->connection->sink;
     char method[RAFT_TRAFFIC_NAME_BYTES];
+
     flow->count++;
     value.side = flow->side;
     value.omits_zeros = flow->gob != NULL || flow->grpc != NULL;
@@ -190,6 +207,7 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
         flow->header = value.body;
         return;
     }
+
     open_strings(value.body);
     open_json_rpc(&value);
     sink->take(sink->context, &value);
@@ -212,6 +230,7 @@ size_t raft_traffic_stop(struct raft_traffic_flow *flow, const char *why)
         flow->connection->is_stopped = true;
         raft_traffic_skip(flow, why, (struct raft_span){flow->first, flow->first_bytes});
     }
+
     return 0;
 }
 
@@ -228,6 +247,7 @@ void raft_traffic_add_header(struct raft_json *to, struct raft_span name, struct
         "content* accept* useragent date server te grpc* sec* etag keepalive vary cachecontrol "
         "xpoweredby trace* auth* cookie *token* *secret* *key";
     char simple[RAFT_PROGRAM_TYPE_BYTES];
+
     raft_program_simplify(name.data, name.bytes, simple);
     if (!raft_program_matches(standard, simple) && raft_json_get(to, simple) == NULL &&
         raft_json_key(to, RAFT_PROGRAM_KEYS_MAX) == NULL) {

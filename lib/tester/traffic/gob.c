@@ -47,6 +47,7 @@ static uint64_t read_uint(struct raft_reader *reader)
     if (first < 0x80) {
         return first;
     }
+
     raft_reader_require(reader, first >= 0xf8); /* It is the negative count of bytes. */
     return raft_reader_number(reader, (unsigned)(0x100 - first));
 }
@@ -73,6 +74,7 @@ static const struct gob_type *find_type(const struct raft_traffic_gob *gob, int6
             return gob->types[i];
         }
     }
+
     return NULL;
 }
 
@@ -96,6 +98,7 @@ static int64_t read_named(struct raft_reader *reader, char name[NAME_BYTES])
             id = read_int(reader);
         }
     }
+
     return id;
 }
 
@@ -120,6 +123,7 @@ static void define_type(struct raft_traffic_gob *gob, int64_t negative_id)
             (void)read_int(reader); /* Each value of an array repeats its length. */
         }
     }
+
     raft_reader_require(reader, read_uint(reader) == 0 && gob->count < TYPES_MAX);
     if (!reader->bad && find_type(gob, type.id) == NULL) {
         gob->types[gob->count] = raft_malloc(sizeof type);
@@ -134,6 +138,7 @@ static void begin_message(struct raft_traffic_gob *gob)
     if (reader->bad) {
         return;
     }
+
     bool may_be_cut = reader->left <= sizeof(uint64_t);
     uint64_t length = read_uint(reader);
     if (reader->bad && may_be_cut) {
@@ -143,6 +148,7 @@ static void begin_message(struct raft_traffic_gob *gob)
     } else if (length > reader->left) {
         gob->needed = gob->available - reader->left + (size_t)length;
     }
+
     raft_reader_require(reader, gob->needed == 0);
 }
 
@@ -176,6 +182,7 @@ static void add_outer_value(struct raft_traffic_gob *gob, int64_t id, struct raf
     if (type == NULL || type->kind != STRUCT) {
         raft_reader_require(&gob->reader, read_uint(&gob->reader) == 0);
     }
+
     add_value(gob, id, to, key, depth + 1);
 }
 
@@ -186,11 +193,13 @@ static void add_interface(struct raft_traffic_gob *gob, struct raft_json *to, co
     if (raft_reader_span(reader, read_uint(reader)).bytes == 0) { /* Without a name it is nil. */
         return;
     }
+
     int64_t id = read_int(reader);
     for (; id < 0; id = read_int(reader)) {
         define_type(gob, id);
         begin_message(gob);
     }
+
     (void)read_uint(reader); /* the length of the value, or of its first part */
     add_outer_value(gob, id, to, key, depth);
 }
@@ -210,12 +219,14 @@ static void add_container(struct raft_traffic_gob *gob, const struct gob_type *t
     } else if (to != NULL) {
         inner = raft_json_add_array(to, key);
     }
+
     if (type->kind == STRUCT) {
         for (uint64_t i = 0; next_field(reader, &i, type->count);) {
             add_value(gob, type->fields[i - 1].type, inner, type->fields[i - 1].name, depth + 1);
         }
         return;
     }
+
     for (uint64_t left = read_uint(reader); left > 0 && !reader->bad; left--) {
         if (type->kind == MAP) {
             add_value(gob, type->key, NULL, NULL, depth + 1);
@@ -234,6 +245,7 @@ static void add_value(struct raft_traffic_gob *gob, int64_t id, struct raft_json
     if (reader->bad) {
         return;
     }
+
     if (type != NULL && type->kind <= MAP) {
         add_container(gob, type, to, key, depth);
     } else if (id == INTERFACE) {
@@ -265,11 +277,13 @@ static void read_message(struct raft_traffic_flow *flow, int64_t id)
         raft_json_free(&body);
         return;
     }
+
     if (raft_json_kind(raft_json_get(body, "result")) == RAFT_JSON_OBJECT) {
         struct raft_json *fields = raft_json_take(body, "result");
         raft_json_free(&body);
         body = fields;
     }
+
     const struct gob_type *type = find_type(flow->gob, id);
     raft_traffic_emit(flow, (struct raft_traffic_value){.number = flow->count,
                                                         .format = "gob",
@@ -282,26 +296,31 @@ size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span by
     if (flow->gob == NULL) {
         flow->gob = raft_calloc(1, sizeof *flow->gob);
     }
+
     struct raft_traffic_gob *gob = flow->gob;
     if (bytes.bytes < gob->needed) {
         return 0;
     }
+
     gob->needed = 0;
     gob->available = bytes.bytes;
     raft_reader_init(&gob->reader, bytes);
     begin_message(gob);
+
     int64_t id = read_int(&gob->reader);
     if (id < 0) {
         define_type(gob, id);
     } else {
         read_message(flow, id);
     }
+
     if (gob->needed == SIZE_MAX) {
         return raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
     }
     if (gob->reader.bad) {
         return gob->needed != 0 ? 0 : raft_traffic_stop(flow, "it has damaged gob");
     }
+
     return bytes.bytes - gob->reader.left;
 }
 

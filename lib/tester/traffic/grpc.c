@@ -45,17 +45,20 @@ static size_t find_call(const struct raft_traffic_grpc *grpc, uint32_t stream)
     while (place < grpc->count && grpc->calls[place]->stream != stream) {
         place++;
     }
+
     return place;
 }
 
 static void end_call(struct raft_traffic_grpc *grpc, size_t place)
 {
     struct grpc_call *call = grpc->calls[place];
+
     grpc->data_bytes -= call->data[0].bytes + call->data[1].bytes;
     free(call->data[0].data);
     free(call->data[1].data);
     raft_json_free(&call->metadata);
     free(call);
+
     grpc->count--;
     memmove(&grpc->calls[place], &grpc->calls[place + 1],
             (grpc->count - place) * sizeof grpc->calls[0]);
@@ -67,9 +70,11 @@ static struct grpc_call *begin_call(struct raft_traffic_grpc *grpc, uint32_t str
     if (place < grpc->count) {
         return grpc->calls[place];
     }
+
     if (grpc->count == CALLS_MAX) {
         end_call(grpc, 0);
     }
+
     struct grpc_call *call = raft_calloc(1, sizeof *call);
     call->stream = stream;
     call->metadata = raft_json_object();
@@ -82,6 +87,7 @@ static bool read_headers(struct raft_traffic_grpc *grpc, const struct grpc_frame
     struct grpc_call *call = begin_call(grpc, frame->stream);
     struct raft_reader reader;
     raft_reader_init(&reader, frame->content);
+
     for (;;) {
         nghttp2_nv header;
         int flags = 0;
@@ -90,11 +96,13 @@ static bool read_headers(struct raft_traffic_grpc *grpc, const struct grpc_frame
         if (used < 0) {
             return false;
         }
+
         (void)raft_reader_take(&reader, (uint64_t)used);
         if ((flags & NGHTTP2_HD_INFLATE_EMIT) == 0) {
             return (flags & NGHTTP2_HD_INFLATE_FINAL) == 0 ||
                    nghttp2_hd_inflate_end_headers(grpc->inflater) == 0;
         }
+
         const struct raft_span name = {header.name, header.namelen};
         const struct raft_span value = {header.value, header.valuelen};
         if (name.bytes == strlen(":path") && memcmp(name.data, ":path", name.bytes) == 0) {
@@ -115,14 +123,18 @@ static void emit_message(struct raft_traffic_flow *flow, const struct grpc_call 
                                        .format = "gRPC",
                                        .path = call->path,
                                        .body = raft_json_object()};
+
+    /* In a streaming call, the messages of the two sides are no pairs. */
     if (method->messages[0].is_repeated || method->messages[1].is_repeated) {
         value.part = RAFT_TRAFFIC_SINGLE;
         value.number = flow->count;
     }
+
     const char *key = NULL;
     for (size_t i = 0; (key = raft_json_key(call->metadata, i)) != NULL; i++) {
         raft_json_add_string(value.body, key, raft_json_string(call->metadata, key, ""));
     }
+
     if (raft_proto_decode(message->type, bytes, value.body)) {
         raft_traffic_emit(flow, value);
     } else {
@@ -142,11 +154,13 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
                           (struct raft_span){call->path, strlen(call->path)});
         return;
     }
+
     struct raft_http_text all = call->data[flow->side];
     struct raft_reader reader;
     grpc->data_bytes -= all.bytes;
     raft_http_text_add(&all, bytes.data, bytes.bytes);
     raft_reader_init(&reader, (struct raft_span){all.data, all.bytes});
+
     while (!flow->connection->is_stopped && reader.left >= MESSAGE_HEAD_BYTES &&
            reader.left - MESSAGE_HEAD_BYTES >= raft_bytes_get(reader.next + 1, 4)) {
         if (raft_reader_number(&reader, 1) != 0) {
@@ -156,12 +170,14 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
                          raft_reader_span(&reader, raft_reader_number(&reader, 4)));
         }
     }
+
     call->data[flow->side] = all;
     if (reader.left < all.bytes) { /* A new buffer, so that an idle call keeps no large one. */
         call->data[flow->side] = (struct raft_http_text){.data = NULL};
         raft_http_text_add(&call->data[flow->side], reader.next, reader.left);
         free(all.data);
     }
+
     grpc->data_bytes += reader.left;
     if (grpc->data_bytes > RAFT_TRAFFIC_BYTES_MAX) {
         raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
@@ -178,6 +194,7 @@ static bool trim_frame(struct grpc_frame *frame)
     if (frame->type == NGHTTP2_HEADERS && (frame->flags & NGHTTP2_FLAG_PRIORITY) != 0) {
         (void)raft_reader_take(&reader, PRIORITY_BYTES);
     }
+
     raft_reader_require(&reader, padding <= reader.left);
     frame->content = raft_reader_span(&reader, reader.left - padding);
     return !reader.bad;
@@ -192,20 +209,25 @@ static bool read_frame(struct raft_traffic_flow *flow, struct raft_traffic_grpc 
     if (has_content && !trim_frame(frame)) {
         return false;
     }
+
     if (is_request && (frame->type == NGHTTP2_HEADERS || frame->type == NGHTTP2_CONTINUATION)) {
         return read_headers(grpc, frame);
     }
+
     size_t place = find_call(grpc, frame->stream);
     if (place == grpc->count) {
         return true;
     }
+
     if (frame->type == NGHTTP2_DATA) {
         read_data(flow, grpc, grpc->calls[place], frame->content);
     }
+
     bool is_answered = !is_request && has_content && (frame->flags & NGHTTP2_FLAG_END_STREAM) != 0;
     if (is_answered || frame->type == NGHTTP2_RST_STREAM) {
         end_call(grpc, place);
     }
+
     return true;
 }
 
@@ -215,6 +237,7 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
         if (bytes.bytes < NGHTTP2_CLIENT_MAGIC_LEN) {
             return 0;
         }
+
         flow->grpc = raft_calloc(1, sizeof *flow->grpc);
         int error = nghttp2_hd_inflate_new(&flow->grpc->inflater);
         ASSERT(error == 0); /* out of memory */
@@ -222,6 +245,7 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
         ASSERT(error == 0);
         return NGHTTP2_CLIENT_MAGIC_LEN;
     }
+
     struct raft_traffic_grpc *grpc = flow->connection->flows[RAFT_TRAFFIC_OPENER].grpc;
     struct raft_reader reader;
     struct grpc_frame frame;
@@ -234,9 +258,11 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
     if (reader.bad) {
         return 0;
     }
+
     if (grpc != NULL && !read_frame(flow, grpc, &frame)) {
         return raft_traffic_stop(flow, "it has damaged HTTP/2");
     }
+
     return bytes.bytes - reader.left;
 }
 
@@ -245,9 +271,11 @@ void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc)
     if (grpc == NULL) {
         return;
     }
+
     while (grpc->count > 0) {
         end_call(grpc, grpc->count - 1);
     }
+
     nghttp2_hd_inflate_del(grpc->inflater);
     free(grpc);
 }

@@ -61,11 +61,14 @@ static void emit_message(struct raft_traffic_flow *flow)
         flow->count++;
         return;
     }
+
     size_t path_bytes = strcspn(http->target, "?");
     raft_text_escape((struct raft_span){http->target, path_bytes}, path, sizeof path);
+
     if (http->target[path_bytes] == '?') {
         add_form(value.body, http->target + path_bytes + 1);
     }
+
     for (size_t at = 0; is_call && at < http->headers.bytes;) {
         const char *name = http->headers.data + at;
         const char *text = name + strlen(name) + 1;
@@ -73,6 +76,7 @@ static void emit_message(struct raft_traffic_flow *flow)
                                 (struct raft_span){text, strlen(text)});
         at += strlen(name) + strlen(text) + 2;
     }
+
     raft_traffic_emit(flow, value);
 }
 
@@ -85,9 +89,11 @@ static size_t read_status_line(struct raft_traffic_flow *flow, struct raft_span 
     if (end == NULL) {
         return 0;
     }
+
     if ((size_t)(end - line) < strlen("HTTP/1.1 200") || memcmp(line, "HTTP/1.", 7) != 0) {
         return raft_traffic_stop(flow, "it has damaged HTTP");
     }
+
     const char *code = line + strlen("HTTP/1.1 ");
     raft_text_format(request, sizeof request, "PUT /%.*s HTTP/1.1%s",
                      (int)MIN(strspn(code, "0123456789"), 3), code,
@@ -104,31 +110,38 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
     if (is_response && http->part == RAFT_HTTP_START) {
         return read_status_line(flow, bytes);
     }
+
     size_t used = raft_http_reader_take(http, bytes.data, bytes.bytes);
     if (http->part == RAFT_HTTP_REFUSED) {
         return raft_traffic_stop(flow, http->refusal.reason);
     }
+
     if (http->part != RAFT_HTTP_WHOLE) {
         return used;
     }
+
     if (is_response && strcmp(http->target, "/101") == 0) {
         return raft_traffic_stop(flow, "it changes to another protocol, such as WebSocket");
     }
+
     if (is_response && http->target[1] == '1') { /* The real response follows. */
         raft_http_reader_next(http);
         return used;
     }
+
     bool is_open_ended = is_response && !http->has_length && !http->is_chunked &&
                          strcmp(http->target, "/204") != 0 && strcmp(http->target, "/304") != 0;
     if (is_open_ended) {
         flow->read = NULL; /* The rest is a body or a tunnel. `http` stays whole, for values.c. */
         return used > 0 ? used : raft_traffic_stop(flow, "it has damaged HTTP");
     }
+
     if (strcmp(http->method, "CONNECT") == 0) { /* Go's rpc.DialHTTP() */
         flow->read = NULL;
     } else {
         emit_message(flow);
     }
+
     raft_http_reader_next(http);
     return used;
 }

@@ -52,6 +52,7 @@ static uint64_t find_keys(const struct raft_program_keys *keys, const char *patt
             found |= UINT64_C(1) << i;
         }
     }
+
     return found;
 }
 
@@ -65,9 +66,11 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
         if (key == NULL && __builtin_popcountll(further) == 1) {
             key = &keys->list[__builtin_ctzll(further)];
         }
+
         if (key == NULL) {
             continue;
         }
+
         keys->list[key - keys->list].is_read =
             false; /* One key may be the result of both replies. */
         bool is_other_list = field == RAFT_PROGRAM_ENTRIES && keys->names->list[field][0] == 0 &&
@@ -76,6 +79,7 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
             layout->places[field] = (int8_t)(key - keys->list);
         }
     }
+
     layout->pre_vote_keys = find_keys(keys, "*pre *prevot*");
     uint64_t others = find_keys(keys, "!*transfer* !*force* !*request !*raft *");
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -83,6 +87,7 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
             layout->pre_vote_keys |= others & UINT64_C(1) << i;
         }
     }
+
     layout->group_keys = find_keys(keys, "*group *groupid *groupname *shard *shardid gid regionid "
                                          "partitionid tabletid rangeid");
     layout->type_keys = find_keys(keys, "*type *class *kind *method action rpc rpcname cmd command "
@@ -106,6 +111,7 @@ static void add_type_values(struct labels *labels, const struct raft_program_key
             (void)snprintf(number, sizeof number, "%lld",
                            (long long)raft_json_integer(key->object, key->name, 0));
         }
+
         const char *text = raft_json_string(key->object, key->name, number);
         add_label(labels, text, strlen(text));
     }
@@ -115,6 +121,7 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
                         const struct raft_program_keys *keys, const char *path)
 {
     add_type_values(labels, keys, layout->type_keys);
+
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         bool has_term = HAS(TERM) && raft_json_get(key->object, key->name) ==
                                          keys->list[layout->places[RAFT_PROGRAM_TERM]].object;
@@ -122,6 +129,7 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
             add_label(labels, key->name, strlen(key->name));
         }
     }
+
     /* The method is the last part of the path that is no node or number. */
     for (size_t end = strlen(path), at = end; at > 0; at--) {
         if (at == 1 || path[at - 1] == '/' || path[at - 1] == '.') {
@@ -139,6 +147,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
                                               const char *label, bool has_vote_keys)
 {
     bool is_call = value->part == RAFT_TRAFFIC_CALL;
+
     /* If a call and its return share one structure, the call has a result that it does not use. */
     bool is_request =
         is_call && value->omits_zeros && raft_program_matches("*req* *ask* elect*", label);
@@ -147,6 +156,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
                                          "*deny *denied *reject* *answer* *ret",
                                          label) ||
                     (has_result && !HAS(PREV_LOG_INDEX) && !HAS(LAST_LOG_TERM));
+
     if (raft_program_matches("*vot* *elect*", label)) {
         if (is_reply) {
             return RAFT_PROGRAM_REQUEST_VOTE_REPLY;
@@ -154,6 +164,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
         bool may_be_vote = has_vote_keys || is_call || raft_program_matches("*req* *ask*", label);
         return may_be_vote ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_TRAFFIC_NO_TYPE;
     }
+
     if (raft_program_matches("*append* *heartbeat* *replicat* logreq* logres*", label)) {
         if (is_reply) {
             return RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
@@ -162,6 +173,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
             return RAFT_PROGRAM_APPEND_ENTRIES;
         }
     }
+
     return RAFT_TRAFFIC_NO_TYPE;
 }
 
@@ -172,12 +184,15 @@ static enum raft_program_field guess_by_keys(const struct raft_traffic_layout *l
     if (!HAS(TERM) || (has_append_keys && has_vote_keys)) {
         return RAFT_TRAFFIC_NO_TYPE;
     }
+
     if (HAS(SUCCESS) || HAS(VOTE_GRANTED)) {
         return HAS(SUCCESS) ? RAFT_TRAFFIC_NO_TYPE : RAFT_PROGRAM_REQUEST_VOTE_REPLY;
     }
+
     if (has_append_keys && (HAS(PREV_LOG_TERM) || HAS(LEADER_COMMIT))) {
         return RAFT_PROGRAM_APPEND_ENTRIES;
     }
+
     return has_vote_keys && !HAS(LEADER_COMMIT) ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_TRAFFIC_NO_TYPE;
 }
 
@@ -191,9 +206,11 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
         has_vote_keys |=
             find_keys(keys, "last lastlog lastentry") != 0; /* index and term as a pair */
     }
+
     bool is_snapshot = false;
     list_labels(&labels, layout, keys, value->path);
     memcpy(layout->name, labels.list[0], sizeof layout->name);
+
     layout->type = RAFT_TRAFFIC_NO_TYPE;
     for (size_t i = 0; i < labels.count; i++) {
         const char *label = labels.list[i];
@@ -205,9 +222,11 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
             layout->type = raft_program_find_named_type(&named, keys);
         }
     }
+
     for (size_t i = 0; i < labels.count && layout->type == RAFT_TRAFFIC_NO_TYPE; i++) {
         layout->type = guess_by_label(layout, value, labels.list[i], has_vote_keys);
     }
+
     if (layout->type == RAFT_TRAFFIC_NO_TYPE && !is_snapshot) {
         layout->type = guess_by_keys(layout, has_vote_keys);
         layout->may_answer_any = HAS(TERM) && HAS(SUCCESS) && !HAS(ENTRIES) && !has_vote_keys;
@@ -228,6 +247,7 @@ static uint64_t hash_type_values(uint64_t hash, const struct raft_program_keys *
     for (size_t i = 0; i < labels.count; i++) {
         hash = hash_text(hash, labels.list[i]);
     }
+
     return hash;
 }
 
@@ -240,6 +260,7 @@ const struct raft_traffic_layout *raft_traffic_find_layout(struct raft_traffic_l
     for (uint32_t i = 0; i < keys->count; i++) {
         hash = hash_text(raft_hash_word(hash, keys->list[i].kind), keys->list[i].path);
     }
+
     for (size_t i = 0; i < room && i < layouts->count; i++) {
         const struct raft_traffic_layout *known = &layouts->list[i];
         if (known->keys_count == keys->count &&
@@ -247,6 +268,7 @@ const struct raft_traffic_layout *raft_traffic_find_layout(struct raft_traffic_l
             return known;
         }
     }
+
     struct raft_traffic_layout *layout = &layouts->list[layouts->count++ % room];
     *layout = (struct raft_traffic_layout){.keys_count = keys->count};
     find_places(layout, keys);

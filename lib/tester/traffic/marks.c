@@ -14,6 +14,7 @@ static uint32_t find_mark(const struct raft_traffic_marks *marks, const char *na
     while (i < marks->count && strcmp(marks->list[i].name, name) != 0) {
         i++;
     }
+
     return i;
 }
 
@@ -23,10 +24,12 @@ static struct raft_traffic_mark *add_mark(struct raft_traffic_marks *marks, cons
     if (i == RAFT_TRAFFIC_MARKS_MAX) {
         return &marks->list[i - 1];
     }
+
     if (i == marks->count) {
         marks->list[marks->count++].hash = 0;
         raft_text_format(marks->list[i].name, sizeof marks->list[i].name, "%s", name);
     }
+
     return &marks->list[i];
 }
 
@@ -46,6 +49,7 @@ void raft_traffic_compare_marks(const struct raft_traffic_marks *one,
             raft_text_append(names, bytes, ",%s", one->list[i].name);
         }
     }
+
     for (uint32_t i = 0; i < other->count; i++) {
         if (find_mark(one, other->list[i].name) == one->count) {
             raft_text_append(names, bytes, ",%s", other->list[i].name);
@@ -66,6 +70,7 @@ struct raft_json *raft_traffic_write_marks(const struct raft_traffic_marks *mark
     for (uint32_t i = 0; i < marks->count; i++) {
         raft_json_add_count(json, marks->list[i].name, marks->list[i].hash);
     }
+
     return json;
 }
 

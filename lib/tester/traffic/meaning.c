@@ -44,10 +44,12 @@ static uint64_t read_number(const struct raft_traffic_reading *reading,
     } else if (key != NULL) {
         number = (uint64_t)raft_program_read_number(key->object, key->name);
     }
+
     if (number >= RAFT_INDEX_MAX) {
         *missing |= 1U << field;
         return 0;
     }
+
     return number;
 }
 
@@ -58,6 +60,7 @@ static void read_vote(const struct raft_traffic_reading *reading,
     message->meaning.type = RAFT_MESSAGE_VOTE;
     vote->last_index = read_number(reading, RAFT_PROGRAM_LAST_LOG_INDEX, &message->missing);
     vote->last_term = read_number(reading, RAFT_PROGRAM_LAST_LOG_TERM, &message->missing);
+
     vote->pre = reading->layout->is_pre_vote;
     for (uint64_t left = reading->layout->pre_vote_keys; left != 0; left &= left - 1) {
         const struct raft_program_key *key = &reading->keys.list[__builtin_ctzll(left)];
@@ -75,11 +78,13 @@ static void read_append(const struct raft_traffic_reading *reading,
     append->prev_index = read_number(reading, RAFT_PROGRAM_PREV_LOG_INDEX, &message->missing);
     append->prev_term = read_number(reading, RAFT_PROGRAM_PREV_LOG_TERM, &message->missing);
     append->commit = read_number(reading, RAFT_PROGRAM_LEADER_COMMIT, &message->missing);
+
     if (entries != NULL && (entries->kind == RAFT_JSON_ARRAY || entries->kind == RAFT_JSON_NULL)) {
         append->count = (uint32_t)raft_json_count(raft_json_get(entries->object, entries->name));
     } else {
         message->missing |= BIT(ENTRIES);
     }
+
     /* Some leaders send null if there is no previous entry. */
     const struct raft_program_key *prev = find_key(reading, RAFT_PROGRAM_PREV_LOG_INDEX);
     bool has_first_entries = prev != NULL && prev->kind == RAFT_JSON_NULL && append->count > 0;
@@ -93,13 +98,16 @@ static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
     enum raft_program_field field = is_vote ? RAFT_PROGRAM_VOTE_GRANTED : RAFT_PROGRAM_SUCCESS;
     const struct raft_program_key *key = find_key(reading, field);
     bool lacks_term = (message->missing & BIT(TERM)) != 0;
+
     /* Without a term, {"ok": true} may only confirm that the message has arrived. */
     bool is_receipt = lacks_term && key != NULL && reading->keys.names->list[field][0] == 0 &&
                       raft_program_matches("ok ack status", key->simple);
+
     /* A number under such a name may be a code, in which 0 means success. */
     bool is_code = key != NULL && key->kind == RAFT_JSON_INTEGER &&
                    reading->keys.names->list[field][0] == 0 &&
                    raft_program_matches("status result* response vote voteresult", key->simple);
+
     if (key == NULL || is_receipt || is_code ||
         !raft_program_read_result(key, reading->keys.names->list[field], &message->is_yes)) {
         message->missing |= 1U << field;
@@ -107,6 +115,7 @@ static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
             return;
         }
     }
+
     message->meaning.type = is_vote ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY;
 }
 
@@ -118,6 +127,7 @@ struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading 
     message.meaning.term = read_number(reading, RAFT_PROGRAM_TERM, &message.missing);
     bool has_term = message.missing == 0;
     message.is_term_omitted = message.meaning.term == 0 && reading->value->omits_zeros;
+
     if (type == RAFT_PROGRAM_REQUEST_VOTE_REPLY || type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY) {
         read_reply(reading, type == RAFT_PROGRAM_REQUEST_VOTE_REPLY, &message);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE && has_term) {
@@ -125,6 +135,7 @@ struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading 
     } else if (type == RAFT_PROGRAM_APPEND_ENTRIES && has_term) {
         read_append(reading, &message);
     }
+
     return message;
 }
 
@@ -155,6 +166,7 @@ static bool is_field_of_append(const struct raft_traffic_reading *reading,
             return true;
         }
     }
+
     return false;
 }
 
@@ -184,11 +196,13 @@ bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
     if (found != NULL) {
         return found->kind != RAFT_JSON_NULL;
     }
+
     for (uint32_t i = 0; i < reading->keys.count; i++) {
         if (!is_known_key(reading, i)) {
             return true;
         }
     }
+
     return false;
 }
 
@@ -205,6 +219,7 @@ bool raft_traffic_may_be_pre_vote(const struct raft_traffic_reading *reading)
             return true;
         }
     }
+
     return false;
 }
 
@@ -216,6 +231,7 @@ void raft_traffic_add_unread(const struct raft_traffic_reading *reading,
     for (uint32_t i = 0; i < keys->count; i++) {
         names_sender |= raft_program_matches(senders, keys->list[i].simple);
     }
+
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         bool is_harmless = raft_program_matches(senders, key->simple) ||
                            raft_program_matches(others, key->simple) ||
@@ -230,6 +246,7 @@ void raft_traffic_add_unread(const struct raft_traffic_reading *reading,
             raft_traffic_mark(to, key->path, ""); /* Its name may be that of a group. */
         }
     }
+
     if (!raft_program_names_has(keys->names, RAFT_PROGRAM_IGNORE, "path")) {
         raft_traffic_mark(to, "path", reading->value->path);
     }
@@ -242,6 +259,7 @@ void raft_traffic_quote(const struct raft_traffic_reading *reading,
     const char *path = reading->value->path;
     const char *comma = "";
     raft_text_format(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s{", path, path[0] != 0 ? " " : "");
+
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         const struct raft_json *json = raft_json_get(key->object, key->name);
         char name[RAFT_PROGRAM_TYPE_BYTES];
@@ -249,6 +267,7 @@ void raft_traffic_quote(const struct raft_traffic_reading *reading,
         if (key->is_read) {
             continue;
         }
+
         raft_text_escape((struct raft_span){key->name, strlen(key->name)}, name, sizeof name);
         if (raft_json_count(json) > 0) {
             raft_text_format(shown, sizeof shown, "[list of %zu]", raft_json_count(json));
@@ -257,9 +276,11 @@ void raft_traffic_quote(const struct raft_traffic_reading *reading,
             raft_text_escape((struct raft_span){whole, strlen(whole)}, shown, sizeof shown);
             free(whole);
         }
+
         raft_text_append(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s: %s", comma, name, shown);
         comma = ", ";
     }
+
     raft_text_append(text, RAFT_TRAFFIC_TEXT_BYTES, "}");
     raft_text_mark_cut(text, RAFT_TRAFFIC_TEXT_BYTES);
 }

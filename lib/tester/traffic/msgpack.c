@@ -34,6 +34,8 @@ static const struct {
 static struct head read_head(struct raft_reader *reader)
 {
     uint64_t lead = raft_reader_number(reader, 1);
+
+    /* In these ranges the first byte has the value or the length itself. */
     if (lead < 0x80) {
         return (struct head){UNSIGNED, lead};
     }
@@ -46,16 +48,19 @@ static struct head read_head(struct raft_reader *reader)
     if (lead >= 0xe0) {
         return (struct head){SIGNED, lead - 0x100};
     }
+
     unsigned bytes = leads[lead - 0xc0].bytes;
     struct head head = {leads[lead - 0xc0].kind, leads[lead - 0xc0].extra};
     if (bytes == 0) {
         return head;
     }
+
     head.number += raft_reader_number(reader, bytes);
     if (head.kind == SIGNED) {
         uint64_t sign = UINT64_C(1) << (8 * bytes - 1);
         head.number = (head.number ^ sign) - sign;
     }
+
     return head;
 }
 
@@ -68,6 +73,7 @@ bool raft_traffic_is_msgpack(struct raft_span first)
     if (map.kind != MAP || map.number == 0 || map.number > 0x7f) {
         return false;
     }
+
     uint64_t lead = raft_reader_number(&reader, 1);
     int letter = (int)raft_reader_number(&reader, 1);
     return lead > 0xa0 && lead < 0xc0 && (isalpha(letter) || letter == '_');
@@ -81,17 +87,21 @@ bool raft_traffic_scan_msgpack(struct raft_traffic_scan *scan, struct raft_span 
     if (scan->offset == 0) {
         scan->open = 1;
     }
+
     for (; scan->open > 0; scan->open--) {
         struct head head = read_head(&reader);
         (void)raft_reader_take(&reader, head.kind == BYTES ? head.number : 0);
         if (reader.bad) {
             return false;
         }
+
         if (head.kind == ARRAY || head.kind == MAP) {
             scan->open += head.kind == MAP ? 2 * head.number : head.number;
         }
+
         scan->offset = bytes.bytes - reader.left;
     }
+
     return true;
 }
 
@@ -120,6 +130,7 @@ static void add_value(struct raft_reader *reader, struct raft_json *to, const ch
     const struct raft_reader start = *reader;
     struct head head = read_head(reader);
     raft_reader_require(reader, head.kind != INVALID);
+
     if (head.kind == BOOLEAN) {
         raft_json_add_bool(to, key, head.number != 0);
     } else if (head.kind == UNSIGNED || head.kind == SIGNED) {
@@ -153,10 +164,13 @@ struct raft_json *raft_traffic_decode_msgpack(struct raft_span bytes)
     struct raft_json *holder = raft_json_object();
     raft_reader_init(&reader, bytes);
     add_value(&reader, holder, "map", 0);
+
     struct raft_json *map = raft_json_take(holder, "map");
     raft_json_free(&holder);
+
     if (!raft_reader_finish(&reader) || raft_json_kind(map) != RAFT_JSON_OBJECT) {
         raft_json_free(&map);
     }
+
     return map;
 }

@@ -48,16 +48,19 @@ static const char *skip(const char *at)
     if (at[0] == '/' && at[1] == '/') {
         return at + strcspn(at, "\n");
     }
+
     if (at[0] == '/' && at[1] == '*') {
         const char *end = strstr(at + 2, "*/");
         return end != NULL ? end + 2 : at + strlen(at);
     }
+
     if (*at == '"' || *at == '\'') {
         char quote = *at++;
         while (*at != 0 && *at != quote) {
             at += at[0] == '\\' && at[1] != 0 ? 2 : 1;
         }
     }
+
     return *at != 0 ? at + 1 : at;
 }
 
@@ -70,6 +73,7 @@ static const char *read_statement(const char *at, struct statement *statement)
         while (isalnum((unsigned char)at[bytes]) || at[bytes] == '_' || at[bytes] == '.') {
             bytes++;
         }
+
         if (*at == '[') {
             brackets++;
         } else if (*at == ']') {
@@ -78,8 +82,10 @@ static const char *read_statement(const char *at, struct statement *statement)
             (void)snprintf(statement->words[statement->count++], RAFT_PROTO_NAME_BYTES, "%.*s",
                            bytes, at);
         }
+
         at = bytes > 0 ? at + bytes : skip(at);
     }
+
     statement->end = *at;
     return skip(at);
 }
@@ -93,13 +99,16 @@ static void add_field(struct raft_proto_type *type, const struct statement *stat
         is_word(statement, 0, "reserved") || is_word(statement, 0, "extensions")) {
         return;
     }
+
     type->fields =
         raft_array_reserve(type->fields, &type->room, type->count + 1, sizeof *type->fields);
     struct raft_proto_field *field = &type->fields[type->count++];
+
     memcpy(field->name, statement->words[count - 2], sizeof field->name);
     if (!type->is_enum && !is_word(statement, 0, "map")) {
         memcpy(field->type_name, statement->words[count - 3], sizeof field->type_name);
     }
+
     field->number = strtoull(statement->words[count - 1], NULL, 0);
     field->is_repeated = is_word(statement, 0, "repeated") || is_word(statement, 0, "map");
     field->is_optional = is_in_oneof || is_word(statement, 0, "optional");
@@ -112,6 +121,7 @@ static void add_method(struct raft_proto *proto, const char *service,
     proto->methods = raft_array_reserve(proto->methods, &proto->methods_room,
                                         proto->methods_count + 1, sizeof *proto->methods);
     struct raft_proto_method *method = &proto->methods[proto->methods_count++];
+
     raft_text_format(method->path, sizeof method->path, "%s/%s", service, statement->words[1]);
     for (size_t i = 0, word = 2; i < 2; i++, word += 2) {
         if (is_word(statement, word, "stream")) {
@@ -130,6 +140,7 @@ static struct proto_block open_block(struct raft_proto *proto, const struct prot
         raft_text_append(block.name, sizeof block.name, "%s.", outer->name);
     }
     raft_text_append(block.name, sizeof block.name, "%s", statement->words[1]);
+
     if (is_word(statement, 0, "service")) {
         block.kind = SERVICE;
     } else if (is_word(statement, 0, "oneof") && outer->kind == TYPE) {
@@ -142,6 +153,7 @@ static struct proto_block open_block(struct raft_proto *proto, const struct prot
         memcpy(proto->types[block.type].name, block.name, sizeof block.name);
         proto->types[block.type].is_enum = is_word(statement, 0, "enum");
     }
+
     return block;
 }
 
@@ -152,6 +164,7 @@ static const struct raft_proto_type *find_type(const struct raft_proto *proto, c
             return &proto->types[i];
         }
     }
+
     return NULL;
 }
 
@@ -165,6 +178,7 @@ static void resolve(const struct raft_proto *proto, const char *scope,
         raft_text_format(name, sizeof name, "%.*s.%s", (int)(end - scope), scope, field->type_name);
         field->type = find_type(proto, name);
     }
+
     for (const char *at = field->type_name; at != NULL && field->type == NULL;
          at = strchr(at, '.')) {
         at += strspn(at, ".");
@@ -177,12 +191,14 @@ struct raft_proto *raft_proto_parse(const char *text)
     struct raft_proto *proto = raft_calloc(1, sizeof *proto);
     struct proto_block blocks[BLOCKS_MAX] = {{.kind = OTHER}};
     struct statement statement;
+
     for (size_t depth = 0; *text != 0 && depth + 1 < BLOCKS_MAX;) {
         const struct proto_block *block = &blocks[depth];
         text = read_statement(text, &statement);
         if (block->kind == SERVICE && is_word(&statement, 0, "rpc")) {
             add_method(proto, block->name, &statement);
         }
+
         if (statement.end == '{') {
             blocks[++depth] = open_block(proto, block, &statement);
         } else if (statement.end == '}' && depth > 0) {
@@ -191,6 +207,8 @@ struct raft_proto *raft_proto_parse(const char *text)
             add_field(&proto->types[block->type], &statement, block->kind == ONEOF);
         }
     }
+
+    /* A type may be used before its definition, so the names are resolved at the end. */
     for (size_t i = 0; i < proto->types_count; i++) {
         for (size_t k = 0; k < proto->types[i].count; k++) {
             resolve(proto, proto->types[i].name, &proto->types[i].fields[k]);
@@ -200,9 +218,11 @@ struct raft_proto *raft_proto_parse(const char *text)
         resolve(proto, "", &proto->methods[i].messages[0]);
         resolve(proto, "", &proto->methods[i].messages[1]);
     }
+
     if (proto->methods_count == 0) {
         raft_proto_free(&proto);
     }
+
     return proto;
 }
 
@@ -213,14 +233,17 @@ struct raft_proto *raft_proto_load(const char *path, char *why, size_t why_bytes
     if (raft_input_read(path, FILE_BYTES_MAX, &text, &bytes, why, why_bytes) != RAFT_OK) {
         return NULL;
     }
+
     struct raft_proto *proto = raft_proto_parse(text);
     free(text);
+
     if (proto == NULL) {
         raft_text_format(why, why_bytes,
                          "%s has no service with an rpc: expected the .proto file of the calls "
                          "between the nodes",
                          path);
     }
+
     return proto;
 }
 
@@ -229,6 +252,7 @@ void raft_proto_free(struct raft_proto **proto)
     if (*proto == NULL) {
         return;
     }
+
     for (size_t i = 0; i < (*proto)->types_count; i++) {
         free((*proto)->types[i].fields);
     }
@@ -247,5 +271,6 @@ const struct raft_proto_method *raft_proto_find(const struct raft_proto *proto, 
             return &proto->methods[i];
         }
     }
+
     return NULL;
 }

@@ -21,6 +21,7 @@ static uint64_t read_varint(struct raft_reader *reader)
             return value;
         }
     }
+
     raft_reader_require(reader, false);
     return 0;
 }
@@ -30,9 +31,11 @@ static uint64_t read_number(struct raft_reader *reader, uint64_t encoding)
     if (encoding == FIXED64) {
         return __builtin_bswap64(raft_reader_number(reader, 8));
     }
+
     if (encoding == FIXED32) {
         return (uint64_t)(int32_t)__builtin_bswap32((uint32_t)raft_reader_number(reader, 4));
     }
+
     raft_reader_require(reader, encoding == VARINT || encoding == LENGTH);
     return read_varint(reader);
 }
@@ -45,6 +48,7 @@ static const struct raft_proto_field *find_field(const struct raft_proto_type *t
             return &type->fields[i];
         }
     }
+
     return NULL;
 }
 
@@ -80,6 +84,7 @@ static void add_defaults(const struct raft_proto_type *type, struct raft_json *t
         if (field->is_optional) {
             continue;
         }
+
         if (field->is_repeated) {
             (void)raft_json_add_array(to, field->name);
         } else if (has_type(field, "string") || has_type(field, "bytes")) {
@@ -99,6 +104,7 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
     struct raft_proto_field unnamed = {.type = NULL};
     raft_reader_init(&reader, bytes);
     add_defaults(type, object);
+
     while (reader.left > 0 && !reader.bad) {
         uint64_t tag = read_varint(&reader);
         uint64_t number = read_number(&reader, tag % 8);
@@ -107,16 +113,19 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
             raft_text_format(unnamed.name, sizeof unnamed.name, "field%u", (unsigned)(tag / 8));
             field = &unnamed;
         }
+
         struct raft_json *to = object;
         const char *key = field->name;
         if (raft_json_kind(raft_json_get(object, key)) == RAFT_JSON_ARRAY) {
             to = raft_json_get(object, key);
             key = NULL;
         }
+
         if (tag % 8 != LENGTH) {
             add_number(to, key, field, number);
             continue;
         }
+
         struct raft_span content = raft_reader_span(&reader, number);
         if (field->type == NULL || field->type->is_enum || depth == NESTING_MAX) {
             raft_traffic_add_text(to, key, content);
@@ -126,6 +135,7 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
             return false;
         }
     }
+
     return !reader.bad;
 }
 

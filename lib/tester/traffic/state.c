@@ -99,6 +99,7 @@ static void keep_verdict(void *context, const struct raft_program_verdict *verdi
     (void)text; /* It names messages by ids, which the user does not see. */
     bool is_certain = rule == RAFT_PROGRAM_RULE_ONE_VOTE || rule == RAFT_PROGRAM_RULE_VOTE_KEPT ||
                       rule == RAFT_PROGRAM_RULE_TERM_KEPT || rule == RAFT_PROGRAM_RULE_MAJORITY;
+
     if (is_certain && (!state->has_verdict || rule == RAFT_PROGRAM_RULE_MAJORITY)) {
         state->has_verdict = true;
         state->verdict = *verdict;
@@ -110,11 +111,13 @@ struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_opt
     struct raft_traffic_state *state = raft_calloc(1, sizeof *state);
     struct raft_facts_options inner = *options;
     state->options = *options;
+
     state->filter = (struct raft_node_observer){.context = state,
                                                 .role = pass_role,
                                                 .leader = pass_leader,
                                                 .term = pass_term,
                                                 .trace = pass_trace};
+
     inner.observer = &state->filter;
     inner.broken = keep_verdict;
     inner.context = state;
@@ -148,6 +151,7 @@ static bool may_answer(const struct raft_traffic_layout *layout, raft_term term,
     if (layout->type != RAFT_TRAFFIC_NO_TYPE && layout->type != find_reply_type(request)) {
         return false;
     }
+
     /* Some voters answer with the term that they had before. */
     bool is_too_new = asked->type == RAFT_MESSAGE_APPEND && term != 0 && asked->term > term;
     return !is_too_new && (is_pre || !layout->is_pre_vote);
@@ -164,9 +168,11 @@ static bool are_alike(const struct raft_message *one, const struct raft_message 
     if (one->type != other->type || one->term != other->term) {
         return false;
     }
+
     if (one->type == RAFT_MESSAGE_VOTE) {
         return one->vote.pre == other->vote.pre;
     }
+
     return one->append.prev_index == other->append.prev_index &&
            (one->append.count == 0) == (other->append.count == 0);
 }
@@ -179,6 +185,7 @@ static bool is_only_request(struct raft_traffic_state *state, const struct open_
 {
     const struct raft_message *asked = &request->message.meaning;
     bool is_only = !request->is_unsure;
+
     for (int pass = 0; pass < 2; pass++) { /* The first one looks, the second one marks. */
         for (uint64_t i = 0; i < MIN(state->count, REQUESTS_MAX) && (pass == 0 || !is_only); i++) {
             struct open_request *other = &state->requests[i];
@@ -190,6 +197,7 @@ static bool is_only_request(struct raft_traffic_state *state, const struct open_
             }
         }
     }
+
     return is_only;
 }
 
@@ -208,6 +216,7 @@ static struct open_request *find_request(struct raft_traffic_state *state,
         if (!is_open(request, route)) {
             continue;
         }
+
         if (value->part == RAFT_TRAFFIC_RETURN) {
             if (request->number == value->number &&
                 (is_same_connection || value->side == RAFT_TRAFFIC_OPENER)) {
@@ -222,6 +231,7 @@ static struct open_request *find_request(struct raft_traffic_state *state,
             }
         }
     }
+
     return found;
 }
 
@@ -232,10 +242,12 @@ static void complete_reply(struct raft_traffic_message *reply, const struct open
     struct raft_message *meaning = &reply->meaning;
     meaning->id = asked->id;
     reply->request = &request->message;
+
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         meaning->vote_reply = (struct raft_vote_reply){asked->vote.pre, reply->is_yes};
         return;
     }
+
     meaning->append_reply.ok = reply->is_yes;
     if (reply->is_yes && asked->append.count > 0 && asked->append.prev_index > 0) {
         meaning->append_reply.index = asked->append.prev_index + asked->append.count;
@@ -253,11 +265,13 @@ static bool may_be_from_follower(const struct raft_traffic_state *state,
     if (!append->is_vague) {
         return false;
     }
+
     if (meaning->from == state->options.self) {
         bool leads = facts->role == RAFT_ROLE_LEADER && facts->term == meaning->term;
         return !leads && (state->has_votes || meaning->term == 0) &&
                !raft_traffic_has_campaigned(state, meaning->term);
     }
+
     return meaning->term == facts->term && facts->leader != 0 && facts->leader != meaning->from &&
            state->chosen != meaning->from;
 }
@@ -270,6 +284,7 @@ static void count_return(struct raft_traffic_state *state, const struct raft_mes
         state->returns = MIN(state->returns + 1, MIXED_RETURNS);
         state->returned = now;
     }
+
     state->leader = append->from;
     state->leader_term = append->term;
 }
@@ -282,19 +297,23 @@ static void take_commit(struct raft_traffic_state *state,
     const struct raft_append *append = &message->meaning.append;
     raft_index end = append->prev_index + append->count;
     raft_index commit = append->commit;
+
     if ((message->missing & BIT(LEADER_COMMIT)) != 0 ||
         message->meaning.term != state->facts->term) {
         return;
     }
+
     bool has_end = message->meaning.from != state->options.self &&
                    (message->missing & BIT(PREV_LOG_INDEX)) == 0;
     if (has_end && commit > end + 1 && append->count == 0) { /* It may not compare its log. */
         state->knows_commit &= commit <= state->commit;
         return;
     }
+
     if (has_end && append->count > 0) {
         commit = MIN(commit, end);
     }
+
     if (commit > state->commit || !state->knows_commit) {
         state->commit = MAX(state->commit, commit);
         state->knows_commit = true;
@@ -309,6 +328,7 @@ static void take_own_pre_vote(struct raft_facts *facts, raft_term term)
     if (is_late || facts->role == RAFT_ROLE_CANDIDATE || (facts->known & RAFT_KNOWN_TERM) == 0) {
         return;
     }
+
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     raft_facts_set_role(facts, RAFT_ROLE_CANDIDATE);
     facts->asks_pre_votes = true;
@@ -330,6 +350,7 @@ static void correct_facts(struct raft_traffic_state *state, const struct raft_tr
                          (sent->is_yes || (sent->missing & BIT(SUCCESS)) != 0) &&
                          meaning->term <= asked->term && asked->term < facts->term &&
                          request->term_before == facts->term;
+
     if (state->own_term != TERM_SAME && (is_new_request || follows_older) &&
         meaning->term >= state->said && meaning->term < facts->term) {
         /* It has never taken the term of its leader. */
@@ -353,6 +374,7 @@ static void note_own_term(struct raft_traffic_state *state, const struct raft_tr
     raft_term term = sent->meaning.term;
     bool names_term = (sent->missing & BIT(TERM)) == 0 && (term != 0 || state->said == 0);
     state->said = MIN(MAX(state->said, term), facts->term);
+
     if (state->said == facts->term || (!names_term && sent->is_yes)) {
         state->own_term = TERM_SAME;
     } else if (names_term && request->message.meaning.term == facts->term) {
@@ -360,6 +382,7 @@ static void note_own_term(struct raft_traffic_state *state, const struct raft_tr
         bool is_sure = request->term_before == facts->term && !sent->is_term_omitted;
         state->own_term = is_sure ? TERM_LOWER : TERM_UNSURE;
     }
+
     if (sent->meaning.type == request->message.meaning.type && facts->term == 0) {
         facts->known |= ROLE_AND_TERM; /* The facts doubt a request of term 0. */
     }
@@ -372,6 +395,7 @@ static void mark_unsure_vote(struct raft_facts *facts, const struct raft_traffic
 {
     bool is_sent = common->from == facts->options.self;
     struct raft_program_peer *peer = raft_facts_peer(facts, common->to);
+
     if (common->meaning.type == RAFT_MESSAGE_VOTE) {
         common->unread_hash = request->may_be_pre ? 1 : 0;
     } else if (common->meaning.type == RAFT_MESSAGE_VOTE_REPLY && is_sent && peer != NULL &&
@@ -389,6 +413,7 @@ static void forgive_term(struct raft_traffic_state *state, const struct raft_pro
     if (!state->has_verdict || state->verdict.rule != RAFT_PROGRAM_RULE_TERM_KEPT) {
         return;
     }
+
     state->facts->rules.restart_term = 0;
     if (sent->meaning.type == RAFT_MESSAGE_VOTE) {
         raft_rules_judge_campaign(state->facts, sent);
@@ -410,6 +435,7 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
                                           .missing = message->missing | BIT(PREV_LOG_INDEX) |
                                                      BIT(LAST_LOG_INDEX)};
     bool is_sent = common.from == facts->options.self;
+
     if (asked->type == RAFT_MESSAGE_VOTE && asked->vote.pre) {
         if (is_sent && !is_reply) {
             take_own_pre_vote(facts, asked->term);
@@ -417,12 +443,15 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
         }
         return;
     }
+
     if (common.meaning.type == RAFT_MESSAGE_APPEND) {
         common.meaning.append = (struct raft_append){.commit = asked->append.commit};
     }
+
     if ((common.missing & BIT(TERM)) != 0 && !message->is_yes && asked->term > facts->term) {
         return; /* A refusal without a term does not show that the node has taken this one. */
     }
+
     mark_unsure_vote(facts, message, request, &common);
     if (is_sent) {
         raft_term term = facts->term;
@@ -430,9 +459,11 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
         if (facts->term < term) { /* It may still win with the votes that were counted so far. */
             facts->rules.unread_term = state->campaign;
         }
+
         if (common.meaning.type == RAFT_MESSAGE_VOTE && common.meaning.term > state->campaign) {
             facts->rules.asked = 0; /* The voters may have changed. */
         }
+
         facts->rules.hides_prev = !message->is_vague;
         raft_facts_sent(facts, &common, now);
         forgive_term(state, &common);
@@ -484,18 +515,23 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
     bool is_accepted = meaning->type == RAFT_MESSAGE_APPEND_REPLY && message->is_yes &&
                        meaning->term <= request->message.meaning.term;
     bool shows_leader = is_sent && (meaning->type == RAFT_MESSAGE_APPEND || is_accepted);
+
     if (state->facts->rules.process == 0) {
         raft_facts_restart(state->facts, &(struct raft_program_promise){.term = 0}, now);
     }
+
     if (now > state->returned + MIXED_US) {
         state->returns = 0;
     }
+
     if (shows_leader) {
         count_return(state, &request->message.meaning, now);
     }
+
     if (!is_sent) { /* Observers get a cause before its effect. */
         NOTIFY(state, message, false, &shown);
     }
+
     if (!raft_traffic_is_mixed(state) && !is_from_rival(state, &request->message.meaning)) {
         tell_facts(state, message, request, now);
         if (shows_leader) {
@@ -504,7 +540,9 @@ static void apply(struct raft_traffic_state *state, const struct raft_traffic_me
     } else if (meaning->type == RAFT_MESSAGE_VOTE || meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
         state->facts->rules.has_unread_votes = true;
     }
+
     note_votes(state, meaning);
+
     if (is_sent) {
         state->expected = 0;
         NOTIFY(state, message, true, &shown);
@@ -522,6 +560,7 @@ static void note_uncounted(struct raft_traffic_state *state,
     bool is_unsure_yes = message->request != NULL && message->is_yes && !message->is_paired &&
                          (meaning->type == RAFT_MESSAGE_VOTE_REPLY || meaning->term == 0 ||
                           meaning->term >= state->campaign);
+
     if (is_sent && meaning->type == 0) {
         rules->asked_term = MAX(rules->asked_term, meaning->term);
     } else if (!is_sent && (meaning->type == 0 || is_unsure_yes)) {
@@ -539,10 +578,12 @@ static void pair_reply(struct raft_traffic_state *state, const struct raft_traff
     bool has_other_term = (reply->missing & BIT(TERM)) == 0 && reply->meaning.term != asked->term;
     reply->is_paired = reading->value->part == RAFT_TRAFFIC_RETURN ||
                        (is_only_request(state, request, reading, route) && !has_other_term);
+
     if (is_vote && route.from == state->options.self && raft_traffic_may_be_pre_vote(reading) &&
         reading->value->part != RAFT_TRAFFIC_RETURN) {
         reply->is_paired = false;
     }
+
     request->is_answered = true;
     complete_reply(reply, request);
 }
@@ -557,27 +598,33 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
                     type == RAFT_PROGRAM_REQUEST_VOTE_REPLY ||
                     type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
     struct open_request *request = is_reply ? find_request(state, reading, route) : NULL;
+
     if (is_reply && request == NULL) {
         const struct raft_traffic_message unpaired = {.meaning = {.from = route.from}};
         note_uncounted(state, &unpaired);
         return unpaired;
     }
+
     struct raft_traffic_message message =
         raft_traffic_read(reading, is_reply ? find_reply_type(request) : type);
     message.meaning.from = route.from;
     message.meaning.to = route.to;
+
     if (message.meaning.type == 0 && !is_reply && state->leader == 0 &&
         state->facts->role == RAFT_ROLE_CANDIDATE) {
         /* No append has been understood yet. This may be one, which ends the election. */
         raft_traffic_expect_message(state, now);
     }
+
     if (may_be_from_follower(state, &message)) {
         message.meaning.type = 0;
     }
+
     if (message.meaning.type == 0) {
         note_uncounted(state, &message);
         return message;
     }
+
     if (is_reply) {
         pair_reply(state, reading, route, &message, request);
         note_uncounted(state, &message);
@@ -593,6 +640,7 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
         request->may_be_pre =
             message.meaning.type == RAFT_MESSAGE_VOTE && raft_traffic_may_be_pre_vote(reading);
     }
+
     apply(state, &message, request, now);
     return message;
 }
@@ -686,17 +734,21 @@ void raft_traffic_status(const struct raft_traffic_state *state, raft_time now,
     raft_facts_status(state->facts, status);
     status->core.commit = state->commit;
     status->applied = state->commit;
+
     if (state->knows_commit) {
         status->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
     }
+
     if (state->own_term == TERM_LOWER) {
         status->core.term = state->said;
     } else if (state->own_term == TERM_UNSURE) {
         status->unknown |= RAFT_KNOWN_TERM;
     }
+
     if (raft_traffic_is_overdue(state, now)) {
         status->unknown |= ROLE_AND_TERM;
     }
+
     if (raft_traffic_is_mixed(state)) {
         status->unknown = RAFT_KNOWN_ALL;
     }

@@ -23,12 +23,15 @@ static bool is_json(struct raft_span first)
     if (text[0] != '{') {
         return false;
     }
+
     while (at < first.bytes && at < PREFIX_MAX && isspace(text[at])) {
         at++;
     }
+
     if (at < first.bytes && text[at] == '}') {
         return true;
     }
+
     return at + 1 < first.bytes && text[at] == '"' && text[at + 1] >= ' ' && text[at + 1] != '{';
 }
 
@@ -46,6 +49,7 @@ static bool scan_json(struct raft_traffic_scan *scan, struct raft_span bytes)
             return true;
         }
     }
+
     return false;
 }
 
@@ -57,6 +61,7 @@ struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
     if (error == RAFT_TOO_LARGE) { /* A random id may need all 64 bits. */
         error = raft_json_read(bytes, false, &json, &mistake);
     }
+
     if (error != RAFT_OK || raft_json_kind(json) != RAFT_JSON_OBJECT) {
         raft_json_free(&json);
     }
@@ -74,10 +79,12 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
         little[count++] = (uint8_t)rest;
     }
     raft_bytes_put(big, length, count);
+
     const struct raft_span forms[] = {
         {digits, (size_t)snprintf(digits, sizeof digits, "%zu", length)},
         {big, count},
         {little, count}};
+
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         void *found = memmem(prefix, bytes, forms[i].data, forms[i].bytes);
         if (found != NULL) {
@@ -85,6 +92,7 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
             return true;
         }
     }
+
     return false;
 }
 
@@ -96,6 +104,7 @@ static void make_path(struct raft_span prefix, size_t length, char path[RAFT_TRA
     if (prefix.bytes > 1 && !erase_length(copy, prefix.bytes, length)) {
         (void)erase_length(copy, prefix.bytes, length + 1); /* with a line end or a type */
     }
+
     for (size_t i = 0; i < prefix.bytes; i++) {
         if (copy[i] != 0 && strchr(" \r\n[],", copy[i]) == NULL) {
             copy[kept++] = copy[i];
@@ -119,14 +128,18 @@ static void emit_hashicorp(struct raft_traffic_flow *flow, struct raft_span pref
         raft_text_escape((struct raft_span){prefix.data, prefix.bytes - 1}, flow->greeting,
                          sizeof flow->greeting);
     }
+
     if (is_call && type < sizeof types / sizeof types[0]) {
         raft_text_format(path, sizeof path, "%s/%s", flow->greeting, types[type]);
     }
+
     struct raft_json *sender = raft_json_take(value.body, "ID");
     raft_json_free(&sender);
+
     value.part = is_call ? RAFT_TRAFFIC_CALL : RAFT_TRAFFIC_RETURN;
     value.path = path;
     raft_traffic_emit(flow, value);
+
     if (is_call && type == SNAPSHOT) { /* Its data follows, and then the connection is closed. */
         flow->connection->is_stopped = true;
     }
@@ -145,18 +158,22 @@ static void emit_value(struct raft_traffic_flow *flow, struct raft_span prefix,
         raft_traffic_stop(flow, has_json ? "it has damaged JSON" : "it has damaged msgpack");
         return;
     }
+
     if (!has_json && prefix.bytes > 0 && raft_json_get(value.body, "ProtocolVersion") != NULL) {
         emit_hashicorp(flow, prefix, value);
         return;
     }
+
     make_path(prefix, bytes.bytes, path);
     if (flow->count == 0) {
         memcpy(flow->greeting, path, strlen(path) + 1);
     }
     value.path = path[0] != 0 ? path : flow->greeting;
+
     if (flow->http.part == RAFT_HTTP_WHOLE) { /* the body of a response without a length */
         value.part = RAFT_TRAFFIC_RETURN;
     }
+
     raft_traffic_emit(flow, value);
 }
 
@@ -170,6 +187,7 @@ static void report_lines(struct raft_traffic_flow *flow, struct raft_span bytes)
             lines++;
         }
     }
+
     if (lines > GREETING_LINES_MAX && flow->count == 0 && !flow->has_told_lines) {
         flow->has_told_lines = true;
         raft_traffic_skip(flow, "it has lines of text", bytes);
@@ -190,16 +208,19 @@ size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span
         }
         rest = (struct raft_span){(const char *)bytes.data + start, bytes.bytes - start};
     }
+
     bool is_whole =
         is_json(rest) ? scan_json(&flow->scan, rest) : raft_traffic_scan_msgpack(&flow->scan, rest);
     if (!is_whole) {
         return 0;
     }
+
     rest.bytes = (size_t)flow->scan.offset;
     flow->scan = (struct raft_traffic_scan){.offset = 0};
     if (rest.bytes > RAFT_TRAFFIC_BYTES_MAX) {
         return raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
     }
+
     emit_value(flow, (struct raft_span){bytes.data, start}, rest);
     return start + rest.bytes;
 }

@@ -70,6 +70,7 @@ raft_traffic_witness_create(const struct raft_traffic_witness_options *options)
     struct raft_traffic_witness *witness = raft_calloc(1, sizeof *witness);
     const struct raft_program_promise promise = {.term = options->record->promise.term,
                                                  .vote = options->record->promise.vote};
+
     witness->options = *options;
     witness->record = options->record;
     witness->entries.first = 1;
@@ -93,6 +94,7 @@ static const char *quote(struct raft_traffic_witness *witness)
         raft_text_format(witness->line, sizeof witness->line, "n%u to n%u: %s", meaning->from,
                          meaning->to, text);
     }
+
     return witness->line;
 }
 
@@ -112,6 +114,7 @@ static void report(const struct raft_traffic_witness *witness, struct raft_traff
     if (finding->doubt == NULL && witness->record->group_doubt[0] != 0) {
         finding->doubt = witness->record->group_doubt;
     }
+
     witness->options.find(witness->options.context, finding);
 }
 
@@ -130,7 +133,9 @@ static void find_marks(const struct raft_traffic_witness *witness, struct raft_t
     if (way->greeting != NULL) {
         *marks = *way->greeting;
     }
+
     raft_traffic_add_unread(witness->reading, marks);
+
     if (!ignores_ports(witness)) {
         raft_text_format(kind, sizeof kind, "%u", way->port_kind);
         raft_traffic_mark(marks, "port", kind);
@@ -154,12 +159,14 @@ static void note_port(struct raft_traffic_witness *witness)
     if (way->port_kind != 0 || ignores_ports(witness)) {
         return;
     }
+
     while (known < ports->list + ports->count && known->node != way->port_owner) {
         known++;
     }
     if (known == ports->list + RAFT_NODES_MAX) {
         return;
     }
+
     if (known == ports->list + ports->count) {
         *known = (struct raft_traffic_port){.node = way->port_owner, .port = way->port};
         ports->count++;
@@ -174,6 +181,7 @@ static void compare_with_sample(struct raft_traffic_witness *witness,
 {
     struct raft_traffic_marks marks;
     char names[64] = "";
+
     find_marks(witness, &marks);
     if (sample->is_taken) {
         raft_traffic_compare_marks(&sample->marks, &marks, names, sizeof names);
@@ -189,6 +197,7 @@ static void look_for_groups(struct raft_traffic_witness *witness)
 {
     const struct raft_message *meaning = &witness->message->meaning;
     uint64_t origin = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, meaning->term), meaning->from);
+
     note_port(witness);
     if (meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
         compare_with_sample(witness, &witness->record->votes);
@@ -214,6 +223,7 @@ static void report_forgotten_term(struct raft_traffic_witness *witness)
     if ((message->missing & BIT(TERM)) != 0) {
         finding.cause = NULL; /* It may know its term, and not compare it. */
     }
+
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u had reached term %llu, but after a restart it %s in term %llu",
                      record->node, (ull)record->promise.term, asks ? "asks for votes" : "votes",
@@ -232,13 +242,16 @@ static void report_second_vote(struct raft_traffic_witness *witness,
         .lines = {record->promise.line, quote(witness)},
         .cause = has_restarted ? "the vote is not kept across a restart, or is not checked"
                                : "the vote that it has given in this term is not kept or checked"};
+
     if (record->promise.term != verdict->term || record->promise.vote != verdict->proofs[0].from) {
         return; /* The first vote cannot be quoted any more. */
     }
+
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u voted twice in term %llu: for n%u, and %sfor n%u", record->node,
                      (ull)verdict->term, verdict->proofs[0].from,
                      has_restarted ? "after a restart " : "", verdict->proofs[1].from);
+
     report(witness, &finding);
 }
 
@@ -254,6 +267,7 @@ static const char *explain_missing_votes(const struct raft_traffic_witness *witn
     if (witness->campaign.has_refusal) {
         return "a candidate leads although too few votes were granted: a refusal must not count";
     }
+
     return witness->has_led && witness->led < witness->campaign.term
                ? "a candidate leads before a majority has granted its vote, or the heartbeats of "
                  "its earlier term go on with the new term"
@@ -266,6 +280,7 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
     struct raft_traffic_finding finding = {.rule = RULE(MAJORITY), .term = term};
     uint32_t count = 0;
     finding.lines[count++] = campaign->line;
+
     if (campaign->term != term) {
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u sends an append in term %llu, but it last asked for votes in term "
@@ -283,6 +298,7 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
             finding.lines[count++] = campaign->answers[i];
         }
     }
+
     finding.lines[count] = quote(witness);
     report(witness, &finding);
 }
@@ -293,6 +309,7 @@ static void report_verdict(struct raft_traffic_witness *witness)
     if (!raft_traffic_take_verdict(witness->options.state, &verdict)) {
         return;
     }
+
     if (verdict.rule == RULE(TERM_KEPT)) {
         report_forgotten_term(witness);
     } else if (verdict.rule == RULE(MAJORITY)) {
@@ -310,9 +327,11 @@ static void note_promise(struct raft_traffic_witness *witness)
     if (is_same_term && promise.vote == record->promise.vote) {
         return;
     }
+
     if (!is_same_term || promise.vote != 0) { /* A vote can be withdrawn (rules/rules.c). */
         keep_line(witness, record->promise.line);
     }
+
     record->promise.term = promise.term;
     record->promise.vote = promise.vote;
     witness->is_changed = true;
@@ -325,11 +344,13 @@ static void note_campaign(struct raft_traffic_witness *witness)
     if (request->meaning.vote.pre || request->meaning.term < campaign->term) {
         return;
     }
+
     if (request->meaning.term > campaign->term || campaign->line[0] == 0) {
         *campaign = (struct own_campaign){.term = request->meaning.term};
     } else if (request->meaning.vote.last_index <= campaign->last) {
         return;
     }
+
     campaign->has_last = (request->missing & BIT(LAST_LOG_INDEX)) == 0;
     campaign->last = request->meaning.vote.last_index;
     if ((request->missing & BIT(LAST_LOG_TERM)) == 0) {
@@ -361,19 +382,23 @@ static void compare_claims(struct raft_traffic_witness *witness,
     if (rival == NULL) {
         return;
     }
+
     struct raft_traffic_finding finding = {
         .rule = RULE(ONE_LEADER), .term = own->term, .lines = {rival->line, own->line}};
+
     bool is_proved = raft_traffic_prove(own, rival, doubt, sizeof doubt);
     raft_text_format(finding.text, sizeof finding.text,
                      is_proved ? "n%u and n%u both lead term %llu"
                                : "n%u and n%u sent appends in term %llu",
                      other->node, witness->record->node, (ull)own->term);
     finding.doubt = is_proved ? NULL : doubt;
+
     /* A request for votes can be read, so one of them has sent none. */
     if (own->has_campaigned != rival->has_campaigned) {
         const struct raft_traffic_record *record = own->has_campaigned ? other : witness->record;
         finding.cause = explain_missing_election(record->claims_count > 1);
     }
+
     witness->options.find(witness->options.context, &finding);
 }
 
@@ -387,10 +412,12 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
     bool is_older = source->commit.is_of_term && campaign->last_term != 0 &&
                     campaign->last_term < source->commit.term;
     char of_term[32] = "";
+
     if (campaign->term != term || !campaign->has_last || source->commit.term >= term ||
         (!is_shorter && !is_older)) {
         return;
     }
+
     struct raft_traffic_finding finding = {
         .rule = RULE(COMPLETE_LEADER),
         .term = term,
@@ -398,6 +425,7 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
         .cause = "a voter has granted its vote to a shorter log than the one that it had "
                  "acknowledged",
         .doubt = source->group_doubt[0] != 0 ? source->group_doubt : NULL};
+
     if (!is_shorter) {
         raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
         finding.cause = "a voter has granted its vote to a log whose last entry has an older term "
@@ -406,11 +434,13 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
         finding.cause = "the node had these entries itself: it does not store its log, or "
                         "reports a wrong end of it";
     }
+
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u leads term %llu with a log that ended at %llu%s, but n%u had committed "
                      "entry %llu in term %llu",
                      witness->record->node, (ull)term, (ull)campaign->last, of_term, source->node,
                      (ull)source->commit.index, (ull)source->commit.term);
+
     report(witness, &finding);
 }
 
@@ -437,13 +467,16 @@ static void claim_term(struct raft_traffic_witness *witness)
         .has_free_port = witness->way->port_kind == 0 && !ignores_ports(witness),
         .ports = witness->ports};
     claim.is_vague = witness->message->is_vague && !claim.has_campaigned;
+
     keep_line(witness, claim.line);
     read_leader_name(&witness->reading->keys, &claim);
     find_marks(witness, &claim.marks);
     *raft_traffic_add_claim(witness->record, term) = claim;
+
     witness->has_led = true;
     witness->led = term;
     share(witness);
+
     compare_with_commit(witness, witness->record);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (options->read(options->context, slot, &witness->other)) {
@@ -472,15 +505,18 @@ static void note_commit(struct raft_traffic_witness *witness, bool is_sent, raft
     raft_index had = raft_traffic_commit(witness->options.state);
     bool is_higher =
         is_sent && !witness->message->is_vague && meaning->append.commit > record->commit.index;
+
     if (now < witness->share_at || (!is_higher && had <= record->had)) {
         return;
     }
+
     if (is_higher) {
         record->commit.term = meaning->term;
         record->commit.index = meaning->append.commit;
         record->commit.is_of_term = commits_own_entry(witness);
         keep_line(witness, record->commit.line);
     }
+
     record->had = MAX(record->had, had);
     witness->share_at = now + SHARE_US;
     witness->is_changed = true;
@@ -504,9 +540,11 @@ static void note_sent_entries(struct raft_traffic_witness *witness)
         !campaign->has_last || !raft_traffic_leads(witness->options.state, meaning->term)) {
         return;
     }
+
     if (entries->term != meaning->term) {
         *entries = (struct own_entries){.term = meaning->term, .first = campaign->last + 2};
     }
+
     if (last > entries->last && witness->entries.suspect == 0) {
         entries->last = last;
         keep_line(witness, entries->line);
@@ -522,11 +560,13 @@ static void note_received_entries(struct raft_traffic_witness *witness)
     if (append->meaning.term <= entries->term || append->is_vague) {
         return;
     }
+
     if (has_entries_and_place(append) && prev >= entries->first && prev <= entries->last &&
         append->meaning.append.prev_term != entries->term && prev != entries->suspect) {
         keep_line(witness, entries->suspect_line);
         entries->suspect = prev;
     }
+
     entries->last = MIN(entries->last, prev);
 }
 
@@ -541,16 +581,19 @@ static void judge_acceptance(struct raft_traffic_witness *witness)
         asked->append.prev_term == entries->term || reply->meaning.term > asked->term) {
         return;
     }
+
     struct raft_traffic_finding finding = {
         .rule = RULE(PREV_ENTRY),
         .term = asked->term,
         .lines = {entries->line, entries->suspect_line, quote(witness)},
         .cause = "append_entries does not compare the term of the previous entry"};
+
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u wrote entry %llu in term %llu, but accepts entries that follow one of "
                      "term %llu there",
                      witness->record->node, (ull)entries->suspect, (ull)entries->term,
                      (ull)asked->append.prev_term);
+
     report(witness, &finding);
 }
 
@@ -561,18 +604,23 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
 {
     enum raft_message_type type = message->meaning.type;
     bool is_sent = message->meaning.from == witness->record->node;
+
     witness->reading = reading;
     witness->message = message;
     witness->way = way;
     witness->line[0] = 0;
+
     if ((type == 0 && !is_sent) || raft_traffic_has_missed(witness->options.state)) {
         witness->entries.last = 0; /* That may have been a snapshot. */
     }
+
     if (type == RAFT_MESSAGE_VOTE || type == RAFT_MESSAGE_APPEND) {
         look_for_groups(witness);
     }
+
     report_verdict(witness);
     note_promise(witness);
+
     if (type == RAFT_MESSAGE_VOTE && is_sent) {
         note_campaign(witness);
     } else if (type == RAFT_MESSAGE_VOTE_REPLY && !is_sent) {
@@ -583,12 +631,14 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
         if (message->meaning.term > witness->led) {
             claim_term(witness);
         }
+
         note_sent_entries(witness);
         note_commit(witness, true, now);
     } else if (type == RAFT_MESSAGE_APPEND) {
         note_received_entries(witness);
         note_commit(witness, false, now);
     }
+
     if (witness->is_changed) {
         share(witness);
     }
