@@ -98,6 +98,7 @@ struct raft_probe *raft_probe_open(void)
         raft_probe_close(&probe);
         return NULL;
     }
+
     set_events(probe, probe->timer, EPOLLIN, 0);
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETDATA, probe);
@@ -143,6 +144,7 @@ static size_t append_received(char *data, size_t item_bytes, size_t bytes, void 
         set_outcome(ask, "the answer has more than 2 MiB", false);
         return 0;
     }
+
     memcpy(input + kept->bytes, data, bytes);
     ask->received = input;
     *kept = (struct raft_span){input, kept->bytes + bytes};
@@ -168,6 +170,7 @@ static void add_header(struct ask *ask, const char *line)
             line = NULL;
         }
     }
+
     if (line != NULL) {
         ask->headers = curl_slist_append(ask->headers, line);
     }
@@ -179,6 +182,7 @@ static void set_tls(struct ask *ask, const struct raft_probe_request *request)
         curl_easy_setopt(ask->easy, CURLOPT_CAINFO, request->ca);
         curl_easy_setopt(ask->easy, CURLOPT_CAPATH, NULL);
     }
+
     curl_easy_setopt(ask->easy, CURLOPT_SSLCERT, request->cert);
     curl_easy_setopt(ask->easy, CURLOPT_SSLKEY, request->key);
 }
@@ -190,7 +194,9 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
         add_header(ask, request->headers[i]);
     }
     add_header(ask, request->is_json ? "Content-Type: application/json" : NULL);
+
     set_tls(ask, request);
+
     curl_easy_setopt(ask->easy, CURLOPT_HTTPHEADER, ask->headers);
     curl_easy_setopt(ask->easy, CURLOPT_CUSTOMREQUEST, request->method);
     curl_easy_setopt(ask->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -199,6 +205,7 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     curl_easy_setopt(ask->easy, CURLOPT_WRITEDATA, ask);
     curl_easy_setopt(ask->easy, CURLOPT_HEADERFUNCTION, on_header_line);
     curl_easy_setopt(ask->easy, CURLOPT_HEADERDATA, ask);
+
     if (request->body.bytes > 0 || strcmp(request->method, "GET") != 0) {
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.bytes);
         curl_easy_setopt(ask->easy, CURLOPT_POSTFIELDS, ask->body);
@@ -228,10 +235,12 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
         set_outcome(ask, dropped, false);
         return;
     }
+
     if (strncmp(request->url, "http://", 7) != 0 && !ask->is_tls) {
         set_outcome(ask, "the address begins neither with http:// nor with https://", false);
         return;
     }
+
     ask->easy = curl_easy_init();
     ASSERT(ask->easy != NULL);
     curl_easy_setopt(ask->easy, CURLOPT_URL, request->url);
@@ -241,15 +250,19 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     curl_easy_setopt(ask->easy, CURLOPT_QUICK_EXIT, 1L); /* Do not wait for a name server. */
 #endif
     curl_easy_setopt(ask->easy, CURLOPT_PRIVATE, ask);
+
     limit_reuse(probe, ask);
+
     ask->answer.is_sent = true;
     ask->body = raft_malloc(request->body.bytes + 1);
     memcpy(ask->body, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
+
     if (request->method != NULL) { /* A request over plain TCP has no method. */
         set_http(ask, request);
     } else {
         curl_easy_setopt(ask->easy, CURLOPT_CONNECT_ONLY, 1L);
     }
+
     (void)curl_multi_add_handle(probe->multi, ask->easy); /* Else the request times out. */
 }
 
@@ -266,6 +279,7 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
                                                  .output = ends[1],
                                                  .errors = ends[1]};
     ask->stream = ends[0];
+
     if (!has_pipe || fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) {
         set_outcome(ask, strerror(errno), false);
     } else if (raft_program_start(&options, &ask->program, ask->why, sizeof ask->why) != RAFT_OK) {
@@ -275,6 +289,7 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
         set_events(probe, ends[0], EPOLLIN, 0);
         set_events(probe, raft_program_fd(ask->program), EPOLLIN, 0);
     }
+
     raft_file_close(&null);
     raft_file_close(&ends[1]);
 }
@@ -288,6 +303,7 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
                         .deadline_ms = raft_clock_ms() + request->timeout_ms,
                         .stream = -1};
     probe->asks = ask;
+
     if (probe->timer < 0) { /* A callback asks again during raft_probe_close(). */
         set_outcome(ask, "this process ends", false);
     } else if (request->url != NULL) {
@@ -295,6 +311,7 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
     } else {
         begin_command(probe, ask, request);
     }
+
     raft_probe_wake(probe, 0);
 }
 
@@ -312,6 +329,7 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
         {CURLE_SSL_CERTPROBLEM, "tls.cert and tls.key are no pair of PEM files without a password"},
         {CURLE_SSL_CONNECT_ERROR,
          "the TLS handshake has failed: check the port, tls.cert and tls.key"}};
+
     const char *text = NULL;
     for (size_t i = 0; i < sizeof unsent / sizeof unsent[0]; i++) {
         if (unsent[i].result == result) {
@@ -319,11 +337,13 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
             text = unsent[i].text;
         }
     }
+
     if (ask->is_tls && !probe->has_tls_answer &&
         (result == CURLE_RECV_ERROR || result == CURLE_SEND_ERROR)) {
         probe->dropping_until_ms = raft_clock_ms() + DROPPING_MS;
         text = dropped;
     }
+
     set_outcome(ask, text != NULL ? text : curl_easy_strerror(result), false);
 }
 
@@ -336,6 +356,7 @@ static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message
     struct ask *ask = (void *)context;
     long *status = &ask->answer.text.status;
     CURLcode result = message->data.result;
+
     if (result != CURLE_OK) {
         note_failure(probe, ask, result);
     } else if (ask->request.method != NULL) {
@@ -367,12 +388,14 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
         }
         set_events(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
     }
+
     size_t before = ask->answer.text.bytes.bytes;
     ssize_t got = 0;
     while ((got = read(ask->stream, chunk, sizeof chunk)) > 0 &&
            append_received(chunk, 1, (size_t)got, ask) > 0) {
     }
     const char *error = got < 0 && errno != EAGAIN ? strerror(errno) : NULL;
+
     struct raft_probe_text text = {.bytes = ask->answer.text.bytes};
     if (has_ended) {
         set_outcome(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
@@ -385,6 +408,7 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     } else if (got == 0 || error != NULL) {
         set_outcome(ask, error != NULL ? error : "the server has closed the connection", false);
     }
+
     ask->answer.text.has_hit_limit = text.has_hit_limit;
     raft_json_free(&text.json);
 }
@@ -395,16 +419,19 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
         (void)curl_multi_remove_handle(probe->multi, ask->easy); /* It is freed anyway. */
         curl_easy_cleanup(ask->easy);
     }
+
     if (ask->program != NULL) {
         set_events(probe, raft_program_fd(ask->program), 0, 0);
     }
     set_events(probe, ask->stream, 0, 0);
     raft_file_close(&ask->stream);
     raft_program_end(&ask->program);
+
     ask->request.done(ask->request.context, &ask->answer);
     if (ask->answer.failure != NULL) {
         probe->failed_ms = raft_clock_ms();
     }
+
     raft_json_free(&ask->answer.text.json);
     curl_slist_free_all(ask->headers);
     free(ask->body);
@@ -420,6 +447,7 @@ static void run_transfers(struct raft_probe *probe, const struct epoll_event *ev
             curl_multi_socket_action(probe->multi, (int)(uint32_t)events[i].data.u64, 0, &left);
         }
     }
+
     curl_multi_socket_action(probe->multi, CURL_SOCKET_TIMEOUT, 0, &left);
     for (CURLMsg *done = NULL; (done = curl_multi_info_read(probe->multi, &left)) != NULL;) {
         handle_transfer_end(probe, done);
@@ -434,24 +462,29 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
     if (count == 0 && !is_frozen && raft_clock_ms() < probe->wake_ms) {
         return;
     }
+
     /* If this process wakes late, it extends the timeouts: the server may have been paused too. */
     uint64_t woken_ms = raft_clock_ms();
     uint64_t late_ms = woken_ms > probe->wake_ms ? woken_ms - probe->wake_ms : 0;
+
     probe->wake_ms = UINT64_MAX;
     (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, NULL); /* Clears it. */
     run_transfers(probe, events, count);
+
     for (struct ask **link = &probe->asks; *link != NULL;) {
         struct ask *ask = *link;
         uint64_t now = raft_clock_ms();
         if (ask->stream >= 0 && !ask->is_over) {
             serve_stream(probe, ask);
         }
+
         ask->deadline_ms = is_frozen ? now + ask->request.timeout_ms : ask->deadline_ms + late_ms;
         if (now >= ask->deadline_ms && !ask->is_over) {
             (void)snprintf(ask->why, sizeof ask->why, "no answer within %.3g s",
                            ask->request.timeout_ms / 1000.0);
             set_outcome(ask, ask->why, false);
         }
+
         if (ask->is_over) {
             *link = ask->next;
             deliver_and_free(probe, ask);
@@ -460,6 +493,7 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
             link = &ask->next;
         }
     }
+
     if (curl_multi_timeout(probe->multi, &curl_ms) == CURLM_OK && curl_ms >= 0) {
         raft_probe_wake(probe, (uint32_t)curl_ms);
     }
@@ -471,6 +505,7 @@ void raft_probe_close(struct raft_probe **probe)
     if (old == NULL) {
         return;
     }
+
     raft_file_close(&old->timer);
     while (old->asks != NULL) {
         struct ask *ask = old->asks;
@@ -478,6 +513,7 @@ void raft_probe_close(struct raft_probe **probe)
         set_outcome(ask, "this process ends", false);
         deliver_and_free(old, ask);
     }
+
     curl_multi_cleanup(old->multi);
     curl_global_cleanup();
     raft_file_close(&old->epoll);

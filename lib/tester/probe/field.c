@@ -42,18 +42,22 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
     PCRE2_SIZE offset = 0;
     PCRE2_UCHAR text[120];
     memcpy(field->rule, rule, length + 1);
+
     bool may_be_status = length == 3 && rule[0] != '0';
     if (is_path(rule) || (may_be_status && raft_text_number(rule, &field->status))) {
         return field;
     }
+
     field->status = 0; /* It may hold a part of a number that was refused. */
     field->code = pcre2_compile((PCRE2_SPTR)rule, length, PCRE2_MULTILINE | PCRE2_AUTO_CALLOUT,
                                 &error, &offset, NULL);
+
     if (field->code == NULL) {
         (void)pcre2_get_error_message(error, text, sizeof text); /* It may be cut. */
         (void)snprintf(why, why_bytes, "%s, at character %zu of %s", text, offset, rule);
         raft_probe_field_free(&field);
     }
+
     return field;
 }
 
@@ -77,6 +81,7 @@ static char *read_path(const char *path, struct raft_probe_text *text)
         text->json = NULL;
     }
     text->is_parsed = true;
+
     const struct raft_json *value = text->json;
     const char *string = NULL;
     for (size_t length = 0; value != NULL && *path == '.'; path += 1 + length) {
@@ -88,14 +93,17 @@ static char *read_path(const char *path, struct raft_probe_text *text)
         string = is_item ? raft_json_string_at(value, index) : raft_json_string(value, key, NULL);
         value = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
     }
+
     if (value == NULL || raft_json_kind(value) == RAFT_JSON_NULL) {
         return NULL;
     }
+
     char *found = string != NULL ? strdup(string) : raft_json_text(value);
     size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
     if (string == NULL && digits > 0 && strcmp(found + digits, ".0") == 0) {
         found[digits] = 0; /* an integer that was read as a fraction */
     }
+
     return found;
 }
 
@@ -108,10 +116,12 @@ static int count_step(pcre2_callout_block *block, void *context)
     if (++search->steps % STEPS_PER_CHECK != 0) {
         return 0;
     }
+
     uint64_t now = raft_clock_read(CLOCK_THREAD_CPUTIME_ID);
     if (search->end_ns == 0) {
         search->end_ns = now + SEARCH_NS;
     }
+
     return now < search->end_ns ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
@@ -129,9 +139,11 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
     struct field_search search = {.steps = 0};
     struct raft_span found = {NULL, 0};
     bool has_failed = false;
+
     ASSERT(match != NULL && limits != NULL);
     pcre2_set_callout(limits, count_step, &search);
     pcre2_set_heap_limit(limits, HEAP_KIB);
+
     const PCRE2_SIZE *offsets = pcre2_get_ovector_pointer(match); /* pairs of start and end */
     for (size_t from = 0; from <= text.bytes;) {
         uint32_t flags = found.data != NULL ? PCRE2_NOTEMPTY : 0; /* (.*) matches at the end too. */
@@ -140,11 +152,13 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
             has_failed = result != PCRE2_ERROR_NOMATCH;
             break;
         }
+
         bool has_group = result > 1; /* `result` counts pairs; the first is the whole match. */
         const PCRE2_SIZE *pair = has_group ? offsets + 2 : offsets;
         while (has_group && pair[0] == PCRE2_UNSET) {
             pair += 2;
         }
+
         /* \K in a lookahead can put the start after the end. The length then wraps around and
          * exceeds text.bytes. Such a match has no value. */
         found = (struct raft_span){data + pair[0], pair[1] - pair[0]};
@@ -154,6 +168,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
                              (const char *)found.data);
         }
     }
+
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
     answer->has_hit_limit |= has_failed;
@@ -168,12 +183,14 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
         *bytes = found.bytes;
         return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
     }
+
     char *value = NULL;
     if (field != NULL && field->status == 0) {
         value = read_path(field->rule, text);
     } else if (field != NULL && (long)field->status == text->status) {
         value = strdup(field->rule);
     }
+
     *bytes = value != NULL ? strlen(value) : 0;
     return value;
 }
@@ -186,6 +203,7 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
         free(value);
         return NULL;
     }
+
     return value;
 }
 
@@ -202,6 +220,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
         free(value);
     }
+
     bool may_be_cut = strlen(list->words) + 1 >= sizeof list->words;
     return is_found && !may_be_cut;
 }

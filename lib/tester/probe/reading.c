@@ -42,6 +42,7 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
             return false;
         }
     }
+
     return true;
 }
 
@@ -73,18 +74,21 @@ static bool read_role(const struct raft_recipe *recipe, const char *word, enum r
             break;
         }
     }
+
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         size_t length = strlen(prefixes[i]);
         if (strncasecmp(word, prefixes[i], length) == 0) {
             word += length;
         }
     }
+
     for (enum raft_role at = RAFT_ROLE_FOLLOWER; at <= RAFT_ROLE_LEADER; at++) {
         if (strcasecmp(word, raft_role_name(at)) == 0) {
             *role = at;
             return true;
         }
     }
+
     return false;
 }
 
@@ -97,15 +101,18 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     char host[RAFT_PROBE_VALUE_BYTES];
     (void)snprintf(host, sizeof host, "%s:", node->server.host);
     const char *at = strstr(name, host);
+
     /* If raftctl runs the servers, they share one host, so only the port is compared. */
     bool is_host =
         spec->program[0] != 0 || (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
+
     bool is_port = false;
     if (raft_text_number(colon != NULL ? colon + 1 : name, &port) && port != 0) {
         for (int i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
             is_port |= node->server.ports[i] == port;
         }
     }
+
     return is_host && is_port;
 }
 
@@ -118,6 +125,7 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
         *id = raft_text_node(name);
         return *id != 0;
     }
+
     const struct raft_spec *spec = reading->spec;
     bool uses_index = strstr(spec->program, "{index}") != NULL;
     const char *digits = name;
@@ -125,6 +133,7 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
     while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
         digits++;
     }
+
     /* The number is the node's index if the server's command line has {index}, else its id. It is
      * not used if that line has both, if a probe gives `self`, or if the servers run elsewhere,
      * where raftctl has not numbered them. For such servers a plain 0 still means no leader. */
@@ -133,6 +142,7 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
                             : uses_index && strstr(spec->program, "{id}") != NULL;
     bool is_numbered = raft_probe_find(reading, RAFT_RECIPE_SELF) == NO_PROBE && !is_ambiguous &&
                        raft_text_number(digits, &number);
+
     for (uint32_t i = 0; i < spec->nodes_count && name[0] != 0; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         if (strcmp(name, reading->selves[i]) == 0 || strcmp(name, node->name) == 0 ||
@@ -142,6 +152,7 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
             return true;
         }
     }
+
     return name[0] == 0 || strcmp(name, "-1") == 0 || strcasecmp(name, "none") == 0 ||
            (is_numbered && number == 0);
 }
@@ -164,6 +175,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     uint32_t found = 0;
     /* A line of a file may be about another node, and an error answer may have zeros. */
     bool must_not_fall = is_line || next->is_error;
+
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         char *value =
             i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
@@ -173,6 +185,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
         }
         free(value);
     }
+
     return found;
 }
 
@@ -183,6 +196,7 @@ static bool lacks_self(const struct raft_probe_reading *reading)
     for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
         lacks |= reading->selves[i][0] == '\0';
     }
+
     return lacks && raft_probe_find(reading, RAFT_RECIPE_SELF) != NO_PROBE;
 }
 
@@ -200,6 +214,7 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
         const struct raft_spec_node *node =
             resolve_name(reading, word, &id) ? raft_spec_find(reading->spec, id) : NULL;
         const char **name = node != NULL ? &names[node - reading->spec->nodes] : NULL;
+
         if (name != NULL && *name == NULL) {
             *name = word;
             voters->count++;
@@ -223,9 +238,11 @@ static bool read_voters(const struct raft_probe_reading *reading, struct raft_pr
     if (next->is_error || (is_line && !is_found)) {
         return false;
     }
+
     if (is_found) {
         read_names(reading, list.words, &voters, shown);
     }
+
     for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
         raft_id id = reading->spec->nodes[i].id;
         if (raft_config_flags(&voters.nodes, id) != 0) {
@@ -234,6 +251,7 @@ static bool read_voters(const struct raft_probe_reading *reading, struct raft_pr
     }
     raft_text_mark_cut(shown, sizeof shown);
     memcpy(next->values[RAFT_RECIPE_VOTERS], shown, sizeof shown);
+
     next->voters = voters;
     return voters.count > 0;
 }
@@ -275,9 +293,11 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     struct raft_probe_source next = *source;
     bool is_line = recipe->probes[index].source == RAFT_RECIPE_FILE;
     uint32_t found = read_values(recipe, &next, text, is_line);
+
     if (read_voters(reading, &next, text, is_line)) {
         found |= BIT(VOTERS);
     }
+
     bool has_role = (found & BIT(ROLE)) != 0;
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint64_t term = 0;
@@ -289,6 +309,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         source->led_term = term;
         return false;
     }
+
     bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
     /* A new role or leader may belong to a new term. So the stored term counts as old, unless this
      * text has the term too and the recipe has a rule for the role. */
@@ -298,11 +319,13 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     } else if (has_term) {
         reading->is_term_old = false;
     }
+
     bool stays_follower = !leads_or_campaigns(recipe, source) && !leads_or_campaigns(recipe, &next);
     if (is_line && stays_follower && (source->had & BIT(TERM)) != 0 &&
         is_changed(reading, index, &next, RAFT_RECIPE_TERM)) {
         reading->logs_terms = true;
     }
+
     /* A line keeps the older values, but not the leader if the line has a role. */
     next.has = found;
     if (is_line) {
@@ -311,6 +334,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     next.had |= found;
     next.has_failed = false;
     *source = next;
+
     return found != 0 || !is_line;
 }
 
@@ -332,11 +356,13 @@ uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32
     struct raft_probe_source next = reading->sources[index];
     bool has_change = next.has_failed;
     uint64_t hash = RAFT_HASH_SEED;
+
     (void)read_values(reading->recipe, &next, text, false);
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         has_change |= is_changed(reading, index, &next, rules[i]);
         hash = raft_hash_bytes(hash, next.values[rules[i]], strlen(next.values[rules[i]]) + 1);
     }
+
     return has_change ? hash | 1 : 0; /* The hash of a change is never 0. */
 }
 
@@ -353,6 +379,7 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
         }
         has_role |= fields[RAFT_RECIPE_ROLE] != NULL;
     }
+
     return found;
 }
 
@@ -363,10 +390,12 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
     if (index == NO_PROBE) {
         return NULL;
     }
+
     const struct raft_probe_source *source = &reading->sources[index];
     if (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER)) {
         return NULL;
     }
+
     /* Many servers leave the leader out while they have none. That is assumed only of a server that
      * has named a leader before, or of a raftnode, and not if its role or term is gone too. */
     uint32_t gone = 0;
@@ -377,9 +406,11 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
     bool can_name_leader = (source->had & BIT(LEADER)) != 0 || is_raftnode_answer;
     bool is_left_out = rule == RAFT_RECIPE_LEADER && can_name_leader && !source->is_error &&
                        gone == 0 && reading->recipe->probes[index].source != RAFT_RECIPE_FILE;
+
     if ((source->has >> rule & 1) != 0) {
         return source->values[rule];
     }
+
     return is_left_out ? "" : NULL;
 }
 
@@ -408,6 +439,7 @@ static bool may_be_unknown_server(const struct raft_probe_reading *reading, raft
     if (index == NO_PROBE) {
         return false;
     }
+
     const struct raft_probe_voters *voters = &reading->sources[index].voters;
     return leader != 0 && leader != reading->id && voters->count > voters->nodes.count &&
            raft_config_flags(&voters->nodes, leader) == 0;
@@ -421,14 +453,17 @@ static uint32_t conclude_role_and_leader(const struct raft_probe_reading *readin
     const char *role = find_value(reading, RAFT_RECIPE_ROLE);
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
+
     core->role = RAFT_ROLE_FOLLOWER;
     core->leader = 0;
     bool has_role = role != NULL && read_role(reading->recipe, role, &core->role);
     bool has_leader = leader != NULL && resolve_name(reading, leader, &core->leader);
+
     if (may_be_unknown_server(reading, core->leader)) {
         has_leader = false;
         core->leader = 0;
     }
+
     *is_paired = has_role && reading->sources[role_probe].is_paired;
     if (role_probe == NO_PROBE) { /* The role follows from the name of the leader. */
         has_role = core->leader != 0;
@@ -442,6 +477,7 @@ static uint32_t conclude_role_and_leader(const struct raft_probe_reading *readin
         has_leader = core->role != RAFT_ROLE_FOLLOWER;
         core->leader = core->role == RAFT_ROLE_LEADER ? reading->id : 0;
     }
+
     return (has_role ? RAFT_KNOWN_ROLE : 0U) | (has_leader ? RAFT_KNOWN_LEADER : 0U);
 }
 
@@ -450,6 +486,7 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     struct raft_status *core = &status->core;
     bool is_paired;
     uint32_t known = conclude_role_and_leader(reading, core, &is_paired);
+
     /* If no probe has a role, a leader's term comes from the answer that names the leader. Such a
      * "loose" term may be too old: etcd gives the term of its last applied entry. */
     uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
@@ -457,6 +494,7 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     bool is_term_loose = role_probe == NO_PROBE && core->role == RAFT_ROLE_LEADER &&
                          term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
                          reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
+
     bool has_term = find_number(reading, RAFT_RECIPE_TERM, &core->term) &&
                     (is_paired || is_term_loose || core->role == RAFT_ROLE_FOLLOWER);
     bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
@@ -464,12 +502,15 @@ void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_n
     if (!has_term) {
         core->term = 0;
     }
+
     known |= (has_term ? RAFT_KNOWN_TERM : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
              (has_applied ? RAFT_KNOWN_APPLIED : 0U);
     status->unknown = RAFT_KNOWN_ALL & ~known;
+
     if (is_term_loose && has_term) {
         status->unknown |= RAFT_SHM_LOOSE_TERM;
     }
+
     if (term_probe != NO_PROBE && reading->recipe->probes[term_probe].source == RAFT_RECIPE_FILE &&
         !reading->logs_terms) {
         status->unknown |= RAFT_SHM_SKIPS_TERMS;
