@@ -17,10 +17,12 @@ void raft_receive_append(struct raft *r, const struct raft_message *message)
 {
     const struct raft_append *append = &message->append;
     uint32_t count = append->count < r->limits.batch_max ? append->count : r->limits.batch_max;
+
     if (!raft_receive_accept_leader(r, message)) {
         raft_effect_malformed(r, message);
         return;
     }
+
     /* Raft paper figure 2, AppendEntries 2. */
     if (!is_same_entry(r, append->prev_index, append->prev_term)) {
         raft_effect_trace(r, RAFT_TRACE_APPEND_REFUSED, message->from, append->prev_index,
@@ -29,6 +31,7 @@ void raft_receive_append(struct raft *r, const struct raft_message *message)
         raft_receive_refuse_append(r, message);
         return;
     }
+
     uint32_t known = count_known(r, append, count);
     /* Every leader has all committed entries, so an append that differs from one is dropped. */
     if (raft_commit_contradicts(r, append->prev_index, append->prev_term)) {
@@ -54,6 +57,8 @@ bool raft_receive_accept_leader(struct raft *r, const struct raft_message *messa
     if (r->role == RAFT_ROLE_LEADER || (r->leader != 0 && r->leader != message->from)) {
         return false;
     }
+
+    /* There is a leader, so a former vote request is no reason to campaign (request_vote.c). */
     r->vote_requested = false;
     if (r->role == RAFT_ROLE_CANDIDATE) {
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_LEADER);
@@ -61,6 +66,7 @@ bool raft_receive_accept_leader(struct raft *r, const struct raft_message *messa
     if (r->leader == 0) {
         raft_role_set_leader(r, message->from);
     }
+
     r->hints.usual_deadline = 0;
     r->heard = r->now;
     raft_lease_grant(r);
@@ -73,9 +79,11 @@ bool raft_receive_accept_leader(struct raft *r, const struct raft_message *messa
 static raft_index find_hint(const struct raft *r, const struct raft_append *append)
 {
     raft_index hint = raft_terms_find(&r->log_terms, append->prev_index, append->prev_term);
+
     if (hint < r->commit) {
         hint = r->commit < append->prev_index ? r->commit : append->prev_index;
     }
+
     return hint;
 }
 
@@ -86,6 +94,7 @@ static bool is_same_entry(const struct raft *r, raft_index index, raft_term term
     if (index <= r->commit) {
         return true;
     }
+
     return index <= r->log_terms.last && raft_terms_at(&r->log_terms, index) == term;
 }
 
@@ -112,14 +121,19 @@ static void accept_append(struct raft *r, const struct raft_message *message, ui
     raft_index commit = r->commit;
     uint32_t count = append->count < r->limits.batch_max ? append->count : r->limits.batch_max;
     uint32_t stored = 0;
+
     if (known < count) {
         stored = store_entries(r, append->entries + known, count - known);
     }
+
     raft_index verified = append->prev_index + known + stored;
     /* Raft paper figure 2, AppendEntries 5: up to the last entry that this message verified, which
      * may be before the end of our log. */
     raft_commit_to(r, append->commit < verified ? append->commit : verified, 0);
+
     note_substate(r, commit, known + stored == append->count, stored > 0);
+
+    /* Issue the write first, so that the reply can name it and wait for it. */
     raft_persist_flush(r);
     if (append->count == 0 && verified > r->persists.durable) {
         verified = r->persists.durable; /* A heartbeat's reply never waits for the disk. */
@@ -135,21 +149,26 @@ static uint32_t store_entries(struct raft *r, const struct raft_entry *entries, 
 {
     raft_index first = entries[0].index;
     uint32_t stored = 0;
+
     if (r->space == RAFT_SPACE_GONE || !raft_persist_has_room(r)) {
         return 0;
     }
+
     if (first <= r->log_terms.last) {
         raft_effect_trace(r, RAFT_TRACE_TRUNCATED, 0, first, r->log_terms.last);
         raft_terms_truncate(&r->log_terms, first);
         raft_members_truncate(r, first);
         raft_persist_truncate(r, first);
     }
+
     while (stored < count && store_entry(r, &entries[stored])) {
         stored++;
     }
+
     if (stored > 0) {
         raft_persist_append(r, first, first + stored - 1);
     }
+
     return stored;
 }
 
@@ -158,13 +177,18 @@ static bool store_entry(struct raft *r, const struct raft_entry *entry)
 {
     bool is_config = entry->type == RAFT_ENTRY_CONFIG;
     struct raft_config config;
+
+    /* Both tables have a fixed size. An entry that does not fit is not acknowledged, and comes
+     * again. */
     if ((is_config && !raft_members_has_room(r)) ||
         !raft_terms_append(&r->log_terms, entry->term, r->commit)) {
         return false;
     }
+
     if (is_config && raft_config_decode(entry->data, entry->bytes, &config)) {
         raft_members_append(r, entry->index, &config);
     }
+
     return true;
 }
 
@@ -175,6 +199,7 @@ static void note_substate(struct raft *r, raft_index former_commit, bool has_all
     if (stored) {
         raft_role_set_substate(r, RAFT_SUBSTATE_PREPARED);
     }
+
     if (r->commit > former_commit) {
         raft_role_set_substate(r, RAFT_SUBSTATE_COMMITTED);
     } else if (has_all && !stored &&

@@ -18,10 +18,13 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
 {
     const struct raft_append_reply *reply = &message->append_reply;
     struct raft_peer *peer = NULL;
+
     if (r->role != RAFT_ROLE_LEADER) {
         raft_effect_stale(r, message);
         return;
     }
+
+    /* Only a peer can answer, and only a request of this leadership about entries that exist. */
     if (is_of_this_leadership(r, message) && reply->index <= r->log_terms.last) {
         peer = raft_peer_find(r, message->from);
     }
@@ -29,12 +32,15 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
         raft_effect_malformed(r, message);
         return;
     }
+
     note_heard(r, peer, message->id - r->as_leader.first_id);
     peer->full = reply->full;
     peer->last = reply->last;
+
     if (is_only_slow(r, peer, reply)) {
         peer->moved = r->now; /* counts as progress, so that nothing is sent again */
     }
+
     if (!reply->ok) {
         step_back(r, peer, message);
     } else {
@@ -43,7 +49,10 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
         }
         raft_change_acked(r, peer);
     }
+
     raft_replicate_peer(r, peer);
+
+    /* The target of a transfer may have all entries now. */
     if (r->as_leader.transferee == peer->id && !r->as_leader.timeout_now_sent) {
         raft_transfer_proceed(r);
     }
@@ -69,11 +78,13 @@ static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number)
     if (r->now - peer->heard >= r->options.election_timeout && peer->state == RAFT_PROGRESS_PROBE) {
         peer->waiting = false;
     }
+
     peer->heard = r->now;
     peer->replied = true;
     if (number >= peer->answered) {
         peer->answered = number + 1; /* + 1, because 0 means none */
     }
+
     raft_peer_answered(r, peer, number);
     raft_lease_extend(r, peer, number);
 }
@@ -96,9 +107,12 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
     const struct raft_append_reply *reply = &message->append_reply;
     /* reply->index is the entry that did not match; `hint` is the last one that still may. */
     raft_index hint = reply->hint_index < reply->index ? reply->hint_index : reply->index;
+
+    /* Our entries of a higher term than the peer's entry at the hint cannot match either. */
     if (reply->hint_term != 0) {
         hint = raft_terms_find(&r->log_terms, hint, reply->hint_term);
     }
+
     if (has_lost(r, peer, message, hint)) {
         raft_peer_forget(r, peer, hint);
     } else if (reply->index <= peer->match || peer->state == RAFT_PROGRESS_SNAPSHOT ||
@@ -107,6 +121,8 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
     } else {
         raft_effect_trace(r, RAFT_TRACE_APPEND_DENIED, peer->id, reply->index, reply->hint_index);
     }
+
+    /* Go on after the hint, but at least one entry earlier than the rejected append. */
     raft_index next = hint + 1 < reply->index ? hint + 1 : reply->index;
     raft_peer_probe(r, peer, next > peer->match ? next : peer->match + 1);
 }

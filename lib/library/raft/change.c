@@ -35,9 +35,11 @@ static void change_to(struct raft *r, const struct raft_config *target);
 void raft_change(struct raft *r, const struct raft_event *event)
 {
     enum raft_refusal refusal = check_change(r, event);
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_CHANGED);
     effect->changed.refusal = refusal;
     effect->changed.index = refusal == RAFT_REFUSAL_NONE ? r->log_terms.last + 1 : 0;
+
     if (refusal == RAFT_REFUSAL_NONE) {
         change_to(r, event->change.target);
     } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
@@ -54,17 +56,22 @@ void raft_change_replaced(struct raft *r, raft_id id)
     struct raft_peer *peer = raft_peer_find(r, id);
     struct raft_config target = *raft_members(r);
     uint32_t within_ms = (uint32_t)(2 * r->options.heartbeat_interval / 1000 + 1); /* rounded up */
+
     if (peer == NULL) {
         return;
     }
+
+    /* A learner is in no majority, so it only needs the entries again. */
     if ((peer->flags & ANY_VOTER) == 0) {
         raft_peer_reset(r, peer);
         return;
     }
+
     (void)raft_config_set(&target, id, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
     bool is_silent = r->now - peer->heard >= r->options.election_timeout;
     bool can_change = raft_members_is_committed(r) && !raft_config_is_joint(raft_members(r)) &&
                       check_can_append(r) == RAFT_REFUSAL_NONE;
+
     if (is_silent && can_change && raft_config_is_valid(&target) &&
         check_quorum(r, &target, within_ms) == RAFT_REFUSAL_NONE) {
         raft_effect_trace(r, RAFT_TRACE_REPLACED, id, 0, 0);
@@ -91,9 +98,11 @@ void raft_change_acked(struct raft *r, struct raft_peer *peer)
     if ((peer->flags & RAFT_MEMBER_JOINING) == 0 || peer->match < peer->round_last) {
         return;
     }
+
     if (is_fast && !peer->caught_up) {
         raft_effect_trace(r, RAFT_TRACE_CAUGHT_UP, peer->id, round_duration / 1000, 0);
     }
+
     peer->caught_up = is_fast;
     peer->round_last = r->log_terms.last;
     peer->round_began = r->now;
@@ -109,6 +118,7 @@ void raft_change_proceed(struct raft *r)
         !raft_members_is_committed(r) || r->commit < r->as_leader.term_start) {
         return;
     }
+
     /* Raft thesis 4.2.2: a leader that is no voter steps down once the configuration without it is
      * committed. */
     if ((raft_config_flags(config, r->options.id) & ANY_VOTER) == 0) {
@@ -116,9 +126,11 @@ void raft_change_proceed(struct raft *r)
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_REMOVED);
         return;
     }
+
     if (check_can_append(r) != RAFT_REFUSAL_NONE) {
         return;
     }
+
     if (raft_config_is_joint(config)) {
         make_final(config, &next);
         append_config(r, &next);
@@ -137,21 +149,27 @@ static bool is_final(const struct raft_config *config, raft_id self)
         }
         member = member || config->members[i].id == self;
     }
+
     return member;
 }
 
 static enum raft_refusal check_change(const struct raft *r, const struct raft_event *event)
 {
     raft_index base = event->change.base;
+
     if (r->role != RAFT_ROLE_LEADER) {
         return r->leader != 0 ? RAFT_REFUSAL_NOT_LEADER : RAFT_REFUSAL_NO_LEADER;
     }
+
+    /* Raft thesis 4.1: one change at a time. */
     if (!raft_members_is_committed(r) || raft_config_is_joint(raft_members(r))) {
         return RAFT_REFUSAL_CHANGING;
     }
+
     if (base != 0 && base != raft_members_index(r)) {
         return RAFT_REFUSAL_CHANGED;
     }
+
     enum raft_refusal refusal = check_target(r, event->change.target, event->change.has_notes);
     if (refusal == RAFT_REFUSAL_NONE) {
         refusal = check_can_append(r);
@@ -170,24 +188,30 @@ static enum raft_refusal check_target(const struct raft *r, const struct raft_co
     if (target->count <= RAFT_NODES_MAX && raft_config_count(target, RAFT_MEMBER_VOTER) == 0) {
         return RAFT_REFUSAL_NO_VOTER;
     }
+
     if (!raft_config_is_valid(target) || raft_config_is_joint(target)) {
         return RAFT_REFUSAL_IMPOSSIBLE;
     }
+
+    /* Only a node without a vote can be joining. */
     for (uint32_t i = 0; i < target->count; i++) {
         const struct raft_member *member = &target->members[i];
         if ((member->flags & RAFT_MEMBER_JOINING) != 0 && votes_of(config, member->id) != 0) {
             return RAFT_REFUSAL_IMPOSSIBLE;
         }
     }
+
     if (!has_notes && raft_config_equals(config, target)) {
         /* A change of a former leader may still take effect: see check_can_append(). A leader from
          * a start state commits nothing in its term until a client writes. */
         bool must_wait = r->commit < r->as_leader.term_start && !r->as_leader.forced;
         return must_wait ? RAFT_REFUSAL_NOT_READY : RAFT_REFUSAL_ALREADY;
     }
+
     if (!is_simple(config, target) && !make_joint(config, target, &joint)) {
         return RAFT_REFUSAL_IMPOSSIBLE; /* The joint configuration has too many members. */
     }
+
     return RAFT_REFUSAL_NONE;
 }
 
@@ -199,12 +223,15 @@ static enum raft_refusal check_can_append(const struct raft *r)
     if (r->commit < r->as_leader.term_start) {
         return RAFT_REFUSAL_NOT_READY;
     }
+
     if (r->space == RAFT_SPACE_GONE) {
         return RAFT_REFUSAL_DISK_FULL;
     }
+
     if (r->as_leader.transferee != 0) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
+
     return raft_propose_has_room(r, 1) ? RAFT_REFUSAL_NONE : RAFT_REFUSAL_BUSY;
 }
 
@@ -219,29 +246,35 @@ static enum raft_refusal check_quorum(const struct raft *r, const struct raft_co
     struct raft_ids heard = {0};
     struct raft_ids possible = {0};
     struct raft_ids with_full = {0};
+
     if (within_ms == 0 || count_changed_votes(raft_members(r), target) == 0) {
         return RAFT_REFUSAL_NONE;
     }
+
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         const struct raft_peer *peer = &r->peers[i];
         raft_time silence = r->now - peer->heard;
         if (votes_of(target, peer->id) == 0 || silence >= r->options.election_timeout) {
             continue;
         }
+
         raft_ids_add(&with_full, peer->id);
         if (peer->full) {
             continue;
         }
+
         raft_ids_add(&possible, peer->id);
         if (peer->replied && silence < (raft_time)within_ms * 1000) {
             raft_ids_add(&heard, peer->id);
         }
     }
+
     if (votes_of(target, r->options.id) != 0) {
         raft_ids_add(&with_full, r->options.id);
         raft_ids_add(&possible, r->options.id);
         raft_ids_add(&heard, r->options.id);
     }
+
     if (raft_quorum_has(target, &heard)) {
         return RAFT_REFUSAL_NONE;
     }
@@ -266,12 +299,14 @@ static uint32_t count_changed_votes(const struct raft_config *from, const struct
             differences++;
         }
     }
+
     for (uint32_t i = 0; i < to->count; i++) {
         raft_id id = to->members[i].id;
         if (votes_of(to, id) != 0 && votes_of(from, id) == 0) {
             differences++;
         }
     }
+
     return differences;
 }
 
@@ -292,6 +327,7 @@ static bool make_joint(const struct raft_config *from, const struct raft_config 
             return false;
         }
     }
+
     return true;
 }
 
@@ -314,12 +350,15 @@ static bool make_promotion(const struct raft *r, struct raft_config *target)
             r->now - peer->round_began >= r->options.election_timeout) {
             continue;
         }
+
         if (!any) {
             *target = *raft_members(r);
         }
+
         any = true;
         (void)raft_config_set(target, peer->id, RAFT_MEMBER_VOTER);
     }
+
     return any;
 }
 
@@ -339,10 +378,12 @@ static void append_config(struct raft *r, const struct raft_config *config)
     bool appended = raft_terms_append(&r->log_terms, r->term, r->commit);
     ASSERT(appended); /* This term has its run in the term table, or there was room for it. */
     r->sizes[r->log_terms.last % r->limits.proposals_max] = 0;
+
     raft_members_append(r, r->log_terms.last, config);
     raft_persist_append(r, r->log_terms.last, r->log_terms.last);
     r->persists.config = true;
     raft_persist_flush(r);
+
     raft_peer_update_all(r);
     raft_commit_count(r);
     raft_replicate_all(r);

@@ -56,6 +56,7 @@ static const char *check_log(const struct raft *r)
             "the log, its snapshot and the commit index do not fit together");
     FAIL_IF(r->log_terms.base != r->snapshot.index || r->log_terms.base_term != r->snapshot.term,
             "the term table has another snapshot than the log");
+
     return check_log_terms(&r->log_terms);
 }
 
@@ -64,6 +65,7 @@ static const char *check_log_terms(const struct raft_terms *log_terms)
     FAIL_IF((log_terms->count == 0 && log_terms->last != log_terms->base) ||
                 log_terms->count > log_terms->runs_max,
             "the term table has too many runs, or none for the entries");
+
     for (uint32_t i = 0; i < log_terms->count; i++) {
         const struct raft_run *run = &log_terms->runs[i];
         FAIL_IF(run->first == 0 || run->first > log_terms->last || run->term == 0,
@@ -71,6 +73,7 @@ static const char *check_log_terms(const struct raft_terms *log_terms)
         FAIL_IF(i > 0 && (run->first <= run[-1].first || run->term <= run[-1].term),
                 "terms decrease along the log");
     }
+
     return NULL;
 }
 
@@ -81,12 +84,14 @@ static const char *check_configs(const struct raft *r)
     FAIL_IF(r->configs.count == 0 || r->configs.count > r->configs.max,
             "no configuration, or too many");
     FAIL_IF(raft_members_at(r, 0)->index > r->commit, "the oldest configuration is not committed");
+
     for (uint32_t i = 1; i < r->configs.count; i++) {
         raft_index index = raft_members_at(r, i)->index;
         FAIL_IF(index <= former || index > r->log_terms.last,
                 "the configurations are not in the order of the log");
         former = index;
     }
+
     FAIL_IF(r->role != RAFT_ROLE_LEADER &&
                 (r->election_deadline != RAFT_NEVER) != raft_members_may_campaign(r),
             "the election timer must run if the node may campaign, and only then");
@@ -101,6 +106,7 @@ static const char *check_persists(const struct raft *r)
     FAIL_IF(p->hard_dirty || p->truncate != 0 || p->append_first != 0 || p->noop || p->config ||
                 p->install != 0,
             "a change was not issued to the disk");
+
     for (uint32_t i = 0; i < p->count; i++) {
         uint32_t position = p->head + i;
         const struct raft_persist_slot *slot =
@@ -108,6 +114,7 @@ static const char *check_persists(const struct raft *r)
         FAIL_IF(slot->seq != p->completed + 1 + i, "the open persists are out of order");
         FAIL_IF(slot->append_last > r->log_terms.last, "an open persist covers a removed entry");
     }
+
     FAIL_IF(p->count == 0 && p->durable != r->log_terms.last,
             "no persist is open, but not all entries are durable");
     return NULL;
@@ -131,10 +138,12 @@ static const char *check_candidate(const struct raft *r)
     const struct raft_candidate *candidate = &r->candidate;
     FAIL_IF(r->leader != 0, "a candidate knows a leader");
     FAIL_IF(!candidate->pre && r->vote != r->options.id, "a candidate has not voted for itself");
+
     for (uint32_t i = 0; i < candidate->granted.count; i++) {
         FAIL_IF(!raft_ids_has(&candidate->answered, candidate->granted.ids[i]),
                 "a granted vote is not marked as answered");
     }
+
     /* vote_seq is 0 once its own vote is on disk. */
     FAIL_IF(candidate->vote_seq == 0 && raft_persist_has_slot(r) && raft_election_has_votes(r),
             "a candidate has a majority and does not continue");
@@ -147,26 +156,31 @@ static const char *check_leader(const struct raft *r)
     FAIL_IF(r->leader != r->options.id || r->vote != r->options.id,
             "a leader has another node as leader or vote");
     FAIL_IF(raft_persist_hard(r) != 0, "the term of a leader is not durable");
+
     if (!is_term_start_valid(r)) {
         return leader->forced ? "a leader from a start state does not know where its term begins"
                               : "a leader has no entry of its term";
     }
+
     FAIL_IF(!leader->forced && r->commit < leader->term_start &&
                 !raft_quorum_has(raft_members(r), &leader->granted),
             "a leader was not elected by a majority");
     FAIL_IF(!are_peers_valid(r), "the peers of a leader are not the other members");
+
     FAIL_IF(leader->own_first == 0 || leader->own_first > r->log_terms.last + 1,
             "the first proposal of a leader is beyond its log");
     FAIL_IF(leader->uncommitted_bytes > r->limits.uncommitted_bytes_max,
             "more uncommitted bytes than allowed");
     FAIL_IF(leader->uncommitted_bytes > 0 && r->commit == r->log_terms.last,
             "all entries are committed, but uncommitted bytes remain");
+
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         const char *broken = check_peer(r, &r->peers[i]);
         if (broken != NULL) {
             return broken;
         }
     }
+
     return NULL;
 }
 
@@ -178,6 +192,7 @@ static bool is_term_start_valid(const struct raft *r)
     if (r->as_leader.forced && start == r->log_terms.last + 1) {
         return true;
     }
+
     return raft_terms_at(&r->log_terms, start) == r->term &&
            raft_terms_at(&r->log_terms, r->log_terms.last) == r->term;
 }
@@ -188,11 +203,13 @@ static bool are_peers_valid(const struct raft *r)
     const struct raft_config *config = raft_members(r);
     const struct raft_peer *peer = r->peers;
     const struct raft_peer *end = peer + r->as_leader.peers_count;
+
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         while (peer < end && peer->id < member->id && peer->flags == 0) {
             peer++;
         }
+
         if (member->id == r->options.id) {
             continue;
         }
@@ -201,6 +218,7 @@ static bool are_peers_valid(const struct raft *r)
         }
         peer++;
     }
+
     while (peer < end && peer->flags == 0) {
         peer++;
     }
@@ -219,6 +237,7 @@ static const char *check_peer(const struct raft *r, const struct raft_peer *peer
                 (peer->batch != 0 || raft_peer_can_append(r, peer->match + 1)),
             "a peer is offered a snapshot that it does not need");
     FAIL_IF(peer->known_commit > r->commit, "the commit index sent to a peer is too high");
+
     return check_flight(r, peer);
 }
 
@@ -227,12 +246,14 @@ static const char *check_flight(const struct raft *r, const struct raft_peer *pe
     uint64_t bytes = 0;
     raft_index former = 0;
     uint32_t position = peer->flight_head;
+
     for (uint32_t i = 0; i < peer->flight_count; i++) {
         FAIL_IF(peer->flight[position].last <= former, "the appends in flight are out of order");
         former = peer->flight[position].last;
         bytes += peer->flight[position].bytes;
         position = position + 1 < r->limits.inflight_max ? position + 1 : 0;
     }
+
     return bytes == peer->flight_bytes ? NULL : "the number of bytes in flight is wrong";
 }
 

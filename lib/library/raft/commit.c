@@ -12,14 +12,18 @@ void raft_commit_to(struct raft *r, raft_index index, uint32_t acks)
     if (index <= former) {
         return;
     }
+
     ASSERT(index <= r->log_terms.last);
     raft_effect_trace(r, RAFT_TRACE_COMMITTED, 0, index, acks);
+
     if (r->role == RAFT_ROLE_LEADER) {
         raft_propose_committed(r, former + 1, index);
     }
+
     r->commit = index;
     raft_persist_flush(r);
     raft_members_committed(r);
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_APPLY);
     effect->apply.first = former + 1;
     effect->apply.last = index;
@@ -33,7 +37,10 @@ void raft_commit_count(struct raft *r)
     if (index <= r->commit || raft_terms_at(&r->log_terms, index) != r->term) {
         return;
     }
+
     raft_commit_to(r, index, raft_quorum_acks(r, index));
+
+    /* The followers learn the new commit index at once, not with the next heartbeat. */
     raft_replicate_all(r);
 }
 

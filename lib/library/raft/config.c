@@ -23,6 +23,7 @@ bool raft_config_set(struct raft_config *config, raft_id id, uint32_t flags)
     uint32_t slot = find_slot(config, id);
     struct raft_member *member = &config->members[slot];
     size_t rest_bytes = (config->count - slot) * sizeof *member;
+
     if (slot < config->count && member->id == id) {
         member->flags = flags;
         if (flags == 0) {
@@ -31,12 +32,15 @@ bool raft_config_set(struct raft_config *config, raft_id id, uint32_t flags)
         }
         return true;
     }
+
     if (flags == 0) {
         return true;
     }
+
     if (config->count == RAFT_NODES_MAX) {
         return false;
     }
+
     memmove(member + 1, member, rest_bytes);
     *member = (struct raft_member){id, flags};
     config->count++;
@@ -79,6 +83,7 @@ bool raft_config_is_valid(const struct raft_config *config)
     if (config->count > RAFT_NODES_MAX) {
         return false;
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         if (member->id <= former || !is_valid_member(member->flags)) {
@@ -86,6 +91,7 @@ bool raft_config_is_valid(const struct raft_config *config)
         }
         former = member->id;
     }
+
     return raft_config_count(config, RAFT_MEMBER_VOTER) > 0;
 }
 
@@ -93,12 +99,14 @@ size_t raft_config_encode(const struct raft_config *config, uint8_t bytes[RAFT_C
 {
     uint8_t *to = bytes;
     *to++ = (uint8_t)config->count;
+
     for (uint32_t i = 0; i < config->count; i++) {
         for (unsigned shift = 0; shift < 32; shift += 8) {
             *to++ = (uint8_t)(config->members[i].id >> shift);
         }
         *to++ = (uint8_t)config->members[i].flags;
     }
+
     return (size_t)(to - bytes);
 }
 
@@ -109,11 +117,13 @@ bool raft_config_decode(const void *data, size_t bytes, struct raft_config *conf
     if (bytes < 1 || from[0] > RAFT_NODES_MAX || bytes < notes_offset) {
         return false;
     }
+
     memset(config, 0, sizeof *config);
     config->count = *from++;
     for (uint32_t i = 0; i < config->count; i++, from += MEMBER_BYTES) {
         config->members[i] = (struct raft_member){read_id(from), from[MEMBER_FLAGS]};
     }
+
     return raft_config_is_valid(config) && are_valid_notes(config, from, bytes - notes_offset);
 }
 
@@ -163,19 +173,24 @@ static bool are_valid_notes(const struct raft_config *config, const uint8_t *fro
     if (bytes > RAFT_CONFIG_NOTES_MAX) {
         return false;
     }
+
     while (bytes > 0) {
         size_t head = RAFT_CONFIG_NOTE_HEAD;
         size_t note = bytes < head ? head : head + from[NOTE_SIZE];
         if (note > bytes) {
             return false;
         }
+
+        /* Notes ascend by id and kind, and each is about a member. */
         uint64_t sort_key = (uint64_t)read_id(from) << 8 | from[NOTE_KIND];
         if (sort_key <= former || raft_config_flags(config, read_id(from)) == 0) {
             return false;
         }
+
         former = sort_key;
         from += note;
         bytes -= note;
     }
+
     return true;
 }

@@ -24,10 +24,12 @@ void raft_edit(struct raft *r, const struct raft_edit *edit)
     if (refusal != NULL) {
         return;
     }
+
     edit_hard_state(r, edit);
     if (edit->truncate != 0 || edit->append_count > 0) {
         edit_log(r, edit);
     }
+
     raft_effect_trace(r, RAFT_TRACE_EDITED, 0, r->term, r->log_terms.last);
     raft_persist_flush(r);
 }
@@ -38,9 +40,11 @@ static const char *find_obstacle(const struct raft *r, const struct raft_edit *e
     if (!raft_persist_has_room(r)) {
         return "too many writes wait for the disk";
     }
+
     if (raft_repair_is_needed(r)) {
         return "its disk has lost entries, which the leader must send first";
     }
+
     const char *refusal = check_vote(r, edit);
     if (refusal == NULL) {
         refusal = check_log(r, edit);
@@ -53,12 +57,15 @@ static const char *check_vote(const struct raft *r, const struct raft_edit *edit
     if (new_term(r, edit) > RAFT_TERM_MAX) {
         return "the term is too large";
     }
+
     if (!edit->has_vote || edit->vote == 0) {
         return NULL;
     }
+
     if (new_term(r, edit) == 0) {
         return "there is no vote in term 0";
     }
+
     return edit->vote == r->options.id || raft_config_flags(raft_members(r), edit->vote) != 0
                ? NULL
                : "the vote is for a node that is not a member";
@@ -69,9 +76,11 @@ static const char *check_log(const struct raft *r, const struct raft_edit *edit)
     if (edit->truncate != 0 && edit->truncate <= r->commit) {
         return "committed entries cannot be removed";
     }
+
     if (edit->truncate > r->log_terms.last) {
         return "there is no entry to remove";
     }
+
     return edit->append_count <= r->limits.batch_max ? NULL : "these are too many entries at once";
 }
 
@@ -80,10 +89,12 @@ static const char *check_terms(const struct raft *r, const struct raft_edit *edi
 {
     raft_index last = kept_last(r, edit);
     raft_term term = last == 0 ? 0 : raft_terms_at(&r->log_terms, last);
+
     uint32_t runs = 0; /* The term table (terms.h) must keep the runs from the commit index on. */
     for (uint32_t i = 0; i < r->log_terms.count && r->log_terms.runs[i].first <= last; i++) {
         runs = r->log_terms.runs[i].first <= r->commit ? 1 : runs + 1;
     }
+
     for (uint32_t i = 0; i < edit->append_count; i++) {
         if (edit->append[i] == 0) {
             return "an entry's term is at least 1";
@@ -91,14 +102,17 @@ static const char *check_terms(const struct raft *r, const struct raft_edit *edi
         if (edit->append[i] < term) {
             return "terms never decrease along the log";
         }
+
         if (edit->append[i] > term || runs == 0) {
             runs++;
         }
         term = edit->append[i];
     }
+
     if (term > new_term(r, edit)) {
         return "the term cannot be below that of the last entry";
     }
+
     return runs <= r->limits.trail_runs_max ? NULL : "the log would have too many terms";
 }
 
@@ -121,9 +135,11 @@ static void edit_hard_state(struct raft *r, const struct raft_edit *edit)
     if (edit->has_vote) {
         vote = edit->vote;
     }
+
     if (term == r->term && vote == r->vote) {
         return;
     }
+
     bool stays_follower = term == r->term && r->role == RAFT_ROLE_FOLLOWER;
     raft_role_edit(r, term, vote);
     if (!stays_follower) {
@@ -139,12 +155,14 @@ static void edit_log(struct raft *r, const struct raft_edit *edit)
     if (r->role == RAFT_ROLE_CANDIDATE) {
         become_follower(r);
     }
+
     if (edit->truncate != 0) {
         raft_effect_trace(r, RAFT_TRACE_TRUNCATED, 0, first, r->log_terms.last);
         raft_terms_truncate(&r->log_terms, first);
         raft_members_truncate(r, first);
         raft_persist_truncate(r, first);
     }
+
     for (uint32_t i = 0; i < edit->append_count; i++) {
         bool appended = raft_terms_append(&r->log_terms, edit->append[i], r->commit);
         ASSERT(appended);
@@ -152,6 +170,7 @@ static void edit_log(struct raft *r, const struct raft_edit *edit)
     if (edit->append_count > 0) {
         raft_persist_append(r, first, r->log_terms.last);
     }
+
     if (r->role == RAFT_ROLE_LEADER) {
         raft_force_restart_leader(r);
     }

@@ -25,12 +25,14 @@ bool raft_election_can_start(const struct raft *r)
         raft_persist_hangs(r, RAFT_DISK_HANGS) || raft_repair_is_needed(r)) {
         return false;
     }
+
     if (r->role == RAFT_ROLE_LEADER || r->standing == RAFT_STANDING_ABSTAINS ||
         (r->standing == RAFT_STANDING_UNANIMOUS && !raft_members_has_room(r)) ||
         raft_persist_is_installing(r) ||
         (r->role == RAFT_ROLE_CANDIDATE && r->candidate.vote_seq != 0)) {
         return false;
     }
+
     return !r->differs && r->term < RAFT_TERM_MAX && r->log_terms.last < RAFT_INDEX_MAX &&
            raft_terms_has_room(&r->log_terms, r->commit);
 }
@@ -51,6 +53,7 @@ bool raft_election_has_votes(const struct raft *r)
             return false;
         }
     }
+
     return raft_quorum_has(config, &r->candidate.granted);
 }
 
@@ -62,19 +65,23 @@ void raft_election_timeout(struct raft *r)
     if (has_no_vote && r->leader != 0 && !raft_quorum_leader_alive(r)) {
         raft_role_follower(r, r->term); /* It cannot campaign, but it forgets a silent leader. */
     }
+
     if (!raft_election_can_start(r) || raft_lease_is_granted(r)) {
         raft_members_reset_timer(r);
         return;
     }
+
     if (raft_hint_is_early(r) && r->now >= r->election_deadline) {
         raft_effect_trace(r, RAFT_TRACE_EARLY_ELECTION, r->hints.leader, 0, 0);
     } else {
         raft_time silence = r->had_leader ? r->now - r->heard : 0;
         raft_effect_trace(r, RAFT_TRACE_TIMEOUT, 0, silence / 1000, 0);
     }
+
     if (r->role == RAFT_ROLE_FOLLOWER) {
         raft_role_set_substate(r, RAFT_SUBSTATE_LEADER_LOST);
     }
+
     raft_election_campaign(r, false);
 }
 
@@ -104,17 +111,21 @@ void raft_election_persisted(struct raft *r)
     if (r->role != RAFT_ROLE_CANDIDATE) {
         return;
     }
+
     if (r->candidate.pre) {
         count_votes(r);
         return;
     }
+
     if (r->candidate.vote_seq == 0 || r->candidate.vote_seq > r->persists.completed) {
         return;
     }
+
     r->candidate.vote_seq = 0;
     if (raft_persist_is_slow(r)) {
         raft_members_reset_timer(r); /* The others need as long for their votes. */
     }
+
     raft_election_count(r, r->options.id);
 }
 
@@ -133,9 +144,11 @@ void raft_election_append_noop(struct raft *r)
     bool appended = raft_terms_append(&r->log_terms, r->term, r->commit);
     ASSERT(appended);
     r->sizes[r->log_terms.last % r->limits.proposals_max] = 0;
+
     raft_persist_append(r, r->log_terms.last, r->log_terms.last);
     r->persists.noop = true;
     raft_persist_flush(r);
+
     raft_replicate_all(r);
 }
 
@@ -146,9 +159,11 @@ static void start_pre_vote(struct raft *r)
     r->candidate.pre = true;
     r->candidate.needs_all = r->standing == RAFT_STANDING_UNANIMOUS;
     r->candidate.first_id = r->next_id;
+
     raft_effect_trace(r, RAFT_TRACE_PRE_VOTE_STARTED, 0, r->term + 1, 0);
     raft_role_set_substate(r, RAFT_SUBSTATE_PRE_VOTE);
     raft_members_reset_timer(r);
+
     raft_election_request_votes(r);
     raft_election_count(r, r->options.id);
 }
@@ -162,10 +177,14 @@ static void start_vote(struct raft *r, bool transfer)
     r->candidate = (struct raft_candidate){.transfer = transfer,
                                            .needs_all = r->standing == RAFT_STANDING_UNANIMOUS,
                                            .first_id = r->next_id};
+
     raft_role_set_substate(r, RAFT_SUBSTATE_VOTING);
     raft_members_reset_timer(r);
+
     raft_persist_flush(r);
     r->candidate.vote_seq = r->persists.issued;
+
+    /* The requests wait for this write, and so does the count of our own vote. */
     raft_election_request_votes(r);
 }
 
@@ -181,6 +200,7 @@ void raft_election_request_votes(struct raft *r)
                  .last_index = r->log_terms.last,
                  .last_term = raft_terms_last(&r->log_terms)},
     };
+
     r->candidate.resend_at = r->now + raft_hint_resend_time(r);
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
@@ -189,7 +209,10 @@ void raft_election_request_votes(struct raft *r)
             raft_ids_has(&r->candidate.answered, member->id)) {
             continue;
         }
+
         request.id = r->next_id++;
+
+        /* A pre-vote promises nothing, so it need not wait for the disk. */
         raft_send_after(r, member->id, &request, r->candidate.pre ? 0 : raft_persist_hard(r));
     }
 }
@@ -200,6 +223,7 @@ static void count_votes(struct raft *r)
     if (r->candidate.vote_seq != 0 || !raft_election_has_votes(r)) {
         return;
     }
+
     if (!r->candidate.pre) {
         win_election(r);
     } else if (raft_persist_has_slot(r)) {
@@ -215,10 +239,13 @@ static void win_election(struct raft *r)
     struct raft_ids granted = r->candidate.granted;
     raft_effect_trace(r, RAFT_TRACE_WON, 0, raft_quorum_count(config, &granted),
                       raft_config_count(config, ANY_VOTER));
+
     raft_role_leader(r);
     raft_election_init_leader(r, &granted);
+
     r->as_leader.term_start = r->log_terms.last + 1;
     r->as_leader.own_first = r->log_terms.last + 2; /* Proposals follow the term's first entry. */
+
     /* With these standings the first entry is a configuration, in which the host writes its ids. */
     bool needs_config =
         r->standing == RAFT_STANDING_FOUNDS || r->standing == RAFT_STANDING_UNANIMOUS;
@@ -238,6 +265,7 @@ void raft_election_init_leader(struct raft *r, const struct raft_ids *granted)
     r->as_leader.granted = *granted;
     r->as_leader.first_id = r->next_id;
     r->as_leader.heartbeat_at = r->now + r->options.heartbeat_interval;
+
     raft_peer_update_all(r);
     raft_lease_mark(r);
 }

@@ -29,15 +29,19 @@ void raft_hint_take(struct raft *r, raft_id peer)
         peer != r->leader) {
         return;
     }
+
+    /* A new term, or an election timeout without a hint, begins a new series. */
     if (hints->term != r->term || r->now - hints->last_at >= r->options.election_timeout) {
         *hints = (struct raft_hints){.leader = peer, .term = r->term, .first_at = r->now};
     }
     hints->last_at = r->now;
+
     /* The last messages of a dead leader may arrive after a hint, but not much later. So this
      * series is false: a firewall may reject each reply to the leader. */
     if (r->heard > hints->first_at + r->options.heartbeat_interval) {
         return;
     }
+
     hints->usual_deadline = raft_members_may_campaign(r) ? r->election_deadline : 0;
     raft_effect_trace(r, RAFT_TRACE_PORT_CLOSED, peer, 0, 0);
     raft_role_follower(r, r->term);
@@ -58,6 +62,7 @@ raft_time raft_hint_resend_time(const struct raft *r)
     if (!raft_hint_is_early(r)) {
         return heartbeat;
     }
+
     raft_time time = 1 + heartbeat / RESEND_PARTS + (r->now - r->hints.last_at) / 2;
     return time < heartbeat ? time : heartbeat;
 }
@@ -69,6 +74,7 @@ void raft_hint_yield(struct raft *r, const struct raft_message *request)
     if (!raft_hint_is_early(r)) {
         return;
     }
+
     if (r->role == RAFT_ROLE_CANDIDATE) {
         const struct raft_last own = {r->log_terms.last, raft_terms_last(&r->log_terms)};
         const struct raft_last other = {request->vote.last_index, request->vote.last_term};
@@ -77,8 +83,10 @@ void raft_hint_yield(struct raft *r, const struct raft_message *request)
             r->candidate.resend_at = r->now + r->options.heartbeat_interval;
             return;
         }
+
         raft_role_follower(r, r->term);
     }
+
     plan_campaign(r, r->now + r->options.heartbeat_interval);
 }
 
@@ -89,7 +97,10 @@ static void plan_campaign(struct raft *r, raft_time from)
     if (!raft_members_may_campaign(r)) {
         return;
     }
+
     raft_time at = from + r->options.heartbeat_interval / FIRST_DELAY_PARTS;
+
+    /* Each other voter with a lower id goes first. */
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         if (member->id < r->options.id && member->id != r->hints.leader &&
@@ -97,5 +108,6 @@ static void plan_campaign(struct raft *r, raft_time from)
             at += r->options.heartbeat_interval / NEXT_DELAY_PARTS;
         }
     }
+
     r->election_deadline = at < r->hints.usual_deadline ? at : r->hints.usual_deadline;
 }

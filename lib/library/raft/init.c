@@ -69,15 +69,18 @@ struct raft *raft_init(void *memory, size_t bytes, const struct raft_limits *lim
     struct layout l = plan_layout(limits);
     unsigned char *base = memory;
     struct raft *r = memory;
+
     check_limits(limits);
     ASSERT(bytes >= l.total && (uintptr_t)memory % _Alignof(max_align_t) == 0);
     ASSERT(options->id != 0 && options->election_timeout > 1 && options->heartbeat_interval > 0);
     ASSERT(!options->fast_failover || options->pre_vote);
     ASSERT(!options->lease_reads ||
            (options->check_quorum && options->clock_drift_permille < 1000));
+
     memset(memory, 0, l.effects); /* Each effect is written as a whole when it is added. */
     r->limits = *limits;
     r->options = *options;
+
     r->log_terms.runs = (void *)(base + l.runs);
     r->log_terms.runs_max = limits->trail_runs_max;
     r->persists.slots = (void *)(base + l.slots);
@@ -88,10 +91,12 @@ struct raft *raft_init(void *memory, size_t bytes, const struct raft_limits *lim
     r->configs.max = limits->configs_max;
     r->reads.list = (void *)(base + l.reads);
     r->effects = (void *)(base + l.effects);
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         size_t offset = (size_t)i * limits->inflight_max * sizeof(struct raft_flight);
         r->peers[i].flight = (void *)(base + l.flights + offset);
     }
+
     r->election_deadline = RAFT_NEVER;
     r->reported_deadline = RAFT_NEVER;
     return r;

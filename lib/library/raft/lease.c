@@ -28,6 +28,7 @@ void raft_lease_mark(struct raft *r)
         r->now - leader->marked < r->options.election_timeout / MARKS_PER_TIMEOUT) {
         return;
     }
+
     newest->number = r->next_id - leader->first_id;
     newest->at = r->now;
     leader->marked = r->now;
@@ -40,6 +41,7 @@ void raft_lease_extend(const struct raft *r, struct raft_peer *peer, uint64_t nu
     if (!r->options.lease_reads) {
         return;
     }
+
     raft_time at = find_time(&r->as_leader, number);
     if (at > peer->lease_from) {
         peer->lease_from = at;
@@ -53,6 +55,8 @@ bool raft_lease_holds(const struct raft *r)
     if (!r->options.lease_reads || r->as_leader.transferee != 0 || r->as_leader.timeout_now_ever) {
         return false;
     }
+
+    /* The clocks of the voters may be faster than ours, and their promise then ends earlier. */
     length -= length * r->options.clock_drift_permille / 1000;
     return raft_quorum_grants_lease(r, length);
 }
@@ -74,6 +78,7 @@ static raft_time find_time(const struct raft_leader *leader, uint64_t number)
 {
     uint32_t count =
         leader->marks_count < RAFT_LEASE_MARKS ? leader->marks_count : RAFT_LEASE_MARKS;
+
     raft_time at = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (leader->marks[i].number <= number && leader->marks[i].at > at) {

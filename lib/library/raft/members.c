@@ -41,9 +41,11 @@ void raft_members_load(struct raft *r, const struct raft_event *start)
 {
     struct raft_configs *configs = &r->configs;
     ASSERT(start->start.config->count == 0 || raft_config_is_valid(start->start.config));
+
     configs->count = 1;
     *raft_members_at(r, 0) =
         (struct raft_config_at){start->start.config_index, *start->start.config};
+
     for (uint32_t i = 0; i < start->start.configs_count; i++) {
         const struct raft_config_at *found = &start->start.configs[i];
         ASSERT(found->index > raft_members_index(r) && found->index <= start->start.last);
@@ -51,9 +53,11 @@ void raft_members_load(struct raft *r, const struct raft_event *start)
         if (found->index <= start->start.commit) {
             configs->count = 0; /* A committed configuration replaces the older ones. */
         }
+
         ASSERT(configs->count < configs->max);
         *raft_members_at(r, configs->count++) = *found;
     }
+
     report_config(r);
 }
 
@@ -71,15 +75,18 @@ void raft_members_install(struct raft *r, raft_index index, const struct raft_co
     struct raft_configs *configs = &r->configs;
     raft_index former = raft_members_index(r);
     ASSERT(raft_config_is_valid(config) && index <= r->snapshot.index);
+
     while (configs->count > 0 &&
            (!keep_suffix || raft_members_at(r, 0)->index <= r->snapshot.index)) {
         configs->head = (configs->head + 1) % configs->max;
         configs->count--;
     }
+
     ASSERT(configs->count < configs->max); /* The oldest one was committed and is removed. */
     configs->head = (configs->head + configs->max - 1) % configs->max;
     configs->count++;
     *raft_members_at(r, 0) = (struct raft_config_at){index, *config};
+
     if (raft_members_index(r) != former) {
         report_change(r, RAFT_TRACE_CONFIG_ADOPTED);
     } else { /* The same one, but committed now. */
@@ -111,11 +118,13 @@ bool raft_members_may_campaign(const struct raft *r)
     if (r->vote_requested) {
         return true;
     }
+
     for (uint32_t i = 0; i < r->configs.count; i++) {
         if ((raft_config_flags(&raft_members_at(r, i)->config, r->options.id) & ANY_VOTER) != 0) {
             return true;
         }
     }
+
     return false;
 }
 
@@ -130,6 +139,7 @@ void raft_members_reset_timer(struct raft *r)
         uint32_t more = r->late_count - LATE_ELECTIONS;
         factor = (raft_time)SLOW_FACTOR << (more < LATE_DOUBLINGS ? more : LATE_DOUBLINGS);
     }
+
     raft_time timeout = r->options.election_timeout * factor;
     r->election_deadline = RAFT_NEVER;
     if (raft_members_may_campaign(r)) {
@@ -153,9 +163,11 @@ void raft_members_truncate(struct raft *r, raft_index first)
 {
     uint32_t count = r->configs.count;
     ASSERT(raft_members_at(r, 0)->index < first);
+
     while (raft_members_index(r) >= first) {
         r->configs.count--;
     }
+
     if (r->configs.count < count) {
         report_change(r, RAFT_TRACE_CONFIG_DROPPED);
     }
@@ -174,6 +186,7 @@ static bool removes_other_voter(const struct raft *r, const struct raft_config *
                    raft_config_flags(to, r->leader) != 0;
         }
     }
+
     return false;
 }
 
@@ -184,13 +197,17 @@ void raft_members_committed(struct raft *r)
     while (drop + 1 < configs->count && raft_members_at(r, drop + 1)->index <= r->commit) {
         drop++;
     }
+
     if (drop == 0) {
         return;
     }
+
     r->persists.has_removal |=
         removes_other_voter(r, &raft_members_at(r, 0)->config, &raft_members_at(r, drop)->config);
+
     configs->count -= drop;
     configs->head = (configs->head + drop) % configs->max;
+
     raft_effect_trace(r, RAFT_TRACE_CONFIG_COMMITTED, 0, raft_members_at(r, 0)->index, 0);
     if (raft_members_is_committed(r)) {
         report_config(r);
@@ -221,6 +238,7 @@ static void update_timer(struct raft *r)
     if (r->role == RAFT_ROLE_LEADER) {
         return;
     }
+
     if ((r->election_deadline != RAFT_NEVER) != raft_members_may_campaign(r)) {
         raft_members_reset_timer(r);
     }

@@ -61,6 +61,7 @@ void raft_persist_install(struct raft *r, raft_index index, bool keep_suffix)
     p->install = index;
     p->install_first = r->commit + 1;
     p->keep_suffix = keep_suffix;
+
     if (!keep_suffix) {
         note_truncation(r, r->commit + 1);
     }
@@ -88,10 +89,12 @@ void raft_persist_flush(struct raft *r)
         p->install == 0) {
         return;
     }
+
     ASSERT(p->count < p->size);
     if (p->truncate != 0) {
         note_truncation(r, p->truncate);
     }
+
     struct raft_persist_slot *slot = slot_at(r, p->count);
     if (p->count == 0) {
         p->moved = r->now;
@@ -103,9 +106,11 @@ void raft_persist_flush(struct raft *r)
         *slot = (struct raft_persist_slot){p->issued, p->install_first, p->install};
         p->install_seq = p->issued;
     }
+
     if (p->hard_dirty) {
         p->hard = p->issued;
     }
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_PERSIST);
     effect->persist.seq = p->issued;
     effect->persist.term = r->term;
@@ -119,6 +124,7 @@ void raft_persist_flush(struct raft *r)
     effect->persist.install = p->install;
     effect->persist.keep_suffix = p->install != 0 && p->keep_suffix;
     effect->persist.edited = p->edited;
+
     p->has_removal = p->commit_dirty = false;
     p->hard_dirty = false;
     p->noop = false;
@@ -140,12 +146,14 @@ uint64_t raft_persist_hard(const struct raft *r)
 uint64_t raft_persist_upto(const struct raft *r, raft_index index)
 {
     uint64_t after = raft_persist_hard(r);
+
     for (uint32_t i = r->persists.count; i > 0; i--) {
         const struct raft_persist_slot *slot = slot_at(r, i - 1);
         if (slot->append_first != 0 && slot->append_first <= index) {
             return slot->seq > after ? slot->seq : after;
         }
     }
+
     return after;
 }
 
@@ -156,11 +164,13 @@ void raft_persist_completed(struct raft *r, uint64_t seq)
     if (p->count > 0 && slot_at(r, 0)->seq <= seq) {
         p->took = r->now - p->moved;
     }
+
     while (p->count > 0 && slot_at(r, 0)->seq <= seq) {
         const struct raft_persist_slot *slot = slot_at(r, 0);
         if (slot->append_first != 0 && slot->append_last > p->durable) {
             p->durable = slot->append_last;
         }
+
         p->completed = slot->seq;
         p->moved = r->now;
         p->head = (p->head + 1) % p->size;
@@ -176,6 +186,7 @@ static void note_truncation(struct raft *r, raft_index first)
     if (p->durable >= first) {
         p->durable = first - 1;
     }
+
     for (uint32_t i = 0; i < p->count; i++) {
         struct raft_persist_slot *slot = slot_at(r, i);
         if (slot->append_last >= first) {

@@ -53,9 +53,11 @@ void raft_peer_load(struct raft *r, const struct raft_known_peer *known)
 void raft_peer_update_all(struct raft *r)
 {
     const struct raft_config *config = raft_members(r);
+
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         r->peers[i].flags = raft_config_flags(config, r->peers[i].id);
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         if (member->id != r->options.id && raft_peer_find(r, member->id) == NULL) {
@@ -72,6 +74,7 @@ void raft_peer_remove_old(struct raft *r)
         const struct raft_peer *peer = &r->peers[slot];
         bool knows = raft_members_is_committed(r) && peer->known_commit >= raft_members_index(r);
         bool silent = r->now - peer->heard >= r->options.election_timeout;
+
         if (peer->flags == 0 && (knows || silent)) {
             drop_peer(r, slot);
         } else {
@@ -94,12 +97,14 @@ void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next)
     if (peer->state != RAFT_PROGRESS_PROBE) {
         raft_effect_trace(r, RAFT_TRACE_PROBING, peer->id, next, 0);
     }
+
     peer->state = RAFT_PROGRESS_PROBE;
     peer->next = next;
     peer->probed = next - 1;
     peer->waiting = false;
     peer->batch = 0;
     forget_flight(peer);
+
     if (peer->known_commit > peer->match) {
         peer->known_commit = peer->match;
     }
@@ -144,21 +149,27 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
         peer->matched = r->next_id - r->as_leader.first_id; /* the number of the next request */
         peer->moved = r->now;
     }
+
     if (peer->next <= peer->match) {
         peer->next = peer->match + 1;
     }
+
     free_flight(r, peer, index);
+
     if (peer->state == RAFT_PROGRESS_SNAPSHOT && raft_peer_can_append(r, peer->match + 1)) {
         raft_peer_probe(r, peer, peer->match + 1);
     }
+
     if (peer->state != RAFT_PROGRESS_PROBE) {
         return moved;
     }
+
     if (index >= peer->probed) {
         raft_peer_replicate(r, peer);
     } else if (moved && number == peer->probe) {
         raft_peer_probe(r, peer, peer->next); /* The peer stored only a part of the probe. */
     }
+
     return moved;
 }
 
@@ -180,19 +191,24 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
         peer->probed = last;
         return;
     }
+
     if (last <= peer->match) {
         return; /* Already acknowledged by an older append. */
     }
+
     ASSERT(peer->flight_count < r->limits.inflight_max);
     if (peer->flight_count == 0) {
         peer->moved = r->now;
     }
+
     peer->flight[slot] = (struct raft_flight){.last = last, .bytes = bytes};
     peer->flight_count++;
     peer->flight_bytes += bytes;
+
     if (last >= peer->next) {
         peer->next = last + 1;
     }
+
     /* `behind` lasts from a snapshot until all entries after it are sent. */
     peer->behind = peer->behind && peer->next <= r->log_terms.last;
 }
@@ -225,6 +241,7 @@ void raft_peer_answered(const struct raft *r, struct raft_peer *peer, uint64_t n
     if (number + 1 == peer->timed) {
         raft_rto_add_sample(&peer->rto, r->now - peer->timed_at);
     }
+
     if (number + 1 >= peer->timed) {
         peer->timed = 0;
     }
@@ -237,6 +254,7 @@ bool raft_peer_is_stuck(const struct raft *r, const struct raft_peer *peer)
     if (peer->flight_bytes > LARGE_FLIGHT_BYTES) {
         timeout += peer->flight_bytes * SLOW_LINK_US_PER_BYTE;
     }
+
     return peer->state == RAFT_PROGRESS_REPLICATE && peer->flight_count > 0 &&
            r->now - peer->moved >= timeout;
 }
@@ -248,6 +266,7 @@ raft_time raft_peer_timeout(const struct raft *r, const struct raft_peer *peer)
     raft_time least = r->options.heartbeat_interval;
     raft_time most = r->options.election_timeout;
     raft_time round_trip = raft_rto_estimate(&peer->rto);
+
     if (round_trip < least) {
         return least + least;
     }
@@ -264,11 +283,13 @@ static void add_peer(struct raft *r, const struct raft_member *member)
         }
         drop_peer(r, slot);
     }
+
     slot = r->as_leader.peers_count++;
     struct raft_flight *flight = r->peers[slot].flight; /* Each slot owns one array (init.c). */
     for (; slot > 0 && r->peers[slot - 1].id > member->id; slot--) {
         r->peers[slot] = r->peers[slot - 1];
     }
+
     r->peers[slot] = (struct raft_peer){
         .id = member->id,
         .flags = member->flags,

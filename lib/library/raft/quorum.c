@@ -23,6 +23,7 @@ bool raft_quorum_has(const struct raft_config *config, const struct raft_ids *id
     for (uint32_t i = 0; i < config->count; i++) {
         count_member(&tally, config->members[i].flags, raft_ids_has(ids, config->members[i].id));
     }
+
     return is_majority(&tally);
 }
 
@@ -35,6 +36,7 @@ uint32_t raft_quorum_count(const struct raft_config *config, const struct raft_i
             count++;
         }
     }
+
     return count;
 }
 
@@ -47,6 +49,7 @@ raft_index raft_quorum_match(const struct raft *r)
     if (raft_config_is_joint(raft_members(r))) {
         old = match_of_half(r, RAFT_MEMBER_OLD_VOTER);
     }
+
     return match < old ? match : old;
 }
 
@@ -59,6 +62,7 @@ bool raft_quorum_answered(const struct raft *r, uint64_t number)
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         count_member(&tally, r->peers[i].flags, r->peers[i].answered > number);
     }
+
     return is_majority(&tally);
 }
 
@@ -72,6 +76,7 @@ bool raft_quorum_grants_lease(const struct raft *r, raft_time length)
         count_member(&tally, peer->flags,
                      peer->lease_from != 0 && r->now - peer->lease_from < length);
     }
+
     return is_majority(&tally);
 }
 
@@ -86,6 +91,7 @@ bool raft_quorum_has_room(const struct raft *r)
         count_member(&tally, peer->flags,
                      peer->replied && !peer->full && is_recent(r, peer->heard));
     }
+
     return is_majority(&tally);
 }
 
@@ -98,6 +104,7 @@ bool raft_quorum_lacks_room(const struct raft *r)
         const struct raft_peer *peer = &r->peers[i];
         count_member(&tally, peer->flags, !peer->full && is_recent(r, peer->heard));
     }
+
     return !is_majority(&tally) && raft_quorum_is_heard(r);
 }
 
@@ -112,6 +119,7 @@ bool raft_quorum_needs_peer(const struct raft *r, const struct raft_peer *peer)
         bool is_better = !other->full || other->match > peer->match;
         count_member(&tally, other->flags, is_better && is_recent(r, other->heard));
     }
+
     return (peer->flags & ANY_VOTER) != 0 && !is_majority(&tally);
 }
 
@@ -124,6 +132,7 @@ uint32_t raft_quorum_acks(const struct raft *r, raft_index index)
             count++;
         }
     }
+
     return count;
 }
 
@@ -135,6 +144,7 @@ bool raft_quorum_is_heard(const struct raft *r)
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         count_member(&tally, r->peers[i].flags, is_recent(r, r->peers[i].heard));
     }
+
     return is_majority(&tally);
 }
 
@@ -182,12 +192,14 @@ static raft_index match_of_half(const struct raft *r, uint32_t flag)
         if (((self ? own_flags(r) : r->peers[i].flags) & flag) == 0) {
             continue;
         }
+
         for (; slot > 0 && match[slot - 1] < index; slot--) {
             match[slot] = match[slot - 1];
         }
         match[slot] = index;
         count++;
     }
+
     ASSERT(count > 0);
     return match[count / 2];
 }

@@ -34,6 +34,7 @@ void raft_read_start(struct raft *r, uint64_t id)
         raft_read_add(r, 0, id);
         return;
     }
+
     if (refusal != RAFT_REFUSAL_NONE) {
         raft_read_answer(r, &read, refusal);
     }
@@ -44,14 +45,19 @@ void raft_read_add(struct raft *r, raft_id peer, uint64_t id)
 {
     struct raft_reads *reads = &r->reads;
     struct raft_read read = {.id = id, .peer = peer};
+
     ASSERT(r->role == RAFT_ROLE_LEADER);
     if (peer != 0 && is_waiting(reads, peer, id)) {
         return;
     }
+
     read.number = r->next_id - r->as_leader.first_id;
+
+    /* Before an entry of its term is committed, a leader's commit index may be too low. */
     if (r->commit >= r->as_leader.term_start) {
         read.index = r->commit;
     }
+
     if (read.index != 0 && raft_lease_holds(r)) {
         raft_read_answer(r, &read, RAFT_REFUSAL_NONE);
     } else if (reads->count == r->limits.reads_max) {
@@ -69,16 +75,22 @@ void raft_read_proceed(struct raft *r)
     if (r->role != RAFT_ROLE_LEADER || reads->count == 0) {
         return;
     }
+
     commit_in_own_term(r);
+
     while (count < reads->count && r->commit >= r->as_leader.term_start &&
            raft_quorum_answered(r, reads->list[count].number)) {
         if (reads->list[count].index == 0) {
             reads->list[count].index = r->commit;
         }
+
         raft_read_answer(r, &reads->list[count], RAFT_REFUSAL_NONE);
         count++;
     }
+
     raft_read_remove(r, count);
+
+    /* Only a round that began after a read can confirm it. */
     if (reads->count > 0 && reads->list[0].number > r->as_leader.round) {
         raft_replicate_heartbeats(r);
     }
@@ -90,6 +102,7 @@ void raft_receive_read(struct raft *r, const struct raft_message *message)
         raft_read_reply(r, message->from, message->id, RAFT_REFUSAL_NOT_LEADER, 0);
         return;
     }
+
     raft_read_add(r, message->from, message->id);
 }
 
@@ -101,15 +114,18 @@ void raft_receive_read_reply(struct raft *r, const struct raft_message *message)
     while (slot < reads->count && reads->list[slot].request != message->id) {
         slot++;
     }
+
     if (r->role != RAFT_ROLE_FOLLOWER || message->from != r->leader || slot == reads->count) {
         raft_effect_stale(r, message);
         return;
     }
+
     struct raft_read read = reads->list[slot];
     read.index = message->read_reply.index;
     reads->count--;
     memmove(&reads->list[slot], &reads->list[slot + 1],
             (reads->count - slot) * sizeof *reads->list);
+
     raft_read_answer(r, &read, message->read_reply.refused ? RAFT_REFUSAL_BUSY : RAFT_REFUSAL_NONE);
 }
 
@@ -121,9 +137,11 @@ static enum raft_refusal forward(struct raft *r, uint64_t id)
     if (r->leader == 0) {
         return RAFT_REFUSAL_NO_LEADER;
     }
+
     if (reads->count == r->limits.reads_max) {
         return RAFT_REFUSAL_BUSY;
     }
+
     reads->list[reads->count++] =
         (struct raft_read){.id = id, .request = r->next_id++, .asked = r->now};
     raft_send(r, r->leader, &request);

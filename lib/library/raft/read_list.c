@@ -13,6 +13,7 @@ void raft_read_answer(struct raft *r, const struct raft_read *read, enum raft_re
         raft_read_reply(r, read->peer, read->id, refusal, read->index);
         return;
     }
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_READ);
     effect->read.id = read->id;
     effect->read.refusal = refusal;
@@ -46,6 +47,7 @@ void raft_read_drop(struct raft *r)
             raft_read_answer(r, &r->reads.list[i], RAFT_REFUSAL_NOT_LEADER);
         }
     }
+
     r->reads.count = 0;
 }
 
@@ -57,6 +59,7 @@ void raft_read_expire(struct raft *r)
         raft_read_answer(r, &r->reads.list[count], RAFT_REFUSAL_NO_LEADER);
         count++;
     }
+
     raft_read_remove(r, count);
 }
 

@@ -23,10 +23,12 @@ void raft_receive(struct raft *r, const struct raft_message *message)
         raft_effect_malformed(r, message);
         return;
     }
+
     if (is_from_removed_peer(r, message)) {
         raft_effect_stale(r, message);
         return;
     }
+
     if (!has_future_term(message)) {
         if (message->term < r->term) {
             refuse_stale(r, message);
@@ -36,6 +38,7 @@ void raft_receive(struct raft *r, const struct raft_message *message)
             return;
         }
     }
+
     dispatch(r, message);
 }
 
@@ -90,15 +93,18 @@ static bool adopt_term(struct raft *r, const struct raft_message *message)
         raft_receive_vote(r, message);
         return false;
     }
+
     if (!raft_persist_has_slot(r)) {
         return false; /* Treated as lost: there is no room to write the new term. */
     }
+
     raft_effect_trace(r, RAFT_TRACE_TERM_SEEN, message->from, message->term, 0);
     if (r->role == RAFT_ROLE_FOLLOWER) {
         raft_role_follower(r, message->term);
     } else {
         raft_role_step_down(r, message->term, RAFT_STEP_DOWN_TERM);
     }
+
     return true;
 }
 
@@ -126,6 +132,7 @@ static void refuse_stale(struct raft *r, const struct raft_message *message)
     case RAFT_MESSAGE_TIMEOUT_NOW:
         break;
     }
+
     raft_effect_stale(r, message);
 }
 
@@ -135,6 +142,7 @@ static bool is_possible(const struct raft *r, const struct raft_message *message
         message->term == 0 || message->term > RAFT_TERM_MAX) {
         return false;
     }
+
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
         return is_possible_vote(message);
@@ -207,6 +215,7 @@ static bool is_possible_append(const struct raft *r, const struct raft_message *
         (append->count > 0 && append->entries == NULL)) {
         return false;
     }
+
     for (uint32_t i = 0; i < append->count && i < r->limits.batch_max; i++) {
         const struct raft_entry *entry = &append->entries[i];
         if (entry->index != append->prev_index + 1 + i || entry->term < term ||
@@ -215,5 +224,6 @@ static bool is_possible_append(const struct raft *r, const struct raft_message *
         }
         term = entry->term;
     }
+
     return true;
 }

@@ -23,10 +23,12 @@ void raft_repair_proceed(struct raft *r)
     if (!raft_repair_is_needed(r)) {
         return;
     }
+
     const struct raft_last last = {r->log_terms.last, raft_terms_last(&r->log_terms)};
     if (raft_last_is_older(last, r->lost)) {
         return;
     }
+
     r->lost = (struct raft_last){.index = 0};
     raft_effect_trace(r, RAFT_TRACE_REPAIRED, 0, r->log_terms.last, 0);
     raft_role_report_substate(r);

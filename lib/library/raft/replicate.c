@@ -38,6 +38,7 @@ void raft_replicate_peer(struct raft *r, struct raft_peer *peer)
     if (peer->batch != 0) {
         return;
     }
+
     bool room = raft_peer_has_room(r, peer) && !is_spared(r, peer);
     switch (peer->state) {
     case RAFT_PROGRESS_PROBE:
@@ -68,13 +69,18 @@ void raft_replicate_all(struct raft *r)
 void raft_replicate_tick(struct raft *r)
 {
     struct raft_leader *leader = &r->as_leader;
+
+    /* Keep the pace, but do not make up for the heartbeats that were missed. */
     leader->heartbeat_at += r->options.heartbeat_interval;
     if (leader->heartbeat_at <= r->now) {
         leader->heartbeat_at = r->now + r->options.heartbeat_interval;
     }
+
     raft_peer_remove_old(r);
+
     leader->round = r->next_id - leader->first_id;
     raft_lease_mark(r);
+
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         tick_peer(r, &r->peers[i]);
     }
@@ -86,6 +92,7 @@ void raft_replicate_heartbeats(struct raft *r)
 {
     r->as_leader.round = r->next_id - r->as_leader.first_id;
     raft_lease_mark(r);
+
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         struct raft_peer *peer = &r->peers[i];
         bool replicates = peer->state == RAFT_PROGRESS_REPLICATE;
@@ -102,6 +109,7 @@ void raft_replicate_sent(struct raft *r, const struct raft_event *event)
     if (peer == NULL || batch == 0) {
         return;
     }
+
     raft_peer_start_timing(r, peer, batch - r->as_leader.first_id);
     if (batch == peer->batch) {
         note_sent(r, peer, event->sent.last, event->sent.bytes);
@@ -130,13 +138,16 @@ static void note_sent(struct raft *r, struct raft_peer *peer, raft_index last, u
     raft_index known = peer->batch_commit < last ? peer->batch_commit : last;
     ASSERT(last >= prev && last <= r->log_terms.last);
     peer->batch = 0;
+
     if (last == prev && requested_last > prev) {
         peer->waiting = true; /* The host does not have the entries yet. */
         return;
     }
+
     if (peer->state == RAFT_PROGRESS_REPLICATE && known > peer->known_commit) {
         peer->known_commit = known;
     }
+
     raft_peer_sent(r, peer, last, bytes);
     raft_role_set_substate(r,
                            last > prev ? RAFT_SUBSTATE_SENT_ENTRIES : RAFT_SUBSTATE_SENT_HEARTBEAT);
@@ -150,9 +161,11 @@ static void tick_peer(struct raft *r, struct raft_peer *peer)
     if (peer->batch != 0 && r->now - peer->batch_at >= r->options.election_timeout) {
         peer->batch = 0;
     }
+
     if (raft_peer_is_stuck(r, peer)) {
         raft_peer_probe(r, peer, peer->match + 1);
     }
+
     peer->waiting = false;
     switch (peer->state) {
     case RAFT_PROGRESS_PROBE:
@@ -180,6 +193,7 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
             return;
         }
     }
+
     send_heartbeat(r, peer, peer->next - 1);
     peer->waiting = true;
 }
@@ -199,11 +213,13 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
         }
         return;
     }
+
     peer->batch_prev = peer->next - 1;
     peer->batch_last = is_spared(r, peer) ? peer->batch_prev : r->log_terms.last;
     peer->batch_commit = r->commit;
     peer->batch_at = r->now;
     peer->batch = request_batch(r, peer, peer->batch_prev, peer->batch_last);
+
     if (peer->state == RAFT_PROGRESS_PROBE) {
         peer->waiting = true;
         peer->probe = peer->batch - r->as_leader.first_id;
@@ -229,10 +245,12 @@ static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
         peer->compared = peer->next;
         raft_peer_probe(r, peer, peer->next + 1);
     }
+
     if (peer->compared <= peer->match || peer->compared != peer->next - 1 ||
         !raft_terms_knows(&r->log_terms, peer->compared)) {
         return false;
     }
+
     send_heartbeat(r, peer, peer->compared);
     peer->waiting = true;
     return true;
@@ -244,6 +262,7 @@ static void offer_snapshot(struct raft *r, struct raft_peer *peer)
 {
     struct raft_message offer = {
         .type = RAFT_MESSAGE_SNAPSHOT, .term = r->term, .snapshot = r->snapshot};
+
     ASSERT(r->snapshot.index > 0);
     offer.id = r->next_id++;
     raft_send(r, peer->id, &offer);
@@ -256,9 +275,11 @@ static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index pr
     if (!raft_terms_knows(&r->log_terms, prev)) {
         prev = 0; /* Every log matches at index 0. */
     }
+
     raft_index known = r->commit < prev ? r->commit : prev;
     peer->heartbeat_has_news = has_unsent_commit(r, peer);
     peer->heartbeat = request_batch(r, peer, prev, prev);
+
     if (peer->state == RAFT_PROGRESS_REPLICATE && known > peer->known_commit) {
         peer->known_commit = known;
     }
@@ -272,6 +293,7 @@ static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft
     if (r->next_id == 0) {
         r->next_id++; /* 0 means no batch. */
     }
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_REPLICATE);
     effect->replicate.peer = peer->id;
     effect->replicate.term = r->term;

@@ -11,11 +11,13 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
 {
     bool pre = message->vote_reply.pre;
     struct raft_ids granted;
+
     if (!is_of_this_campaign(r, message)) {
         raft_receive_late_vote(r, message);
         raft_effect_stale(r, message);
         return;
     }
+
     if (!message->vote_reply.granted) {
         if (!raft_hint_is_early(r)) { /* Else it is asked again: it may get its own hint soon. */
             raft_ids_add(&r->candidate.answered, message->from);
@@ -23,10 +25,12 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
         raft_effect_trace(r, RAFT_TRACE_VOTE_DENIED, message->from, message->term, pre);
         return;
     }
+
     granted = r->candidate.granted;
     raft_ids_add(&granted, message->from);
     raft_effect_trace(r, RAFT_TRACE_VOTE_RECEIVED, message->from,
                       raft_quorum_count(raft_members(r), &granted), pre);
+
     raft_election_count(r, message->from);
 }
 

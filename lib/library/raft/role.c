@@ -37,6 +37,7 @@ void raft_role_follower(struct raft *r, raft_term term)
     if (term > r->term) {
         raise_term(r, term);
     }
+
     r->leader = 0;
     change_role(r, RAFT_ROLE_FOLLOWER);
     raft_role_set_substate(r, r->had_leader ? RAFT_SUBSTATE_LEADER_LOST : RAFT_SUBSTATE_STARTING);
@@ -55,6 +56,7 @@ void raft_role_leader(struct raft *r)
     r->leader = r->options.id;
     r->had_leader = true;
     r->late_count = 0;
+
     change_role(r, RAFT_ROLE_LEADER);
     raft_role_set_substate(r, RAFT_SUBSTATE_BECAME_LEADER);
 }
@@ -64,6 +66,8 @@ void raft_role_step_down(struct raft *r, raft_term term, enum raft_step_down_rea
     bool led = r->role == RAFT_ROLE_LEADER;
     raft_effect_trace(r, RAFT_TRACE_STEPPED_DOWN, 0, (uint64_t)reason, 0);
     raft_role_follower(r, term);
+
+    /* A leader has no election timer. That of a candidate goes on. */
     if (led) {
         raft_members_reset_timer(r);
     }
@@ -83,6 +87,7 @@ void raft_role_vote(struct raft *r, raft_id id)
     if (r->vote == id) {
         return;
     }
+
     r->vote = id;
     r->persists.hard_dirty = true;
 }
@@ -124,6 +129,7 @@ void raft_role_report_substate(struct raft *r)
     } else if (r->role == RAFT_ROLE_LEADER && r->as_leader.transferee != 0) {
         shown = RAFT_SUBSTATE_TRANSFERRING;
     }
+
     if (shown != r->reported_substate) {
         r->reported_substate = shown;
         raft_effect_add(r, RAFT_EFFECT_SUBSTATE)->substate.substate = shown;
@@ -135,8 +141,10 @@ void raft_role_report_leader(struct raft *r)
     if (r->leader == r->reported_leader && r->term == r->reported_term) {
         return;
     }
+
     r->reported_leader = r->leader;
     r->reported_term = r->term;
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_LEADER);
     effect->leader.leader = r->leader;
     effect->leader.term = r->term;
@@ -146,13 +154,17 @@ static void change_role(struct raft *r, enum raft_role to)
 {
     enum raft_role from = r->role;
     ASSERT(edges[from][to] == ALWAYS || (edges[from][to] == AT_START && !r->started));
+
+    /* Reads, votes and progress belong to one role in one term. */
     raft_read_drop(r);
     memset(&r->candidate, 0, sizeof r->candidate);
     memset(&r->as_leader, 0, sizeof r->as_leader);
     r->role = to;
+
     if (from == to) {
         return;
     }
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_ROLE);
     effect->role.from = from;
     effect->role.to = to;

@@ -16,6 +16,7 @@ void raft_send_after(struct raft *r, raft_id to, struct raft_message *message, u
     raft_persist_flush(r);
     message->from = r->options.id;
     message->to = to;
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_SEND);
     effect->send.message = *message;
     effect->send.after = after;
@@ -36,6 +37,7 @@ void raft_send_append_reply(struct raft *r, const struct raft_message *request, 
                              !ok && raft_repair_is_needed(r) ? RAFT_LAST_LOST : r->log_terms.last,
                          .full = r->space != RAFT_SPACE_ENOUGH},
     };
+
     raft_persist_flush(r);
     /* An acknowledgement waits for its entries, a rejection only for term and vote. */
     raft_send_after(r, request->from, &reply, raft_persist_upto(r, ok ? index : 0));

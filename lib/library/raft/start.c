@@ -11,24 +11,29 @@ void raft_start(struct raft *r, const struct raft_event *event)
 {
     ASSERT(!r->started);
     ASSERT(event->start.commit <= event->start.last && event->start.last <= RAFT_INDEX_MAX);
+
     raft_members_load(r, event);
     r->first = event->start.first == 0 ? 1 : event->start.first;
     r->snapshot = event->start.snapshot;
     ASSERT(r->snapshot.index <= event->start.commit && r->first <= r->snapshot.index + 1);
     raft_terms_load(&r->log_terms, event);
     ASSERT(event->start.term >= raft_terms_last(&r->log_terms));
+
     r->term = event->start.term;
     r->vote = event->start.vote;
     r->next_id = event->start.nonce == 0 ? 1 : event->start.nonce;
     r->persists.durable = r->log_terms.last;
+
     raft_effect_add(r, RAFT_EFFECT_SUBSTATE)->substate.substate = RAFT_SUBSTATE_STARTING;
     r->commit = r->snapshot.index;
     raft_commit_to(r, event->start.commit, 0);
+
     r->lost = event->start.lost;
     if (raft_repair_is_needed(r)) {
         raft_effect_trace(r, RAFT_TRACE_REPAIRING, 0, r->log_terms.last, r->lost.index);
         raft_role_report_substate(r);
     }
+
     begin(r, event);
     r->started = true;
 }
@@ -38,12 +43,16 @@ void raft_start(struct raft *r, const struct raft_event *event)
 static void begin(struct raft *r, const struct raft_event *event)
 {
     raft_members_reset_timer(r);
+
+    /* A new cluster has no leader that an early election could disturb. */
     if (event->start.fresh && r->election_deadline != RAFT_NEVER) {
         r->election_deadline = r->now + r->entropy % (r->options.election_timeout / 2);
     }
+
     if (!event->start.fresh) {
         raft_lease_grant(r); /* We may have granted a lease before the restart. */
     }
+
     switch (event->start.role) {
     case RAFT_ROLE_FOLLOWER:
         if (raft_election_is_alone(r) && !raft_lease_is_granted(r) && raft_election_can_start(r)) {

@@ -33,6 +33,7 @@ void raft_status(const struct raft *r, struct raft_status *status)
     status->config_committed = raft_members_is_committed(r);
     status->reads = r->reads.count;
     status->lost = r->lost;
+
     switch (r->role) {
     case RAFT_ROLE_FOLLOWER:
         break;

@@ -23,25 +23,32 @@ static void report_deadline(struct raft *r);
 void raft_step(struct raft *r, const struct raft_event *event, struct raft_effects *effects)
 {
     uint64_t issued = r->persists.issued;
+
     /* START is the first event, and comes only once. */
     ASSERT(r->started == (event->type != RAFT_EVENT_START));
+
     if (event->now > r->now) {
         r->now = event->now;
     }
     r->entropy = event->entropy;
     r->standing = event->standing;
     r->effects_count = 0;
+
     apply_standing(r);
     dispatch(r, event);
+
+    /* Any event may complete a repair, or allow the next step of a change or of a read. */
     raft_repair_proceed(r);
     if (r->persists.issued == issued) { /* At most one persist per step. */
         raft_change_proceed(r);
     }
     raft_read_proceed(r);
+
     raft_persist_removal(r);
     raft_persist_flush(r);
     raft_role_report_leader(r);
     report_deadline(r);
+
     effects->list = r->effects;
     effects->count = r->effects_count;
 }
@@ -157,14 +164,17 @@ static void pass_time(struct raft *r)
         if (raft_timer_is_due(r, RAFT_TIMER_TRANSFER)) {
             raft_transfer_expire(r);
         }
+
         if (!raft_timer_is_due(r, RAFT_TIMER_HEARTBEAT)) {
             break;
         }
+
         /* Raft thesis 6.2: a leader that hears no majority for an election timeout steps down. */
         if (r->options.check_quorum && !raft_quorum_is_heard(r)) {
             raft_role_step_down(r, r->term, RAFT_STEP_DOWN_QUORUM);
             break;
         }
+
         raft_replicate_tick(r);
         raft_transfer_for_disk(r);
         raft_transfer_for_state(r);
@@ -177,6 +187,8 @@ static void complete_persist(struct raft *r, uint64_t seq)
 {
     raft_persist_completed(r, seq);
     raft_election_persisted(r);
+
+    /* The leader's own disk may be the one that completes a majority. */
     if (r->role == RAFT_ROLE_LEADER) {
         raft_commit_count(r);
     }
@@ -189,13 +201,16 @@ static void note_disk_full(struct raft *r, enum raft_space space)
     if (r->space == space) {
         return;
     }
+
     if (r->space == RAFT_SPACE_ENOUGH) {
         raft_effect_trace(r, RAFT_TRACE_SPACE_GONE, 0, 0, 0);
     }
+
     r->space = space;
     if (r->role == RAFT_ROLE_CANDIDATE && space == RAFT_SPACE_GONE) {
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_DISK);
     }
+
     raft_role_report_substate(r);
     raft_transfer_for_disk(r);
 }
@@ -205,11 +220,14 @@ static void note_disk_space(struct raft *r)
     if (r->space == RAFT_SPACE_ENOUGH) {
         return;
     }
+
     raft_effect_trace(r, RAFT_TRACE_SPACE_BACK, 0, 0, 0);
     r->space = RAFT_SPACE_ENOUGH;
+
     if (r->role == RAFT_ROLE_LEADER && r->as_leader.for_disk) {
         raft_transfer_abort(r);
     }
+
     raft_role_report_substate(r);
 }
 

@@ -14,9 +14,11 @@ raft_term raft_terms_at(const struct raft_terms *log_terms, raft_index index)
     if (index == log_terms->base) {
         return log_terms->base_term;
     }
+
     if (log_terms->count == 0 || index > log_terms->last || index < log_terms->runs[0].first) {
         return 0;
     }
+
     return log_terms->runs[find_run(log_terms, index)].term;
 }
 
@@ -36,9 +38,11 @@ raft_index raft_terms_find(const struct raft_terms *log_terms, raft_index index,
     if (index > log_terms->last) {
         index = log_terms->last;
     }
+
     if (log_terms->count == 0 || index < log_terms->runs[0].first) {
         return index;
     }
+
     uint32_t run = find_run(log_terms, index);
     while (log_terms->runs[run].term > term) {
         index = log_terms->runs[run].first - 1;
@@ -47,6 +51,7 @@ raft_index raft_terms_find(const struct raft_terms *log_terms, raft_index index,
         }
         run--;
     }
+
     return index;
 }
 
@@ -63,13 +68,16 @@ bool raft_terms_append(struct raft_terms *log_terms, raft_term term, raft_index 
         if (!raft_terms_has_room(log_terms, commit)) {
             return false;
         }
+
         if (log_terms->count == log_terms->runs_max) {
             drop_committed(log_terms, commit);
         }
+
         log_terms->runs[log_terms->count].first = log_terms->last + 1;
         log_terms->runs[log_terms->count].term = term;
         log_terms->count++;
     }
+
     log_terms->last++;
     return true;
 }
@@ -78,6 +86,7 @@ void raft_terms_truncate(struct raft_terms *log_terms, raft_index first)
 {
     ASSERT(first > 0 && first <= log_terms->last);
     ASSERT(log_terms->count > 0 && first >= log_terms->runs[0].first);
+
     while (log_terms->count > 0 && log_terms->runs[log_terms->count - 1].first >= first) {
         log_terms->count--;
     }
@@ -106,8 +115,10 @@ void raft_terms_load(struct raft_terms *log_terms, const struct raft_event *star
     const struct raft_run *runs = start->start.runs;
     uint32_t count = start->start.runs_count;
     uint32_t skip = count > log_terms->runs_max ? count - log_terms->runs_max : 0;
+
     log_terms->last = start->start.last;
     raft_terms_set_base(log_terms, &start->start.snapshot);
+
     ASSERT(count > 0 || log_terms->last == log_terms->base);
     for (uint32_t i = 0; i < count; i++) {
         ASSERT(runs[i].first > 0 && runs[i].term > 0 && runs[i].first <= log_terms->last);
@@ -116,6 +127,7 @@ void raft_terms_load(struct raft_terms *log_terms, const struct raft_event *star
     ASSERT(skip == 0 || runs[skip].first <= start->start.commit);
     ASSERT(count == 0 || runs[0].first <= start->start.commit ||
            runs[0].first == log_terms->base + 1);
+
     if (count > 0) {
         memcpy(log_terms->runs, runs + skip, (count - skip) * sizeof *runs);
     }
@@ -130,6 +142,7 @@ static uint32_t find_run(const struct raft_terms *log_terms, raft_index index)
     if (log_terms->runs[high - 1].first <= index) {
         return high - 1;
     }
+
     while (high - low > 1) {
         uint32_t middle = low + (high - low) / 2;
         if (log_terms->runs[middle].first <= index) {
@@ -138,6 +151,7 @@ static uint32_t find_run(const struct raft_terms *log_terms, raft_index index)
             high = middle;
         }
     }
+
     return low;
 }
 
@@ -148,6 +162,7 @@ static void drop_committed(struct raft_terms *log_terms, raft_index commit)
     while (drop + 1 < log_terms->count && log_terms->runs[drop + 1].first <= commit) {
         drop++;
     }
+
     memmove(log_terms->runs, log_terms->runs + drop,
             (log_terms->count - drop) * sizeof *log_terms->runs);
     log_terms->count -= drop;

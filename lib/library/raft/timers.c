@@ -21,11 +21,13 @@ raft_time raft_timers_next(const struct raft *r)
     raft_time at[RAFT_TIMER_COUNT];
     raft_time next = RAFT_NEVER;
     list_timers(r, at);
+
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
         if ((r->paused_timers >> i & 1) == 0 && at[i] < next) {
             next = at[i];
         }
     }
+
     return next;
 }
 
@@ -50,6 +52,7 @@ static void list_timers(const struct raft *r, raft_time at[RAFT_TIMER_COUNT])
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
         at[i] = RAFT_NEVER;
     }
+
     switch (r->role) {
     case RAFT_ROLE_FOLLOWER:
         at[RAFT_TIMER_ELECTION] = r->election_deadline;

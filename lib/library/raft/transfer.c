@@ -22,9 +22,11 @@ void raft_transfer_start(struct raft *r, raft_id to)
 {
     raft_id target = to == 0 && r->role == RAFT_ROLE_LEADER ? choose_target(r) : to;
     enum raft_refusal refusal = check_transfer(r, target);
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_TRANSFER);
     effect->transfer.refusal = refusal;
     effect->transfer.to = target;
+
     if (refusal == RAFT_REFUSAL_NONE) {
         begin(r, target);
     }
@@ -37,13 +39,16 @@ void raft_transfer_for_disk(struct raft *r)
     if (r->role != RAFT_ROLE_LEADER || r->as_leader.transferee != 0 || !is_disk_blocking(r)) {
         return;
     }
+
     raft_id target = choose_target(r);
     if (target == 0) {
         return;
     }
+
     if (r->space == RAFT_SPACE_ENOUGH) {
         raft_effect_trace(r, RAFT_TRACE_DISK_HANGS, 0, (r->now - r->persists.moved) / 1000, 0);
     }
+
     begin(r, target);
     r->as_leader.for_disk = true;
 }
@@ -55,6 +60,7 @@ void raft_transfer_for_state(struct raft *r)
     if (r->role != RAFT_ROLE_LEADER || !r->differs || r->as_leader.transferee != 0) {
         return;
     }
+
     const struct raft_peer *peer = raft_peer_find(r, choose_target(r));
     if (peer != NULL && r->now - peer->heard < r->options.election_timeout) {
         begin(r, peer->id);
@@ -72,6 +78,7 @@ void raft_transfer_note_differs(struct raft *r, const struct raft_event *event)
             raft_transfer_abort(r);
         }
     }
+
     raft_transfer_for_state(r);
 }
 
@@ -100,9 +107,11 @@ void raft_transfer_expire(struct raft *r)
 static void begin(struct raft *r, raft_id target)
 {
     raft_effect_trace(r, RAFT_TRACE_TRANSFER_STARTED, target, 0, 0);
+
     r->as_leader.transferee = target;
     r->as_leader.transfer_at = r->now + r->options.election_timeout;
     r->as_leader.timeout_now_sent = false;
+
     raft_role_report_substate(r);
     raft_replicate_peer(r, raft_peer_find(r, target));
     raft_transfer_proceed(r);
@@ -115,6 +124,7 @@ void raft_transfer_proceed(struct raft *r)
     if (peer == NULL || peer->match < r->log_terms.last) {
         return;
     }
+
     r->as_leader.timeout_now_sent = true;
     send_timeout_now(r, peer->id);
 }
@@ -142,24 +152,32 @@ static enum raft_refusal check_transfer(struct raft *r, raft_id to)
     if (r->role != RAFT_ROLE_LEADER) {
         return r->leader != 0 ? RAFT_REFUSAL_NOT_LEADER : RAFT_REFUSAL_NO_LEADER;
     }
+
     if (to == r->options.id || (to != 0 && r->as_leader.transferee == to)) {
         return RAFT_REFUSAL_ALREADY;
     }
+
     if (!is_voter(raft_peer_find(r, to))) {
         return RAFT_REFUSAL_NO_SUCH_PEER;
     }
+
     if (raft_peer_find(r, to)->differs) {
         return RAFT_REFUSAL_DIFFERS;
     }
+
     if (r->as_leader.transferee != 0) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
+
     return RAFT_REFUSAL_NONE;
 }
 
 static void send_timeout_now(struct raft *r, raft_id to)
 {
     struct raft_message message = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .term = r->term};
+
+    /* The target may be elected before our lease ends, so this term has no more leases
+     * (lease.c). */
     r->as_leader.timeout_now_ever = true;
     message.id = r->next_id++;
     raft_send(r, to, &message);
@@ -182,6 +200,7 @@ static raft_id choose_target(const struct raft *r)
             best = &r->peers[i];
         }
     }
+
     return best == NULL ? 0 : best->id;
 }
 
@@ -190,11 +209,14 @@ static bool is_better(const struct raft *r, const struct raft_peer *one,
 {
     bool is_one_alive = r->now - one->heard < r->options.election_timeout;
     bool is_other_alive = r->now - other->heard < r->options.election_timeout;
+
     if (is_one_alive != is_other_alive) {
         return is_one_alive;
     }
+
     if (one->full != other->full) {
         return other->full;
     }
+
     return one->match > other->match;
 }
