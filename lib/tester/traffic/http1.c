@@ -31,6 +31,7 @@ static void decode_body(const struct raft_http_reader *http, struct raft_traffic
     const struct raft_span bytes = {http->body.data, http->body.bytes};
     const char *type = raft_http_find_header(http, "Content-Type", NULL);
     bool is_form = type != NULL && strstr(type, "x-www-form-urlencoded") != NULL;
+
     if (bytes.bytes == 0 || (is_form && http->body.data[0] != '{')) {
         value->format = "forms over HTTP";
         value->body = raft_json_object();
