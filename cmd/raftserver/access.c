@@ -37,6 +37,7 @@ void access_add(struct raft_probe_request *request)
     static char cluster[sizeof probes.recipe.identity + 32];
     const struct raft_spec *spec = &server.parts->spec;
     const struct raft_recipe *recipe = &probes.recipe;
+
     size_t count = 0;
     for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
         fill_header(i);
@@ -44,11 +45,13 @@ void access_add(struct raft_probe_request *request)
             request->headers[count++] = headers[i];
         }
     }
+
     (void)snprintf(token, sizeof token, "Authorization: Bearer %s", spec->http_token);
     (void)snprintf(cluster, sizeof cluster, "X-Raft-Cluster: %s", recipe->identity);
     request->headers[count++] =
         raft_spec_is_watched(spec) && spec->http_token[0] != 0 ? token : NULL;
     request->headers[count] = recipe->identity[0] != 0 ? cluster : NULL;
+
     /* The program curl reads these variables, but its library does not. */
     request->ca = choose(recipe->tls_ca,
                          choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), NULL)));
@@ -66,12 +69,14 @@ static size_t measure_secret(const char *at, size_t left)
         if (i < RAFT_RECIPE_HEADERS_MAX) {
             secret = choose(strrchr(headers[i], ' '), " ") + 1;
         }
+
         size_t bytes = strlen(secret);
         if (bytes >= SECRET_BYTES_MIN && bytes > longest && bytes <= left &&
             memcmp(at, secret, bytes) == 0) {
             longest = bytes;
         }
     }
+
     return longest;
 }
 
@@ -81,6 +86,7 @@ struct raft_span access_quote(struct raft_span answer, char *text, size_t bytes)
     size_t used = 0;
     for (size_t i = 0; i < answer.bytes && used + 1 < bytes;) {
         size_t secret = measure_secret(data + i, answer.bytes - i);
+
         for (int star = 0; secret > 0 && star < 3 && used + 1 < bytes; star++) {
             text[used++] = '*';
         }
@@ -89,6 +95,7 @@ struct raft_span access_quote(struct raft_span answer, char *text, size_t bytes)
         }
         i += secret;
     }
+
     text[used] = 0;
     return (struct raft_span){text, used};
 }

@@ -66,6 +66,7 @@ enum raft_error clients_open(struct parts *parts)
             return RAFT_INVALID;
         }
     }
+
     return RAFT_OK;
 }
 
@@ -82,10 +83,12 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
     struct raft_recipe_request filled;
     char *argv[RAFT_WORDS_MAX + 1] = {NULL};
     char address[300];
+
     words.recipe = &probes.recipe;
     words.spec = &server.parts->spec;
     words.node = server.parts->self;
     words.folder = adapter.common.folder;
+
     bool is_filled = raft_recipe_request(&words, step, &filled, why, 256) == RAFT_OK;
     if (is_filled) {
         char *host = raft_recipe_text(&words, "{host}");
@@ -94,6 +97,7 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
         (void)snprintf(address, sizeof address, "http://%s:%s", host, filled.target);
         free(host);
         memcpy(argv, filled.command.words, filled.command.count * sizeof *argv);
+
         access_add(&request);
         request.method = is_http ? filled.method : NULL;
         if (is_http) {
@@ -103,10 +107,12 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
         } else {
             request.url = address;
         }
+
         request.body = (struct raft_span){filled.data, filled.data_bytes};
         request.is_json = filled.is_json;
         request.argv = argv;
         request.folder = server_folder();
+
         bool is_client = words.key.bytes > 0 || request.is_write;
         uint32_t limit_ms = PROBE_MS;
         if (is_command) {
@@ -115,8 +121,10 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
             limit_ms = CLIENT_MS;
         }
         request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
+
         raft_probe_ask(probes.asker, &request);
     }
+
     raft_recipe_request_finish(&filled);
     return is_filled;
 }
@@ -127,13 +135,16 @@ void clients_describe(const char *verb, const struct raft_probe_answer *answer, 
     char status[32] = "";
     char said[120];
     char quoted[2 * sizeof said];
+
     raft_text_escape(access_quote(answer->text.bytes, quoted, sizeof quoted), said, sizeof said);
     if (is_raw) {
         (void)access_quote(answer->text.bytes, said, sizeof said);
     }
+
     if (answer->text.status != 0) {
         (void)snprintf(status, sizeof status, "HTTP %ld ", answer->text.status);
     }
+
     const char *failure = answer->text.has_hit_limit ? RAFT_PROBE_LIMIT : answer->failure;
     if (failure != NULL) {
         (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verb, adapter.common.id, failure);
@@ -170,6 +181,7 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     struct raft_reply *reply = &request->reply.reply;
     read_sure_status(&now);
     bool follows = now.core.leader != 0 && now.core.leader != now.core.id;
+
     reply->status = status == RAFT_REPLY_NO_LEADER && follows ? RAFT_REPLY_NOT_LEADER : status;
     if (status == RAFT_REPLY_OK) {
         reply->leader = now.core.id;
@@ -178,14 +190,17 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     } else {
         reply->leader = 0;
     }
+
     /* A client's hello (seq 0) needs some index. The index of a write is unknown. */
     reply->index = reply->seq == 0 ? 1 : 0;
     reply->result = result;
+
     if (request->done != NULL) {
         request->done(request->context, reply->status, 0, result);
     } else {
         raft_comms_send(adapter.common.comms, &request->reply, &request->address);
     }
+
     bool may_have_run = status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN;
     /* A write that may have run keeps its seq, so that clients_receive() ignores its copies. */
     if (!may_have_run || request->step == RAFT_KV_GET) {
@@ -204,11 +219,13 @@ static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
     if (index == RAFT_RECIPE_STEPS_MAX) {
         return false;
     }
+
     const struct raft_probe_request asked = {
         .until = probes.reading.sources[index].rules.until, .done = done, .context = request};
     request->is_open =
         clients_ask(&probes.recipe.probes[index], (struct raft_recipe_words){0}, asked, why);
     open_count += request->is_open;
+
     if (request->is_open) {
         request->kept =
             (struct raft_span){memcpy(raft_malloc(kept.bytes), kept.data, kept.bytes), kept.bytes};
@@ -216,6 +233,7 @@ static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
         finish(request, request->is_sent ? RAFT_REPLY_UNKNOWN : RAFT_REPLY_NO_LEADER,
                (struct raft_span){why, strlen(why)});
     }
+
     return true;
 }
 
@@ -226,8 +244,10 @@ static void on_cluster_after(void *context, struct raft_probe_answer *answer)
     const struct raft_span result = request->kept;
     const char *doubt = identity_find_doubt(answer);
     char why[TEXT_BYTES];
+
     request->is_open = false;
     open_count--;
+
     if (doubt == NULL) {
         finish(request, RAFT_REPLY_OK, result);
     } else {
@@ -236,6 +256,7 @@ static void on_cluster_after(void *context, struct raft_probe_answer *answer)
         finish(request, request->step == RAFT_KV_GET ? RAFT_REPLY_NO_LEADER : RAFT_REPLY_UNKNOWN,
                (struct raft_span){why, strlen(why)});
     }
+
     free((void *)result.data);
 }
 
@@ -247,10 +268,12 @@ static void finish_with_result(struct kv_request *request, enum raft_kv_status s
     uint8_t *result = raft_malloc(value.bytes + 1);
     result[0] = (uint8_t)status;
     memcpy(result + 1, value.data, value.bytes);
+
     const struct raft_span whole = {result, value.bytes + 1};
     if (!request->is_sent || !confirm_cluster(request, whole, on_cluster_after)) {
         finish(request, RAFT_REPLY_OK, whole);
     }
+
     free(result);
 }
 
@@ -269,15 +292,19 @@ static const char *find_lasting_failure(long status)
     struct raft_node_status now;
     read_sure_status(&now);
     bool leads = now.core.role == RAFT_ROLE_LEADER && (now.unknown & RAFT_KNOWN_ROLE) == 0;
+
     if (status / 100 == 2) {
         return leads ? "the rule for the value finds nothing: " : NULL;
     }
+
     if (!leads && probes.recipe.probes_count > 0) {
         return NULL;
     }
+
     if (status == 301 || status == 308) {
         return "raftctl follows no redirect: ";
     }
+
     return status == 401 || (status >= 403 && status <= 405) ? "no rule of get matches: " : NULL;
 }
 
@@ -291,12 +318,14 @@ static bool finish_get(struct kv_request *request, struct raft_probe_answer *ans
     bool has_value =
         text != NULL &&
         (decoded == NULL || raft_base64_get((struct raft_span){text, bytes}, decoded, &bytes));
+
     if (has_value && bytes > RAFT_KV_VALUE_BYTES_MAX) {
         refuse_get(request, "the value has more than 1 MiB, the limit of raftctl get", "");
     } else if (has_value) {
         finish_with_result(request, RAFT_KV_OK,
                            (struct raft_span){decoded != NULL ? decoded : text, bytes});
     }
+
     free(decoded);
     free(text);
     return has_value;
@@ -316,9 +345,11 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     struct kv_request *request = context;
     int step = request->step;
     char text[TEXT_BYTES];
+
     request->is_open = false;
     request->is_sent = answer->is_sent;
     open_count--;
+
     clients_describe(verbs[step], answer, false, text);
     bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
     if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
@@ -366,6 +397,7 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
     if (doubt == NULL) {
         doubt = identity_find_wrong_role(request->is_stale);
     }
+
     if (other != 0) {
         (void)snprintf(why, TEXT_BYTES,
                        "n%u and n%u have the data of different foundings, so no request is sent. "
@@ -374,6 +406,7 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
     } else if (doubt != NULL && doubt[0] != 0) {
         (void)snprintf(why, TEXT_BYTES, "n%u %s, so it gets no request", adapter.common.id, doubt);
     }
+
     return other == 0 && doubt == NULL;
 }
 
@@ -384,13 +417,16 @@ static void send_command(struct kv_request *request, struct raft_span command)
     char why[TEXT_BYTES];
     bool is_valid = raft_kv_decode(command, &kv);
     ASSERT(is_valid);
+
     const struct raft_recipe_words words = {.key = kv.key, .value = kv.value, .old = kv.expected};
     const struct raft_probe_request asked = {.is_write = request->step != RAFT_KV_GET,
                                              .until = rules[request->step].until,
                                              .done = take_answer,
                                              .context = request};
+
     request->is_open = clients_ask(steps[request->step], words, asked, why);
     open_count += request->is_open;
+
     if (!request->is_open) {
         finish_with_result(request, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
     }
@@ -401,13 +437,16 @@ static void on_cluster_before(void *context, struct raft_probe_answer *answer)
     struct kv_request *request = context;
     const struct raft_span command = request->kept;
     char why[TEXT_BYTES] = "";
+
     request->is_open = false;
     open_count--;
+
     if (may_ask(request, answer, why)) {
         send_command(request, command);
     } else {
         finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
     }
+
     free((void *)command.data);
 }
 
@@ -416,21 +455,25 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
 {
     struct raft_kv_command kv;
     char why[TEXT_BYTES] = "";
+
     const uint8_t *bytes = command.data;
     bool is_rest = probes.recipe.has_rest && command.bytes > 0 && bytes[0] == RAFT_RECIPE_REST_MARK;
     if (is_rest) {
         command = (struct raft_span){bytes + 1, command.bytes - 1};
     }
+
     bool is_valid = raft_kv_decode(command, &kv);
     int op = is_valid ? (int)kv.op : RAFT_KV_DEL; /* No recipe has a step for DEL. */
     wanted->step = is_rest ? REST : op;
     const struct raft_recipe_step *step = is_valid ? steps[wanted->step] : &no_step;
+
     if (step->source == RAFT_RECIPE_NONE) {
         (void)snprintf(why, sizeof why, "the recipe has no %s (raftctl-servers(7))",
                        is_valid ? verbs[kv.op] : "such command");
         finish_with_result(wanted, RAFT_KV_BAD, (struct raft_span){why, strlen(why)});
         return;
     }
+
     if (!probes.is_set_up ||
         open_count >= (step->source == RAFT_RECIPE_COMMAND ? OPEN_COMMANDS_MAX : OPEN_MAX)) {
         (void)snprintf(why, sizeof why,
@@ -440,10 +483,12 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
         finish(wanted, RAFT_REPLY_BUSY, (struct raft_span){why, strlen(why)});
         return;
     }
+
     if (!may_ask(wanted, NULL, why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }
+
     while (requests[next_request % REQUESTS_MAX].is_open) {
         next_request++;
     }
@@ -471,6 +516,7 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
         .reply = {.kind = RAFT_PACKET_REPLY, .id = packet->id, .reply.seq = asked->seq},
         .address = *from};
     memcpy(wanted.reply.reply.client, asked->client, sizeof asked->client);
+
     if (asked->seq == 0) { /* A hello. A node that knows of no leader lets the client wait. */
         read_sure_status(&now);
         bool is_leaderless = now.core.leader == 0 && (now.unknown & RAFT_KNOWN_LEADER) == 0;
@@ -478,6 +524,7 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
                (struct raft_span){0});
         return;
     }
+
     for (struct kv_request *old = requests; old < requests + REQUESTS_MAX; old++) {
         if (old->reply.reply.seq == asked->seq &&
             memcmp(old->reply.reply.client, asked->client, sizeof asked->client) == 0) {
@@ -486,5 +533,6 @@ void clients_receive(const struct raft_packet *packet, const struct raft_address
             return;
         }
     }
+
     begin_request(&wanted, asked->command);
 }

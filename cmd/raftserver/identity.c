@@ -70,12 +70,14 @@ static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *
     static const char *const gaps = " \t\r\n,\"[]{}";
     char *value = read_rule(identity_find_probe(), rule, answer);
     bool is_found = value != NULL && answer->is_success;
+
     char *rest = NULL;
     uint64_t sum = 0;
     for (char *word = is_found ? strtok_r(value, gaps, &rest) : NULL; word != NULL;
          word = strtok_r(NULL, gaps, &rest)) {
         sum += raft_hash_word(RAFT_HASH_SEED, raft_hash_bytes(RAFT_HASH_SEED, word, strlen(word)));
     }
+
     free(value);
     return is_found ? sum >> 11 | 1 : 0; /* 53 bits fit into a JSON number; never 0 */
 }
@@ -97,6 +99,7 @@ void identity_add_to_note(struct raft_json *note)
         pinned.self = (uint64_t)raft_json_integer(former, "self_pinned", 0);
         raft_json_free(&former);
     }
+
     raft_json_add_string(note, "answers_as", answers_as);
     raft_json_add_bool(note, "is_asked", is_asked);
     raft_json_add_bool(note, "has_former_self", is_self_unchanged());
@@ -131,6 +134,7 @@ static const char *compare_with_others(void)
             raft_json_free(&note);
         }
     }
+
     if (shown.cluster == pinned.cluster ||
         (is_first_pin ? equal : confirming) > spec->nodes_count / 2) {
         if (pinned.cluster != 0 && shown.cluster != pinned.cluster) {
@@ -140,12 +144,14 @@ static const char *compare_with_others(void)
         pinned = shown;
         return NULL;
     }
+
     bool may_get_majority = is_first_pin
                                 ? asked < spec->nodes_count
                                 : is_self_unchanged() && raft_clock_ms() < shown_ms + CHANGE_MS;
     if (may_get_majority) {
         return "";
     }
+
     return is_first_pin
                ? "it answers, but no majority has shown the same value for cluster yet"
                : "the rule for cluster finds another value than the majority had (if that is "
@@ -157,13 +163,16 @@ static void store_cluster_answer(struct raft_probe_answer *answer)
     uint64_t value = hash_rule(RAFT_RECIPE_CLUSTER, answer);
     bool is_new = value != shown.cluster || !is_asked;
     bool was_other_value = shown.cluster != 0 && shown.cluster != pinned.cluster;
+
     if (answer->failure != NULL || (value == 0 && was_other_value)) {
         is_still_confirmed = false;
     }
+
     shown = (struct values){value, hash_rule(RAFT_RECIPE_SELF, answer)};
     has_failed = answer->failure != NULL;
     (void)snprintf(last_failure, sizeof last_failure, "%s", has_failed ? answer->failure : "");
     is_asked = true;
+
     if (is_new) {
         shown_ms = raft_clock_ms();
         probes_write_note(); /* for the other nodes */
@@ -178,9 +187,11 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
         is_still_confirmed |= why == NULL;
         return why;
     }
+
     if (has_failed) {
         return "it answers, but not the probe for cluster";
     }
+
     /* A confirmed server may lack the value while it is a candidate or shows no state. */
     bool may_lack_value =
         is_still_confirmed && !raft_probe_has_state(&probes.reading, index, &answer->text);
@@ -198,20 +209,25 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
     if (index == cluster_probe) {
         store_cluster_answer(answer);
     }
+
     if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
         last_change[index] = 0;
         return NULL;
     }
+
     const char *why = find_cluster_doubt(index, answer);
     uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
     bool is_new = index != cluster_probe && change != 0 && change != last_change[index];
     last_change[index] = why != NULL && !is_new ? 0 : change; /* The next doubt is new. */
+
     if (is_new || !is_asked) {
         return "";
     }
+
     if (shown.cluster == 0 && why != NULL) {
         is_still_confirmed = false;
     }
+
     return why;
 }
 
@@ -223,16 +239,19 @@ static raft_id find_same_self(const char *self)
     static uint64_t same; /* slots with this `self`; an unreadable note keeps its bit */
     const struct raft_spec *spec = &server.parts->spec;
     raft_id other = 0;
+
     char hashed[sizeof answers_as];
     if (strlen(self) >= sizeof answers_as) {
         (void)snprintf(hashed, sizeof hashed, "#%" PRIx64,
                        raft_hash_bytes(RAFT_HASH_SEED, self, strlen(self)));
         self = hashed;
     }
+
     if (strcmp(self, answers_as) != 0) {
         (void)snprintf(answers_as, sizeof answers_as, "%s", self);
         probes_write_note();
     }
+
     for (uint32_t i = 0; i < spec->nodes_count && self[0] != 0; i++) {
         uint64_t bit = UINT64_C(1) << spec->nodes[i].slot;
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
@@ -245,6 +264,7 @@ static raft_id find_same_self(const char *self)
         }
         raft_json_free(&note);
     }
+
     return other;
 }
 
@@ -254,9 +274,11 @@ static const char *check_raftnode(const char *self, const struct raft_probe_answ
     if (status == 421) { /* Misdirected Request */
         return "a node of another cluster answers at its HTTP address";
     }
+
     if (self != NULL && raft_text_node(self) != adapter.common.id) {
         return "another node answers at its HTTP address";
     }
+
     bool rejects_token = status == 401 || status == 403;
     return self == NULL && answer->failure == NULL && !rejects_token
                ? "the answer at its HTTP address names no node"
@@ -271,7 +293,9 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
     if (index != raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) || is_undecided) {
         return why;
     }
+
     char *self = why == NULL ? read_rule(index, RAFT_RECIPE_SELF, answer) : NULL;
+
     /* has_rest means that the servers are raftnodes. */
     raft_id other;
     if (probes.recipe.has_rest) {
@@ -279,6 +303,7 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
     } else {
         other = find_same_self(self != NULL ? self : "");
     }
+
     if (other != 0) {
         (void)snprintf(
             text, sizeof text,
@@ -288,6 +313,7 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
         why = check_raftnode(self, answer);
         is_raftnode = why == NULL && answer->failure == NULL;
     }
+
     free(self);
     return why;
 }
@@ -300,6 +326,7 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
             raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
         return must_name_itself && !is_raftnode ? "does not answer at its HTTP address" : NULL;
     }
+
     uint64_t value = answer != NULL ? hash_rule(RAFT_RECIPE_CLUSTER, answer) : shown.cluster;
     bool is_silent = answer != NULL ? answer->failure != NULL : has_failed || !is_asked;
     if (is_silent) {
@@ -309,12 +336,15 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
                        why[0] != 0 ? " (" : "", why, why[0] != 0 ? ")" : "");
         return text;
     }
+
     if (value == 0) {
         return "shows no value for cluster";
     }
+
     if (value != pinned.cluster) {
         return "shows a value for cluster that no majority has confirmed";
     }
+
     return NULL;
 }
 
@@ -340,6 +370,7 @@ const char *identity_find_wrong_role(bool may_follow)
          raft_probe_find(&probes.reading, RAFT_RECIPE_LEADER) == RAFT_RECIPE_STEPS_MAX)) {
         return NULL;
     }
+
     raft_view_read(adapter.shm, &view);
     const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
     const struct raft_view_node *leader = raft_view_find(&view, view.leader);
@@ -350,18 +381,23 @@ const char *identity_find_wrong_role(bool may_follow)
             count++;
         }
     }
+
     if (own == NULL) {
         return "";
     }
+
     if (leader != NULL && count >= view.quorum &&
         (own == leader || (may_follow && agrees(leader, own)))) {
         return NULL;
     }
+
     if (raft_view_has_role(own, RAFT_ROLE_LEADER)) {
         return "says that it leads, but no majority agrees";
     }
+
     if (may_follow) {
         return "is not seen to follow a leader";
     }
+
     return "";
 }

@@ -68,11 +68,13 @@ static void check_redirects(void)
     const struct raft_spec_node *own = raft_spec_find(spec, adapter.common.id);
     char name[16];
     (void)snprintf(name, sizeof name, "n%u", adapter.common.id);
+
     redirect_warning[0] = '\0';
     for (uint32_t slot = 0; own != NULL && slot < RAFT_NODES_MAX; slot++) {
         if (watch_find_node(slot) == 0) {
             continue;
         }
+
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
         const char *address = raft_json_string(raft_json_get(note, "http"), name, "");
         struct raft_endpoint http = {.port = 0};
@@ -85,6 +87,7 @@ static void check_redirects(void)
                            "redirects to it name %.72s, not its watched address: see member move",
                            address);
         }
+
         raft_json_free(&note);
     }
 }
@@ -97,10 +100,12 @@ static void handle_members_answer(void *context, struct raft_probe_answer *answe
     char why[128];
     bool has_one_port = false;
     (void)context;
+
     is_asking = false;
     bool is_fine =
         answer->is_success && raft_json_parse(answer->text.bytes.data, answer->text.bytes.bytes,
                                               &json, why, sizeof why) == RAFT_OK;
+
     const struct raft_json *members = raft_json_get(json, "members");
     for (size_t i = 0; is_fine && i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
@@ -110,6 +115,7 @@ static void handle_members_answer(void *context, struct raft_probe_answer *answe
                                              read_flags(raft_json_string(member, "as", ""),
                                                         raft_json_bool(json, "joint", false)));
     }
+
     if (is_fine && raft_config_is_valid(&config) && raft_json_integer(json, "index", -1) >= 0) {
         raft_json_free(&probes.members);
         probes.members = raft_json_take(json, "members");
@@ -118,6 +124,7 @@ static void handle_members_answer(void *context, struct raft_probe_answer *answe
         members_set(&config, (raft_index)raft_json_integer(json, "index", 0),
                     raft_json_bool(json, "committed", false));
     }
+
     raft_json_free(&json);
     check_redirects();
 }
@@ -127,6 +134,7 @@ void members_ask(void)
     static const struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .target = "GET {port}/members"};
     char why[256];
     voters_report();
+
     if (probes.recipe.has_rest) {
         is_asking = is_asking ||
                     clients_ask(&step, (struct raft_recipe_words){0},
@@ -163,6 +171,7 @@ void members_add_to_note(struct raft_json *note)
     raft_json_add_string(note, "founding", probes.founding);
     raft_json_add_count(note, "needed", voters_count_needed());
     raft_json_add_bool(note, "has_one_port", probes.has_one_port);
+
     struct raft_json *hosts = raft_json_add_object(note, "http");
     for (size_t i = 0; i < raft_json_count(probes.members); i++) {
         const struct raft_json *member = raft_json_at(probes.members, i);
@@ -175,11 +184,13 @@ static void read_founding(uint32_t slot)
 {
     raft_id id = watch_find_node(slot);
     struct raft_json *note = id != 0 ? adapter_read_note(RAFT_SHM_NOTE_PROBED, slot) : NULL;
+
     if (id == 0 || note != NULL) {
         watched[slot].id = id;
         (void)snprintf(watched[slot].founding, sizeof watched[slot].founding, "%s",
                        raft_json_string(note, "founding", ""));
     }
+
     raft_json_free(&note);
 }
 
@@ -189,12 +200,14 @@ raft_id members_find_other_founding(void)
     bool has_other_leader = false;
     uint32_t nodes = 1; /* Both counts include this node. */
     uint32_t same = 1;  /* nodes with our founding */
+
     for (uint32_t slot = 0; probes.founding[0] != 0 && slot < RAFT_NODES_MAX; slot++) {
         struct raft_shm_node record;
         read_founding(slot);
         if (slot == adapter.slot || watched[slot].id == 0) {
             continue;
         }
+
         nodes++;
         if (strcmp(watched[slot].founding, probes.founding) == 0) {
             same++;
@@ -204,6 +217,7 @@ raft_id members_find_other_founding(void)
                 !raft_shm_node_read(adapter.shm, slot, &record) || record.role == RAFT_ROLE_LEADER;
         }
     }
+
     return same > nodes / 2 && !has_other_leader ? 0 : other;
 }
 
@@ -211,6 +225,7 @@ void members_status(struct raft_node_status *status)
 {
     struct raft_status *core = &status->core;
     const struct raft_spec *spec = &server.parts->spec;
+
     /* For etcd, removes the initial members that have left. Flags 0 remove a member. */
     for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
         raft_id id = core->config.members[i].id;
@@ -219,10 +234,12 @@ void members_status(struct raft_node_status *status)
             (void)raft_config_set(&core->config, id, 0);
         }
     }
+
     voters_status(status);
     if (has_other_founding) {
         status->unknown |= RAFT_SHM_OTHER_FOUNDING;
     }
+
     if (last_read.config.count > 0) {
         core->config = last_read.config;
         core->config_index = last_read.config_index;

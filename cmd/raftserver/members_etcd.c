@@ -53,10 +53,12 @@ static bool is_node(const struct raft_json *member, const struct raft_spec_node 
     if (raft_text_number(etcd_id, &id)) {
         return strcmp(raft_json_string(member, "ID", ""), etcd_id) == 0;
     }
+
     const struct raft_json *urls = raft_json_get(member, "peerURLs");
     char name[16];
     (void)snprintf(name, sizeof name, "n%u", node->id);
     bool is_found = strcmp(raft_json_string(member, "name", ""), name) == 0;
+
     for (size_t i = 0; i < raft_json_count(urls); i++) {
         const char *url = raft_json_string_at(urls, i);
         const char *colon = url != NULL ? strrchr(url, ':') : NULL;
@@ -65,6 +67,7 @@ static bool is_node(const struct raft_json *member, const struct raft_spec_node 
             is_found |= port != 0 && port == node->server.ports[k];
         }
     }
+
     return is_found;
 }
 
@@ -75,9 +78,11 @@ static void on_status(void *context, struct raft_probe_answer *answer)
     struct raft_json *json = read_answer(answer);
     raft_index index = strtoull(raft_json_string(json, "raftIndex", "0"), NULL, 10);
     (void)context;
+
     if (index != 0) {
         members_set(&listed, index, true);
     }
+
     raft_json_free(&json);
 }
 
@@ -86,6 +91,7 @@ static void set_outside_voters(bool exist)
     if (exist == has_outside_voters) {
         return;
     }
+
     has_outside_voters = exist;
     if (exist) { /* After an error, the next list corrects it. */
         (void)raft_file_replace(marker_path, (struct raft_span){"", 0}, 0);
@@ -103,6 +109,7 @@ static void on_member_list(void *context, struct raft_probe_answer *answer)
     struct raft_node_status published = {.core.config = adapter.common.options.config};
     (void)context;
     members_status(&published); /* Replaces the initial members by the last list, if any. */
+
     uint32_t voters = 0;
     listed = (struct raft_config){.count = 0};
     for (size_t i = 0; i < raft_json_count(members); i++) {
@@ -119,10 +126,12 @@ static void on_member_list(void *context, struct raft_probe_answer *answer)
             }
         }
     }
+
     if (voters > 0) {
         set_outside_voters(voters > raft_config_count(&listed, RAFT_MEMBER_VOTER));
     }
     raft_json_free(&json);
+
     bool lists_self = raft_config_flags(&listed, adapter.common.id) != 0;
     if (lists_self && raft_config_is_valid(&listed) &&
         !raft_config_equals(&listed, &published.core.config)) {

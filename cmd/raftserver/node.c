@@ -86,11 +86,13 @@ static char *copy_line(char *to, const char *line, size_t length)
     bool is_json = *line == '{' && raft_json_parse(line, length, &json, why, sizeof why) == RAFT_OK;
     const char *message = is_json ? raft_json_string(json, "msg", "") : "";
     const char *error = raft_json_string(json, "error", "");
+
     if (*message != 0) {
         (void)snprintf(to, length + 1, "%s%s%s\n", message, *error != 0 ? ": " : "", error);
     } else {
         (void)snprintf(to, length + 1, "%.*s", (int)length, line);
     }
+
     raft_json_free(&json);
     return to + strlen(to);
 }
@@ -107,6 +109,7 @@ static char *drop_time_stamps(const char *lines)
                      "%*4[0-9]%*1[-/]%*[-/0-9]%*1[ T]%*[0-9:.,Z]%*[ ]%n%*1[A-Z]%*1[ ]|%*[ ]%n",
                      &stamp, &stamp);
         lines += stamp;
+
         size_t length = strcspn(lines, "\n");
         if (lines[length] != 0) {
             length++;
@@ -114,6 +117,7 @@ static char *drop_time_stamps(const char *lines)
         end = copy_line(end, lines, length);
         lines += length;
     }
+
     *end = 0;
     return text;
 }
@@ -124,6 +128,7 @@ bool server_read_output(char *why, size_t why_bytes)
     int signal = 0;
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
+
     server.is_removed =
         has_ended && signal == 0 && (members_is_removed(code) || (code == 0 && voters_has_left()));
     if (server.is_removed) {
@@ -137,6 +142,7 @@ bool server_read_output(char *why, size_t why_bytes)
         raft_adapter_explain_end(errors, code, signal, why, why_bytes);
         free(errors);
     }
+
     return has_ended;
 }
 
@@ -156,6 +162,7 @@ static bool is_other_stopping(void)
             return true;
         }
     }
+
     return false;
 }
 
@@ -168,6 +175,7 @@ static bool await_others_if_leader(const struct raft_node *node)
     uint64_t seen = began; /* when another node was last seen stopping */
     raft_node_status(node, &status);
     bool leads = adapter.lines.program != NULL && status.core.role == RAFT_ROLE_LEADER;
+
     while (leads && raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
         if (is_other_stopping()) {
             seen = raft_clock_ms();
@@ -175,6 +183,7 @@ static bool await_others_if_leader(const struct raft_node *node)
         server_wait(CHECK_MS);
         (void)lines_fill(&adapter.lines); /* only for the log */
     }
+
     return leads;
 }
 
@@ -186,6 +195,7 @@ static void stop_program(void)
     while (!server_read_output(unused, sizeof unused)) {
         server_wait(-1);
     }
+
     raft_relay_close(&server.relay);
     adapter_end_program();
 }
@@ -203,10 +213,12 @@ static struct raft_node *create(void *context, const struct raft_node_options *o
 static enum raft_error start(struct raft_node *node, raft_time now)
 {
     adapter.common.now = now;
+
     if (server.relay != NULL) {
         raft_relay_set_gate(server.relay, raft_gate_of(adapter.common.comms));
     }
     change_ready_watch(EPOLL_CTL_ADD);
+
     wire_start();
     traffic_start();
     return raft_comms_start(adapter.common.comms, raft_node_receive, node);
@@ -217,11 +229,14 @@ static void destroy(struct raft_node *node)
     if (server.relay != NULL) {
         raft_relay_set_gate(server.relay, NULL);
     }
+
     (void)await_others_if_leader(node); /* The program is stopped in any role. */
+
     wire_stop();
     traffic_stop();
     probes_close();
     raft_comms_stop(adapter.common.comms);
+
     if (adapter.lines.program != NULL) {
         stop_program();
     }
@@ -233,11 +248,13 @@ static void poll_parts(struct raft_node *node)
 {
     char text[RAFT_SHM_TEXT];
     (void)node;
+
     /* With a relay, output and probes are read only if server.ready is readable. A frozen node
      * always reads them: epoll learns late of output to a terminal, and a step must show it. */
     bool has_work = server.relay == NULL ||
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
+
     if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             enum raft_shm_exit reason =
@@ -247,6 +264,7 @@ static void poll_parts(struct raft_node *node)
         }
         kill(getpid(), SIGTERM); /* Repeats the signal that terminate() has put off. */
     }
+
     if (has_work) {
         probes_poll();
     }
@@ -291,6 +309,7 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     if (packet->kind == RAFT_PACKET_REQUEST) {
         clients_receive(packet, from);
     }
+
     wire_receive(packet);
     if (packet->kind == RAFT_PACKET_REQUEST || packet->kind == RAFT_PACKET_LINE) {
         process_input_if_frozen();
@@ -305,12 +324,14 @@ static void hide_lower_commit(struct raft_node_status *status)
     static raft_index highest;
     static raft_index former; /* the highest one before the last sign of a restart */
     static uint32_t ports;
+
     uint32_t count = server.relay != NULL ? raft_relay_count_ports(server.relay) : 0;
     bool is_silent = (status->unknown & RAFT_SHM_SILENT) != 0;
     bool may_have_restarted = server.relay != NULL ? count != ports : is_silent;
     if (may_have_restarted) {
         former = adapter.lines.program != NULL ? highest : 0;
     }
+
     ports = count;
     highest = MAX(highest, status->core.commit);
     if (status->core.commit < former) {
@@ -324,10 +345,12 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
     *status = (struct raft_node_status){
         .core = {.id = adapter.common.id, .config = adapter.common.options.config},
         .unknown = RAFT_KNOWN_ALL};
+
     if (probes.recipe.reads_traffic) {
         traffic_status(status);
         return;
     }
+
     probes_status(status);
     hide_lower_commit(status);
     wire_status(status);
@@ -340,6 +363,7 @@ static bool terminate(struct raft_node *node)
     if (is_terminated || !wire_is_used() || !await_others_if_leader(node)) {
         return false;
     }
+
     raft_program_terminate(adapter.lines.program, raft_shm_now(adapter.shm) * 1000);
     is_terminated = true;
     return true;

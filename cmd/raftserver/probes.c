@@ -80,11 +80,13 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
+
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;
         status->unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER;
     }
+
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         bool is_starting = reading->sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
                            adapter.lines.program != NULL;
@@ -113,10 +115,12 @@ static void tell_observers(void)
     if (!has_started || probes.recipe.reads_traffic) {
         return;
     }
+
     probes_status(&now);
     if (raft_spec_is_watched(reading->spec)) {
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
+
     const struct raft_status *core = &now.core;
     bool follows = core->role == RAFT_ROLE_FOLLOWER;
     bool is_loose = (now.unknown & RAFT_SHM_LOOSE_TERM) != 0;
@@ -133,6 +137,7 @@ static void tell_observers(void)
                       core->config_index != told.core.config_index ||
                       !raft_config_equals(&core->config, &told.core.config) ||
                       core->config_committed != told.core.config_committed;
+
     for (struct raft_node_observer *o = adapter.common.base.observers;
          o != NULL && is_changed && !probes.has_wire_facts; o = o->next) {
         if (o->role != NULL && is_new_role) {
@@ -146,6 +151,7 @@ static void tell_observers(void)
             o->commit(o->context, core->commit, now.applied);
         }
     }
+
     /* Remembers the last known values, not the unknown ones. */
     now.core.role = is_new_role ? core->role : told.core.role;
     now.core.leader = is_new_leader ? core->leader : told.core.leader;
@@ -166,6 +172,7 @@ static void add_trouble(struct raft_json *note)
         const struct probe_run *run = &runs[i];
         const char *seen = source->has_failed ? run->failure : run->answer;
         raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
+
         if (source->has_failed) {
             (void)snprintf(text, sizeof text, "its last probe has failed: %s", said);
         } else if (source->is_error && run->status != 0) {
@@ -173,6 +180,7 @@ static void add_trouble(struct raft_json *note)
         } else if (source->is_error) {
             (void)snprintf(text, sizeof text, "its probe ended with an error: %s", said);
         }
+
         for (size_t k = 0; k < sizeof needed / sizeof needed[0] && run->read_ms != 0; k++) {
             if (text[0] == 0 && raft_probe_find(reading, needed[k]) == i &&
                 (source->had >> needed[k] & 1) == 0) {
@@ -181,6 +189,7 @@ static void add_trouble(struct raft_json *note)
             }
         }
     }
+
     raft_json_add_string(note, "trouble", text);
 }
 
@@ -190,21 +199,25 @@ void probes_write_note(void)
     struct raft_json *list = raft_json_add_array(note, "probes");
     const char *cause = "";
     uint64_t read_ms = raft_clock_ms(); /* becomes the time of the oldest reading */
+
     raft_json_add_bool(note, "set_up", probes.is_set_up);
     identity_add_to_note(note);
     members_add_to_note(note);
+
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_probe_source *source = &reading->sources[i];
         const struct probe_run *run = &runs[i];
         struct raft_json *probe = raft_json_add_object(list, NULL);
         struct raft_json *read = raft_json_add_object(probe, "read");
         bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
+
         if (is_request && run->read_ms < read_ms) {
             read_ms = run->read_ms;
         }
         if (cause[0] == 0) {
             cause = run->cause;
         }
+
         raft_json_add_count(probe, "line", probes.recipe.probes[i].line);
         raft_json_add_string(probe, "failure", source->has_failed ? run->failure : NULL);
         if (run->status != 0) {
@@ -212,6 +225,7 @@ void probes_write_note(void)
         }
         raft_json_add_bytes(probe, "answer", run->answer,
                             strnlen(run->answer, SHOWN_BYTES / probes.recipe.probes_count));
+
         for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
             const char *value = (source->has >> rule & 1) != 0 ? source->values[rule] : NULL;
             if (source->rules.fields[rule] != NULL) {
@@ -222,11 +236,13 @@ void probes_write_note(void)
             }
         }
     }
+
     raft_json_add_string(note, "cause", cause);
     raft_json_add_string(note, "other_leader", raft_probe_other_leader(reading));
     raft_json_add_known(note, "read_ms", probes.recipe.probes_count > 0, (int64_t)read_ms);
     watch_leaders(note);
     add_trouble(note);
+
     (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
 }
@@ -237,6 +253,7 @@ static void read_notes(void)
     const struct raft_spec *spec = reading->spec;
     char path[PATH_MAX];
     bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+
     for (uint32_t i = 0; i < spec->nodes_count && (has_self || !probes.is_set_up); i++) {
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
         const char *self = raft_json_string(note, "self", NULL);
@@ -246,6 +263,7 @@ static void read_notes(void)
         probes.is_set_up |= raft_json_bool(note, "set_up", false);
         raft_json_free(&note);
     }
+
     (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
     if (probes.is_set_up && probes.recipe.setup.count > 0 &&
         access(path, F_OK) != 0) { /* After an error, a later start repeats `setup`. */
@@ -272,6 +290,7 @@ static void read_lines(uint32_t index, struct raft_span piece)
                 save_answer(run, text.bytes);
                 tell_observers();
             }
+
             tell_limit(run, &text);
             raft_json_free(&text.json);
             run->line_bytes = 0;
@@ -300,6 +319,7 @@ static void follow_file(uint32_t index, bool is_first)
     struct stat file = {.st_size = 0};
     (void)snprintf(text, sizeof text, "%s/%s", name[0] == '/' ? "" : server_folder(), name);
     free(name);
+
     int fd = open(text, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd >= 0 && fstat(fd, &file) == 0 &&
         (file.st_ino != run->inode || file.st_size < run->offset)) {
@@ -307,10 +327,12 @@ static void follow_file(uint32_t index, bool is_first)
         run->offset = is_first ? file.st_size : 0;
         run->line_bytes = 0;
     }
+
     ssize_t got = fd >= 0 ? pread(fd, text, sizeof text, run->offset) : -1;
     (void)snprintf(run->failure, sizeof run->failure, "%s", strerror(errno));
     reading->sources[index].has_failed = got < 0;
     raft_file_close(&fd);
+
     if (got > 0) {
         run->offset += got;
     }
@@ -330,22 +352,27 @@ static void update_cause(struct probe_run *run, const struct raft_probe_answer *
     const char *text = is_denied
                            ? "it denies its probe (HTTP 401 or 403): check http_token or headers"
                            : why_wrong;
+
     if (text == NULL) {
         text = raft_json_string(json, "cause", members_cause(json != NULL));
     }
     char cause[sizeof run->cause];
+
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     (void)snprintf(probes.founding, sizeof probes.founding, "%s",
                    raft_json_string(json, "founding", ""));
+
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);
     if (strcmp(cause, run->cause) != 0) {
         bool is_told = false; /* for another probe */
         for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
             is_told |= strcmp(cause, runs[i].cause) == 0;
         }
+
         if (why_wrong != NULL && !is_told) {
             adapter_tell(&adapter.common, 0, why_wrong);
         }
+
         memcpy(run->cause, cause, sizeof cause);
         probes_write_note();
     }
@@ -362,6 +389,7 @@ static void wait_for_confirmation(uint32_t answered, bool is_early)
         } else if (answered == cluster_probe && runs[i].awaited_answers > 0) {
             runs[i].awaited_answers--;
         }
+
         if (runs[i].awaited_answers > 0) {
             runs[cluster_probe].due_ms = 0;
         }
@@ -373,6 +401,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     struct probe_run *run = context;
     uint32_t index = (uint32_t)(run - runs);
     uint64_t now = raft_clock_ms();
+
     bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
     uint64_t pause = CALM_MS;
     if (has_no_leader) {
@@ -381,6 +410,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
         pause = WIRE_MS;
     }
     uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
+
     const char *why_wrong = identity_check(index, answer);
     bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* "" = not confirmed yet */
     if (why_wrong != NULL) {
@@ -389,6 +419,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     if (why_wrong != NULL && !is_early) {
         answer->failure = why_wrong;
     }
+
     reading->sources[index].is_error = !answer->is_success;
     if (answer->failure != NULL) {
         if (!reading->sources[index].has_failed) {
@@ -408,16 +439,21 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     } else {
         pause = is_early ? AGAIN_MS : 1; /* else a new leader, which must be read twice */
     }
+
     tell_limit(run, &answer->text);
+
     /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
     run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
     run->status = answer->text.status;
+
     if (!is_early) {
         update_cause(run, answer, why_wrong);
     }
+
     if (pause >= WIRE_MS) {
         noted_ms = 0; /* A rare answer is published at once. */
     }
+
     run->is_asking = false;
     run->due_ms = now + pause;
     wait_for_confirmation(index, is_early);
@@ -428,12 +464,14 @@ void probes_poll(void)
     char why[256];
     raft_probe_poll(probes.asker, adapter_is_frozen());
     uint64_t now = raft_clock_ms();
+
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
         struct probe_run *run = &runs[i];
         if (reads_output(i) || run->is_asking || run->awaited_answers > 0) {
             continue;
         }
+
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
             follow_file(i, false);
         } else if (now >= run->due_ms) {
@@ -445,8 +483,10 @@ void probes_poll(void)
             run->began_ms = now;
             run->due_ms = now + PROBE_MS;
         }
+
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
+
     uint64_t interval_ms = probes.has_wire_facts && told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
     if (now >= noted_ms + interval_ms) {
         noted_ms = now;
@@ -456,9 +496,11 @@ void probes_poll(void)
         members_ask();
         stale_check(&told);
     }
+
     if (probes.recipe.probes_count > 0 || !setup_is_done()) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
+
     tell_observers();
 }
 
@@ -467,6 +509,7 @@ void probes_poll(void)
 void probes_note_unchecked(void)
 {
     struct raft_json *note = wire_list_unchecked();
+
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
             (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
@@ -475,59 +518,73 @@ void probes_note_unchecked(void)
                                  "the recipe reads the term or the commit index from a log");
         }
     }
+
     if (has_loose_terms()) {
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_ELECTION),
                              "the recipe reads no role, so a leader's term may be an old one");
     }
+
     if (raft_spec_is_watched(reading->spec)) {
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
                              "a node that runs elsewhere may restart unseen");
     }
+
     raft_json_add_string(note, raft_live_name(RAFT_LIVE_STATE_MACHINE),
                          "a probe does not show what a node has applied");
+
     (void)adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, note); /* It only adds reasons. */
 }
 
 enum raft_error probes_open(struct parts *parts)
 {
     char path[PATH_MAX];
+
     reading->recipe = &probes.recipe;
     reading->spec = &parts->spec;
     reading->id = adapter.common.id;
     start_ms = raft_clock_ms();
+
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
                                              parts->message, sizeof parts->message);
     for (uint32_t i = 0; error == RAFT_OK && i < probes.recipe.probes_count; i++) {
         if (reads_output(i) && raft_spec_is_watched(&parts->spec)) {
             continue; /* There is no output, so the other probes give its fields. */
         }
+
         if (!raft_probe_rules_init(&reading->sources[i].rules, &probes.recipe.probes[i],
                                    parts->message, sizeof parts->message)) {
             return RAFT_INVALID;
         }
+
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE && !reads_output(i)) {
             follow_file(i, true);
         }
     }
+
     if (error == RAFT_OK) {
         error = clients_open(parts);
     }
     if (error == RAFT_OK) {
         error = setup_open(parts);
     }
+
     probes.asker = error == RAFT_OK ? raft_probe_open() : NULL;
     if (probes.asker == NULL) {
         return error != RAFT_OK ? error
                                 : raft_text_fail(parts->message, sizeof parts->message, RAFT_LIMIT,
                                                  "cannot start the probes: %s", strerror(errno));
     }
+
     (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
     probes.is_set_up =
         probes.recipe.setup.count == 0 || parts->spec.program[0] == 0 || access(path, F_OK) == 0;
+
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
+
     if (!probes.recipe.reads_traffic) {
         probes_note_unchecked();
     }
+
     lines_watch(server.ready, raft_probe_fd(probes.asker));
     raft_probe_wake(probes.asker, 0);
     return RAFT_OK;

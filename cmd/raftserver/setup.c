@@ -45,10 +45,12 @@ static bool read_rules(struct sequence_run *run, struct parts *parts)
         char *ok = raft_recipe_text(&words, step.rules[RAFT_RECIPE_OK]);
         raft_text_format(step.rules[RAFT_RECIPE_OK], RAFT_RECIPE_RULE_BYTES, "%s", ok);
         free(ok);
+
         if (!raft_probe_rules_init(&run->rules[i], &step, parts->message, sizeof parts->message)) {
             return false;
         }
     }
+
     return true;
 }
 
@@ -64,9 +66,11 @@ enum raft_error setup_open(struct parts *parts)
                                   probes.recipe.setup.steps[kept->step].line, why);
         }
     }
+
     if (parts->spec.program[0] == 0) { /* The server runs elsewhere. */
         after_start.done = after_start.sequence->count;
     }
+
     return read_rules(&setup, parts) && read_rules(&after_start, parts) ? RAFT_OK : RAFT_INVALID;
 }
 
@@ -76,6 +80,7 @@ void setup_close(void)
         raft_probe_rules_finish(&setup.rules[i]);
         raft_probe_rules_finish(&after_start.rules[i]);
     }
+
     for (uint32_t i = 0; i < RAFT_RECIPE_KEPT_MAX; i++) {
         raft_probe_field_free(&kept_rules[i]);
     }
@@ -95,12 +100,15 @@ static bool has_kept_all(const struct sequence_run *run)
         if (!is_kept_by_step(run, &probes.recipe.kept[i])) {
             continue;
         }
+
         raft_recipe_shared_path(adapter.common.folder, probes.recipe.kept[i].name, path);
         if (access(path, F_OK) != 0) {
             return false;
         }
+
         keeps = true;
     }
+
     return keeps;
 }
 
@@ -115,6 +123,7 @@ static bool keep_values(const struct sequence_run *run, struct raft_probe_text *
         if (!is_kept_by_step(run, kept)) {
             continue;
         }
+
         char *value = raft_probe_field_read(kept_rules[i], text);
         struct raft_span content = {value, value != NULL ? strlen(value) : 0};
         raft_recipe_shared_path(adapter.common.folder, kept->name, path);
@@ -127,8 +136,10 @@ static bool keep_values(const struct sequence_run *run, struct raft_probe_text *
                              strerror(errno));
             is_fine = false;
         }
+
         free(value);
     }
+
     return is_fine;
 }
 
@@ -160,9 +171,11 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     struct sequence_run *run = context;
     char why[TEXT_BYTES];
     char text[2 * TEXT_BYTES];
+
     bool is_ok =
         answer->failure == NULL &&
         raft_probe_field_holds(run->rules[run->done].fields[RAFT_RECIPE_OK], &answer->text);
+
     run->is_asking = false;
     clients_describe(run->name, answer, false, why);
     if (!is_ok) {
@@ -176,6 +189,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
                              why);
             adapter_tell(&adapter.common, 0, text);
         }
+
         finish_step(run);
     }
 }
@@ -186,14 +200,17 @@ static void send_step(struct sequence_run *run)
     while (!run->is_asking && run->done < run->sequence->count && has_kept_all(run)) {
         finish_step(run);
     }
+
     if (run->is_asking || run->done == run->sequence->count) {
         return;
     }
+
     const struct raft_probe_request request = {
         .is_write = true, .until = run->rules[run->done].until, .done = on_answer, .context = run};
     if (run->begun_ms == 0) {
         run->begun_ms = raft_clock_ms();
     }
+
     run->is_asking =
         clients_ask(&run->sequence->steps[run->done], (struct raft_recipe_words){0}, request, why);
     if (!run->is_asking) {
@@ -210,6 +227,7 @@ static bool are_all_up(const struct raft_spec *spec)
             return false;
         }
     }
+
     return true;
 }
 
@@ -219,6 +237,7 @@ void setup_poll(void)
     if (!probes.is_set_up && server.parts->self == spec->nodes && are_all_up(spec)) {
         send_step(&setup);
     }
+
     send_step(&after_start);
 }
 

@@ -22,18 +22,23 @@ static uint32_t find_leader_state(void)
     static struct raft_view view;
     raft_view_read(adapter.shm, &view);
     const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
+
     if (own == NULL || !raft_view_has_role(own, RAFT_ROLE_LEADER)) {
         return 0;
     }
+
     if (own->id == view.leader) {
         return RAFT_SHM_CHANGE_FOLLOWED;
     }
+
     if (own->stale_leader) {
         return RAFT_SHM_CHANGE_STALE;
     }
+
     if (raft_view_has_unknown_voters(&view)) {
         return RAFT_SHM_CHANGE_UNSURE;
     }
+
     return 0;
 }
 
@@ -42,18 +47,21 @@ void stale_check(const struct raft_node_status *told)
     static uint32_t written = RAFT_SHM_CHANGE_FOLLOWED;
     static uint64_t since_ms; /* of the first check that found another change; 0 = none did */
     static raft_term term;
+
     bool leads = told->core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts;
     if (!leads || told->core.term != term) { /* The event of the new role says enough. */
         since_ms = 0;
         written = RAFT_SHM_CHANGE_FOLLOWED;
         term = told->core.term;
     }
+
     uint32_t change = leads ? find_leader_state() : 0;
     if (change == 0 || change == written) {
         since_ms = 0;
     } else if (since_ms == 0) {
         since_ms = raft_clock_ms();
     }
+
     if (since_ms != 0 &&
         (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
         written = change;

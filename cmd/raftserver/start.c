@@ -63,6 +63,7 @@ void server_note_missed(const char *key, const char *text)
     if (note == NULL) {
         note = raft_json_object();
     }
+
     raft_json_add_string(note, key, raft_json_string(note, key, text)); /* An earlier text stays. */
     (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* An error is ignored. */
 }
@@ -95,14 +96,17 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                                                                 : wire_open(),
                                          .report = report_missed,
                                          .stepped = server_rest};
+
     for (uint32_t i = 0; i < parts->spec.nodes_count; i++) {
         uint32_t end = parts->spec.nodes[i].slot + 1;
         options.slots_count = MAX(options.slots_count, end);
     }
+
     if (raft_relay_open(&options, socket_calls, &server.relay) != RAFT_OK) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_EXISTS,
                               "cannot open the socket of its relay: %s", strerror(errno));
     }
+
     yield_to_programs();
     return RAFT_OK;
 }
@@ -117,17 +121,21 @@ static enum raft_error await_port(char *why, size_t why_bytes)
     uint64_t last_active = now;
     uint64_t checked = now;
     uint64_t work = 0;
+
     for (; now < end && now < last_active + IDLE_MS && !wire_is_awaited() && !traffic_is_awaited();
          now = raft_clock_ms()) {
         server_wait(CHECK_MS);
         lines_check_sigterm(&adapter.lines);
         adapter_follow_clock();
+
         if (server_read_output(why, why_bytes)) {              /* It has ended. */
             return server.is_removed ? RAFT_OK : RAFT_INVALID; /* A removal is reported later. */
         }
+
         if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
             end = MIN(end, now + SETTLE_MS);
         }
+
         if (now >= checked + CHECK_MS) {
             checked = now;
             if (!raft_family_sleeps(pid, &work)) {
@@ -135,6 +143,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
             }
         }
     }
+
     return RAFT_OK;
 }
 
@@ -153,6 +162,7 @@ static void drop_etcd_settings(void)
                     {"ETCD_DISCOVERY_SRV", false},
                     {"ETCD_DISCOVERY_ENDPOINTS", false},
                     {"ETCD_DISCOVERY_TOKEN", false}};
+
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
         const char *value = getenv(settings[i].name);
         char text[128];
@@ -188,6 +198,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
         adapter_record_end();
         return error;
     }
+
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     if (probes.recipe.is_etcd) {
@@ -196,9 +207,11 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     if (probes.recipe.ignore_env[0] != 0) {
         drop_variables(probes.recipe.ignore_env);
     }
+
     lines_block_sigterm();
     int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
     free(launch.command);
+
     error = launch.error;
     if (error != RAFT_OK) {
         raft_file_close(&socket_calls);
@@ -208,15 +221,18 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
         server_note_missed(RAFT_SOCKETS_OFF, why);
         adapter_tell(&adapter.common, 0, why);
     }
+
     if (error == RAFT_OK) {
         adapter_note_clock();
         lines_watch(server.ready, adapter.lines.ready);
         error = await_port(parts->message, sizeof parts->message);
     }
+
     if (error != RAFT_OK) {
         raft_relay_close(&server.relay);
         adapter_end_program();
     }
+
     return error;
 }
 
@@ -226,12 +242,15 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
                                             .spec = &parts->spec,
                                             .node = parts->self,
                                             .folder = options->data};
+
     adapter_prepare(options, parts, &server_kind);
     server.parts = parts;
     server.ready = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(server.ready >= 0);
+
     enum raft_error error = probes_open(parts);
     members_open_etcd();
+
     if (error == RAFT_OK && parts->spec.program[0] != 0) {
         error = open_disk_tracer(options, parts, &adapter.disk);
     }

@@ -67,12 +67,14 @@ static struct raft_traffic_way find_way(const struct tap *tap)
         .port = tap->port,
         .port_owner = tap->own_side == RAFT_TRAFFIC_OPENER ? tap->peer : adapter.common.id,
         .greeting = tap->greeting};
+
     const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, way.port_owner);
     for (uint32_t i = 0; node != NULL && i < RAFT_SPEC_SERVER_PORTS; i++) {
         if (node->server.ports[i] == tap->port) {
             way.port_kind = i + 1;
         }
     }
+
     return way;
 }
 
@@ -90,6 +92,7 @@ static void keep_early(const struct tap *tap, const struct raft_traffic_value *v
         miss_traffic();
         return;
     }
+
     struct early_message *early = &traffic.early[traffic.early_count++];
     *early = (struct early_message){.tap = *tap, .value = *value};
     raft_text_format(early->path, sizeof early->path, "%s", value->path);
@@ -103,23 +106,28 @@ static void take_message(struct tap *tap, const struct raft_traffic_reading *rea
     const struct raft_traffic_route route = {.from = is_sent ? adapter.common.id : tap->peer,
                                              .to = is_sent ? tap->peer : adapter.common.id,
                                              .connection = tap->id};
+
     adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
     const struct raft_traffic_message message =
         raft_traffic_state_take(traffic.state, reading, route, adapter.common.now);
     const struct raft_traffic_way way = find_way(tap);
     raft_traffic_witness_take(traffic.witness, reading, &message, &way, adapter.common.now);
+
     if (is_sent || message.meaning.type != 0) {
         traffic_note_message(reading, &message);
     }
+
     if (message.meaning.type == 0) {
         return;
     }
+
     tap->has_messages = true;
     if (raft_traffic_is_mixed(traffic.state) && traffic_note_has_verdict()) {
         raft_traffic_assume_one_group(traffic.state);
     } else if (raft_traffic_is_mixed(traffic.state)) {
         traffic_note_mixed();
     }
+
     traffic.has_news = true;
 }
 
@@ -131,17 +139,21 @@ static void take_value(void *context, const struct raft_traffic_value *value)
     if (!traffic.is_open) {
         return;
     }
+
     raft_traffic_list_keys(&reading, value, &adapter.names, &traffic.layouts);
     bool has_type = reading.layout->type != RAFT_TRAFFIC_NO_TYPE || reading.layout->may_answer_any;
+
     raft_traffic_find_group(&reading, group);
     if (has_type && group[0] != 0 && !traffic_note_shows_group(group)) {
         return;
     }
+
     if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
         tap->greeting == NULL) {
         tap->greeting = raft_calloc(1, sizeof *tap->greeting);
         raft_traffic_add_unread(&reading, tap->greeting);
     }
+
     if (traffic.state != NULL) {
         take_message(tap, &reading);
     } else if (has_type || traffic.early_count > 0) {
@@ -155,12 +167,14 @@ static void skip_bytes(void *context, const char *why, bool is_final)
     if (!traffic.is_open) {
         return;
     }
+
     miss_traffic();
     tap->is_lost = is_final && tap->has_messages;
     if (tap->is_lost) {
         traffic.lost_taps++;
         traffic.has_news = true;
     }
+
     traffic_note_unread(tap->peer, why, tap->is_lost);
 }
 
@@ -184,6 +198,7 @@ static void *open_tap(struct raft_relay_connection *connection, raft_id peer, ui
     if (is_opener && traffic.state != NULL && raft_relay_is_blocked(connection)) {
         raft_traffic_expect_message(traffic.state, raft_shm_now(adapter.shm));
     }
+
     return create_tap(raft_relay_id(connection), peer, port, is_opener);
 }
 
@@ -207,6 +222,7 @@ static void close_tap(void *state)
     if (tap->is_lost) {
         traffic.lost_taps--;
     }
+
     free(tap->greeting);
     free(tap);
 }
@@ -231,6 +247,7 @@ static uint32_t count_protos(const char *folder, char path[PATH_MAX])
             count++;
         }
     }
+
     return count;
 }
 
@@ -240,6 +257,7 @@ static bool find_only_proto(const struct raft_spec *spec, char path[PATH_MAX])
     struct raft_words words;
     char why[128];
     uint32_t count = count_protos(spec->program_folder, path);
+
     bool is_split =
         raft_words_split(spec->program, &(struct raft_words_rules){0}, &words, why, sizeof why);
     for (size_t i = 0; is_split && i < words.count; i++) {
@@ -248,6 +266,7 @@ static bool find_only_proto(const struct raft_spec *spec, char path[PATH_MAX])
             count += count_protos(words.words[i], path);
         }
     }
+
     raft_words_finish(&words);
     return count == 1;
 }
@@ -263,9 +282,11 @@ const struct raft_relay_decoder *traffic_open(void)
     const struct raft_spec *spec = &server.parts->spec;
     char path[PATH_MAX] = "";
     char why[RAFT_SHM_DETAIL];
+
     if (!raft_program_names_add(&adapter.names, spec->program_fields, why, sizeof why)) {
         adapter_tell(&adapter.common, 0, why);
     }
+
     if (spec->proto[0] != 0) {
         traffic.proto = raft_proto_load(spec->proto, why, sizeof why);
         if (traffic.proto == NULL) {
@@ -274,6 +295,7 @@ const struct raft_relay_decoder *traffic_open(void)
     } else if (find_only_proto(spec, path)) {
         traffic.proto = raft_proto_load(path, why, sizeof why);
     }
+
     traffic.is_open = true;
     traffic_note_open();
     return &decoder;
@@ -293,14 +315,17 @@ void traffic_start(void)
                                                .election_timeout =
                                                    adapter.common.options.core.election_timeout,
                                                .observer = adapter.common.base.observers};
+
     if (!traffic.is_open) {
         return;
     }
+
     traffic.state = raft_traffic_state_create(&options);
     traffic.witness = traffic_note_create_witness(traffic.state);
     if (traffic.has_missed) {
         raft_traffic_miss(traffic.state);
     }
+
     for (uint32_t i = 0; i < traffic.early_count; i++) {
         struct early_message *early = &traffic.early[i];
         char why[128];
@@ -310,6 +335,7 @@ void traffic_start(void)
             free(early->tap.greeting);
             raft_json_free(&early->value.body);
         }
+
         free(early->body);
     }
 }
@@ -327,16 +353,20 @@ bool traffic_has_news(void)
     if (traffic.state == NULL) {
         return false;
     }
+
     uint64_t now = raft_clock_ns();
     uint64_t changes = raft_traffic_count_changes(traffic.state);
     bool is_overdue = raft_traffic_is_overdue(traffic.state, raft_shm_now(adapter.shm));
     if (!traffic.has_news && is_overdue == traffic.told.is_overdue) {
         return false;
     }
+
+    /* A message that changes nothing waits, so that the status is not published for each one. */
     if (changes == traffic.told.changes && now < traffic.told.at + NEWS_NS) {
         raft_relay_poll_at(server.relay, traffic.told.at + NEWS_NS);
         return false;
     }
+
     traffic.has_news = false;
     traffic.told.at = now;
     traffic.told.changes = changes;

@@ -69,6 +69,7 @@ static void add_reasons(struct raft_json *json)
             reason = note.doubts[check];
             raft_json_add_bool(doubts, raft_live_name(check), true);
         }
+
         if (reason != NULL) {
             raft_json_add_string(json, raft_live_name(check), reason);
         }
@@ -97,6 +98,7 @@ static bool try_write_note(void)
             raft_json_add_string(json, texts[i].key, texts[i].text);
         }
     }
+
     add_reasons(json);
     add_hints(json);
     return adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, json);
@@ -117,6 +119,7 @@ static bool note_once(char place[TEXT_BYTES], const char *text)
     if (place[0] != 0) {
         return false;
     }
+
     raft_text_format(place, TEXT_BYTES, "%s", text);
     write_note();
     return true;
@@ -133,9 +136,11 @@ static void read_former_note(const struct raft_json *json)
 {
     raft_traffic_read_record(json, &note.record);
     note.record.has_restarted = true;
+
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         raft_text_format(texts[i].text, TEXT_BYTES, "%s", raft_json_string(json, texts[i].key, ""));
     }
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const char *name = raft_live_name(check);
         if (raft_json_bool(raft_json_get(json, "doubts"), name, false)) {
@@ -149,10 +154,12 @@ void traffic_note_open(void)
 {
     struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_CHECKED, adapter.slot);
     memset(&note, 0, sizeof note);
+
     if (raft_json_integer(former, "node", 0) == adapter.common.id) {
         read_former_note(former);
     }
     raft_json_free(&former);
+
     note.record.node = adapter.common.id;
     write_note();
 }
@@ -165,6 +172,7 @@ static void set_hints(uint32_t fields, const struct raft_traffic_reading *readin
     for (uint32_t left = fields; left != 0; left &= left - 1) {
         raft_traffic_quote(reading, note.hints.texts[__builtin_ctz(left)]);
     }
+
     if (fields != 0) {
         note.hints.hinted |= fields;
         write_note();
@@ -190,6 +198,7 @@ static void hint_at_types(const struct raft_traffic_reading *reading)
     if (has_term != hints->has_term) {
         return;
     }
+
     if ((wanted & BIT(REQUEST_VOTE)) != 0) {
         hints->vote_layout = layout->hash;
         set_hints(BIT(REQUEST_VOTE), reading);
@@ -206,16 +215,19 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
                                       [RAFT_MESSAGE_APPEND] =
                                           BIT(APPEND_ENTRIES) | BIT(TERM) | BIT(LEADER_COMMIT),
                                       [RAFT_MESSAGE_APPEND_REPLY] = BIT(SUCCESS)};
+
     struct traffic_hints *hints = &note.hints;
     enum raft_program_field type = reading->layout->type;
     uint32_t fields = needed[message->meaning.type];
     bool may_be_request = reading->value->part != RAFT_TRAFFIC_RETURN && reading->keys.count > 0 &&
                           !reading->layout->may_answer_any;
+
     if (!hints->has_term && may_be_request && reading->layout->places[RAFT_PROGRAM_TERM] >= 0) {
         /* From now on, messages without a term are not taken for requests of Raft. */
         hints->hinted &= ~(BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES));
         hints->has_term = true;
     }
+
     if (message->meaning.type != 0) {
         (void)note_once(note.format, reading->value->format);
         set_found(fields & ~message->missing);
@@ -224,6 +236,7 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE || type == RAFT_PROGRAM_APPEND_ENTRIES) {
         fields = BIT(TERM);
     }
+
     for (uint32_t left = fields & message->missing & ~hints->found & ~hints->hinted; left != 0;
          left &= left - 1) {
         enum raft_program_field field = (enum raft_program_field)__builtin_ctz(left);
@@ -238,6 +251,7 @@ void traffic_note_unread(raft_id peer, const char *why, bool had_messages)
     char text[TEXT_BYTES];
     raft_text_format(text, sizeof text, "traffic between n%u and n%u is not read: %s",
                      adapter.common.id, peer, why);
+
     (void)note_once(note.unread, text);
     if (had_messages) {
         note_doubt(RAFT_LIVE_ELECTION, text);
@@ -270,6 +284,7 @@ bool traffic_note_shows_group(const char *group)
             raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, first) > 0;
         (void)note_once(note.group, is_agreed ? first : group);
     }
+
     return strcmp(note.group, group) == 0;
 }
 
@@ -283,6 +298,7 @@ static bool has_any_restarted(void)
         has_restarted |= raft_json_bool(other, "restarted", false);
         raft_json_free(&other);
     }
+
     return has_restarted;
 }
 
@@ -295,6 +311,7 @@ static void publish_finding(void *context, const struct raft_traffic_finding *fi
         note_doubt(raft_adapter_rule(finding->rule)->check, text);
         return;
     }
+
     bool may_have_forgotten = has_any_restarted();
     if (finding->cause == NULL && finding->rule == RAFT_PROGRAM_RULE_ONE_LEADER &&
         may_have_forgotten) {
@@ -302,9 +319,11 @@ static void publish_finding(void *context, const struct raft_traffic_finding *fi
             text, sizeof text,
             "a node does not store its term and vote, and uses a term again after a restart; ");
     }
+
     if (finding->cause == NULL) {
         raft_adapter_causes(finding->rule, 0, text, sizeof text);
     }
+
     const struct adapter_proof proof = {.rule = finding->rule,
                                         .term = finding->term,
                                         .text = finding->text,

@@ -62,6 +62,7 @@ void voters_status(struct raft_node_status *status)
     if (source != NULL && probes.recipe.all_vote) {
         status->unknown |= RAFT_SHM_ALL_VOTE;
     }
+
     if (has_outside_voters(source)) {
         /* The leader may be an outside voter, which no probe reads. With an unknown role at this
          * node, readers do not conclude that there is no leader. */
@@ -69,6 +70,7 @@ void voters_status(struct raft_node_status *status)
             core->role == RAFT_ROLE_FOLLOWER && (status->unknown & RAFT_KNOWN_LEADER) != 0;
         status->unknown |= RAFT_SHM_OTHER_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
     }
+
     if (source != NULL && source->voters.nodes.count > 0 &&
         !leads_without_vote(source, core->role)) {
         core->config = source->voters.nodes;
@@ -83,6 +85,7 @@ uint32_t voters_count_needed(void)
     if (source == NULL) {
         return 0;
     }
+
     const struct raft_probe_voters *voters = &source->voters;
     bool is_listed = raft_config_flags(&voters->nodes, adapter.common.id) != 0;
     /* A list without this node may be incomplete. Then only all nodes are a sure majority. */
@@ -99,6 +102,7 @@ const char *voters_find_doubt(void)
                    ? "etcd has a voter that raftctl does not run, so its quorum is not known"
                    : NULL;
     }
+
     raft_probe_conclude(&probes.reading, &status);
     (void)snprintf(text, sizeof text, "its voters (%.90s) %s, so its quorum is not known",
                    source->values[RAFT_RECIPE_VOTERS],
@@ -115,6 +119,7 @@ bool voters_has_left(void)
     if (source == NULL) {
         return false;
     }
+
     raft_view_read(adapter.shm, &view);
     /* The view has the voters that the leader has published. */
     bool is_missing_here = source->voters.count > 0 &&
@@ -131,28 +136,35 @@ void voters_report(void)
     static struct raft_config reported; /* the voting nodes at that event; count 0 = all nodes */
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_config nodes = {.count = 0}; /* in the same form as `reported` */
+
     bool has_list = source != NULL && source->voters.count > 0;
     had_outside_leader = source != NULL && !has_list &&
                          (had_outside_leader || raft_probe_other_leader(&probes.reading) != NULL);
+
     bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_outside_leader;
     if (source != NULL && is_uncertain) {
         return;
     }
+
     if (source != NULL &&
         !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {
         nodes = source->voters.nodes;
     }
+
     if (has_outside_voters(source) == had_outside_voters && raft_config_equals(&nodes, &reported)) {
         return;
     }
+
     had_outside_voters = has_outside_voters(source);
     reported = nodes;
+
     const char *names = "only nodes of this cluster";
     if (has_list) {
         names = source->values[RAFT_RECIPE_VOTERS];
     } else if (had_outside_voters) {
         names = "some that raftctl does not run";
     }
+
     char shown[RAFT_PROBE_VALUE_BYTES];
     char text[RAFT_SHM_TEXT];
     raft_text_escape((struct raft_span){names, strlen(names)}, shown, sizeof shown);

@@ -50,6 +50,7 @@ static bool has_other_majority(void)
     struct raft_shm_node other;
     uint32_t nodes = 1;
     uint32_t answers = 0;
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (slot != adapter.slot && watch_find_node(slot) != 0) {
             nodes++;
@@ -58,6 +59,7 @@ static bool has_other_majority(void)
             }
         }
     }
+
     return answers > nodes / 2;
 }
 
@@ -68,9 +70,11 @@ static void update_period(const struct raft_node_status *now, uint64_t read_ms,
 {
     bool leads = now->core.role == RAFT_ROLE_LEADER &&
                  (now->unknown & (RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM)) == 0;
+
     if (may_be_restored) {
         led.gap_ms = raft_clock_ms();
     }
+
     if (leads && (may_be_restored || !led.is_ongoing || led.term != now->core.term)) {
         led.term = now->core.term;
         led.from_ms = raft_clock_ms();
@@ -78,6 +82,7 @@ static void update_period(const struct raft_node_status *now, uint64_t read_ms,
     if (leads) {
         led.until_ms = read_ms;
     }
+
     led.is_ongoing = leads;
 }
 
@@ -91,11 +96,13 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     static raft_index commit; /* of the last answer; 0 = unknown */
     static bool was_away;     /* the last probe got no answer */
     char text[RAFT_SHM_TEXT];
+
     bool has_term = has_answer(now->unknown) && (now->unknown & RAFT_KNOWN_TERM) == 0;
     bool is_term_lower = has_term && now->core.term < term;
     bool has_commit = has_answer(now->unknown) && (now->unknown & RAFT_KNOWN_COMMIT) == 0;
     bool has_gone_back = is_term_lower || (has_commit && now->core.commit < commit);
     bool has_returned = has_answer(now->unknown) && was_away && term != 0;
+
     update_period(now, read_ms, has_gone_back || has_returned);
     if (has_gone_back || (has_returned && !has_other_majority())) {
         const char *other_reason = was_away ? "no majority answered" : "its commit index went back";
@@ -104,6 +111,7 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
                        is_term_lower ? "its term went back" : other_reason);
         server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW}, text);
     }
+
     was_away = !has_answer(now->unknown);
     commit = has_commit ? now->core.commit : 0;
     if (has_term) {
@@ -117,15 +125,18 @@ void watch_leaders(struct raft_json *note)
 {
     static bool is_reported;
     const struct raft_spec *spec = &server.parts->spec;
+
     raft_json_add_count(note, "led", led.term);
     raft_json_add_count(note, "from_ms", led.from_ms);
     raft_json_add_count(note, "until_ms", led.until_ms);
     raft_json_add_count(note, "gap_ms", led.gap_ms);
+
     for (uint32_t i = 0; i < spec->nodes_count && led.term != 0 && !is_reported; i++) {
         struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
         uint64_t from_ms = (uint64_t)raft_json_integer(other, "from_ms", 0);
         uint64_t until_ms = (uint64_t)raft_json_integer(other, "until_ms", 0);
         uint64_t gap_ms = (uint64_t)raft_json_integer(other, "gap_ms", 0);
+
         bool is_same_term = (raft_term)raft_json_integer(other, "led", 0) == led.term;
         bool do_overlap = MAX(from_ms, led.from_ms) < MIN(until_ms, led.until_ms);
         /* Has one of the nodes come back after the earlier period began? */
@@ -133,6 +144,7 @@ void watch_leaders(struct raft_json *note)
         is_reported =
             spec->nodes[i].slot != adapter.slot && is_same_term && do_overlap && !may_be_restored;
         raft_json_free(&other);
+
         if (is_reported) {
             struct raft_shm_event event = {
                 .type = RAFT_SHM_EVENT_PROGRAM,

@@ -74,10 +74,12 @@ struct raft_json *wire_list_unchecked(void)
                                                   RAFT_LIVE_PROMISES,     RAFT_LIVE_SELF};
     struct raft_json *note = raft_json_object();
     bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(marker_path(), F_OK) == 0);
+
     for (size_t i = 0; has_ended && i < sizeof checks / sizeof checks[0]; i++) {
         raft_json_add_string(note, raft_live_name(checks[i]),
                              "etcd's messages are not checked until down --wipe");
     }
+
     return note;
 }
 
@@ -99,6 +101,7 @@ static void fall_back_to_probes(void)
     probes.has_wire_facts = false;
     wire.has_ended = true;
     probes_note_unchecked();
+
     if (wire.unknown != 0) {
         const struct raft_shm_event event = {.probed.unknown_before = wire.unknown,
                                              .data.change = RAFT_SHM_CHANGE_PROBED};
@@ -114,6 +117,7 @@ static void stop_rules(const char *why)
     if (!probes.has_wire_facts) {
         return;
     }
+
     int fd = open(marker_path(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
@@ -121,6 +125,7 @@ static void stop_rules(const char *why)
                        why);
         adapter_tell(&adapter.common, 0, text);
     }
+
     fall_back_to_probes();
 }
 
@@ -130,6 +135,7 @@ static bool check_rules_apply(void)
     if (probes.has_wire_facts && access(marker_path(), F_OK) == 0) {
         fall_back_to_probes();
     }
+
     return probes.has_wire_facts;
 }
 
@@ -138,6 +144,7 @@ static void tell_broken(void *context, const struct raft_program_verdict *verdic
     if (check_rules_apply()) {
         adapter_tell_broken(context, verdict, text);
     }
+
     if (verdict->rule == RAFT_PROGRAM_RULE_TERM_KEPT) { /* The facts cannot lower their term. */
         stop_rules("a node has forgotten its term");
     }
@@ -150,9 +157,11 @@ static void give_to_facts(struct raft_etcd_message *message)
     struct raft_program_message proof = message->common;
     struct raft_message shown = raft_program_shown(&proof);
     char line[2 * RAFT_GATE_TEXT];
+
     if (message->changes_members) {
         stop_rules("a change of its members was proposed");
     }
+
     if (shown.type != 0) {
         int at = snprintf(line, sizeof line, "n%u to n%u, %s %llu: ", shown.from, shown.to,
                           raft_message_type_name(shown.type), (unsigned long long)shown.id);
@@ -160,6 +169,7 @@ static void give_to_facts(struct raft_etcd_message *message)
         proof.missing = 0; /* No field of a heartbeat is unread. */
         raft_adapter_remember(&adapter.common, &proof, (struct raft_span){line, strlen(line)});
     }
+
     adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
     raft_etcd_tell(adapter.common.facts, message, probes.has_wire_facts, adapter.common.now);
 }
@@ -173,13 +183,16 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     if (message == NULL) {
         raft_relay_forward(link->connection, bytes);
     }
+
     if (message == NULL || !wire.is_running) {
         return;
     }
+
     wire.closed_ms = 0;
     raft_etcd_address(message, adapter.common.id, link->peer, (int64_t)++wire.id, -1);
     raft_etcd_find_request(adapter.common.facts, message);
     give_to_facts(message);
+
     const struct raft_program_message *common = &message->common;
     uint8_t *text = raft_malloc(sizeof common->type + 4 * sizeof(uint64_t) + bytes.bytes);
     uint8_t *at =
@@ -188,6 +201,7 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     at = raft_bytes_put(at, (uint64_t)(common->reply_to + 1), 8);
     at = raft_bytes_put(at, (uint64_t)((const char *)buffer.data - (const char *)bytes.data), 8);
     at = raft_bytes_put_span(raft_bytes_put(at, buffer.bytes, 8), bytes);
+
     struct raft_packet packet = {
         .kind = RAFT_PACKET_LINE, .from = common->from, .to = common->to, .id = wire.id};
     packet.line = (struct raft_line){raft_program_shown(common), {text, (size_t)(at - text)}};
@@ -206,10 +220,12 @@ static struct raft_span read_packet(const struct raft_packet *packet, uint64_t *
     int64_t reply_to = (int64_t)(raft_reader_number(&reader, 8) - 1);
     uint64_t offset = raft_reader_number(&reader, 8);
     uint64_t length = raft_reader_number(&reader, 8);
+
     const struct raft_span bytes = {reader.next, reader.left};
     (void)raft_reader_take(&reader, offset);
     bool is_read = raft_etcd_read(raft_reader_span(&reader, length), message);
     raft_etcd_address(message, packet->from, packet->to, (int64_t)packet->id, reply_to);
+
     return is_read ? bytes : (struct raft_span){NULL, 0};
 }
 
@@ -235,8 +251,10 @@ void wire_receive(const struct raft_packet *packet)
     if (packet->kind != RAFT_PACKET_LINE || packet->line.text.bytes == 0 || !wire.is_running) {
         return;
     }
+
     struct raft_span bytes = read_packet(packet, &id, &message);
     struct raft_relay_connection *connection = raft_relay_find(server.relay, id);
+
     /* Drops a message if its connection is closed, still waits for the head of its stream, or is in
      * the body of a snapshot. Also drops a repeated or overtaken proposal: etcd would run it
      * again. */
@@ -251,6 +269,7 @@ void wire_receive(const struct raft_packet *packet)
         }
         give_to_facts(&message);
     }
+
     raft_program_message_finish(&message.common);
 }
 
@@ -273,14 +292,17 @@ static void take_sent(void *state, struct raft_span bytes)
     struct wire_link *link = state;
     wire.is_awaited = wire.is_awaited || memmem(bytes.data, bytes.bytes, "GET /raft/", 10) != NULL;
     raft_etcd_flow_write(&link->flow, bytes);
+
     if (link->flow.problem != NULL && !wire.is_plain) {
         server_note_missed("wire", "loss, dup, reorder and corrupt have no effect on traffic that "
                                    "is not read as etcd's messages; delays and cuts have");
     }
+
     if (link->flow.problem != NULL) {
         wire.is_plain = true;
         stop_rules(link->flow.problem);
     }
+
     if (link->flow.is_broken) {
         raft_relay_reset(link->connection);
     }
@@ -292,10 +314,12 @@ static void take_received(void *state, struct raft_span bytes)
     static const uint64_t last_chunk = 0x0d0a300d0a0d0a; /* CRLF, 0, CRLF, CRLF */
     struct wire_link *link = state;
     link->is_uploading |= memmem(bytes.data, bytes.bytes, "POST /raft/snapshot ", 20) != NULL;
+
     for (size_t i = bytes.bytes - MIN(bytes.bytes, 7); i < bytes.bytes; i++) {
         link->tail = (link->tail << 8 | ((const uint8_t *)bytes.data)[i]) & UINT64_MAX >> 8;
     }
     link->is_uploading &= link->tail != last_chunk;
+
     raft_etcd_flow_read(&link->flow, bytes);
 }
 
@@ -344,9 +368,11 @@ void wire_start(void)
 {
     struct raft_shm_node record;
     wire.is_running = wire_is_used();
+
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record) && record.edited != 0) {
         stop_rules("the folder of a node was changed");
     }
+
     if (check_rules_apply()) {
         const struct raft_program_promise promised = adapter_read_promise();
         raft_facts_restart(adapter.common.facts, &promised, adapter.common.now);
@@ -375,6 +401,7 @@ static uint64_t overrule_delay_ms(const struct raft_node_status *probed)
         probes.recipe.probes[probes_find_role()].source == RAFT_RECIPE_FILE) {
         return 0;
     }
+
     raft_facts_status(adapter.common.facts, &shown);
     return probed->core.term > shown.core.term ? HIGHER_TERM_MS : LATE_MS;
 }
@@ -386,6 +413,7 @@ static void check_silence(uint64_t now)
     if (wire.closed_ms == 0 || adapter_is_frozen()) {
         return;
     }
+
     if (now < wire.closed_ms + LATE_MS) {
         raft_probe_wake(probes.asker, (uint32_t)(wire.closed_ms + LATE_MS - now));
     } else {
@@ -401,13 +429,16 @@ void wire_poll(void)
     if (!probes.has_wire_facts) { /* It never becomes true again. */
         return;
     }
+
     uint64_t now = raft_clock_ms();
     probes_status(&probed);
     check_silence(now);
+
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
         wire.looked_ms = now;
         (void)check_rules_apply();
     }
+
     bool is_read =
         probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
     struct raft_facts *facts = adapter.common.facts;
@@ -416,9 +447,11 @@ void wire_poll(void)
         wire.differs_ms = 0;
         return;
     }
+
     if (wire.differs_ms == 0) {
         wire.differs_ms = now;
     }
+
     uint64_t sure_ms = wire.differs_ms + overrule_delay_ms(&probed);
     if (now < sure_ms) {
         raft_probe_wake(probes.asker, (uint32_t)(sure_ms - now));
@@ -437,5 +470,6 @@ void wire_status(struct raft_node_status *status)
         status->unknown &= is_probed ? ~(uint32_t)RAFT_KNOWN_COMMIT : UINT32_MAX;
         wire.commit = MAX(wire.commit, is_probed ? probed : status->core.commit);
     }
+
     status->core.commit = MAX(status->core.commit, wire.commit);
 }
