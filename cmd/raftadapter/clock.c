@@ -23,7 +23,9 @@ static uint64_t find_frozen_time(void)
     bool is_cluster_frozen = raft_shm_is_frozen(adapter.shm);
     uint64_t now = raft_shm_now(adapter.shm) * NS_PER_US;
     uint64_t step = is_cluster_frozen && last_frozen_time != 0 ? now - last_frozen_time : 0;
+
     bool keeps_own_time = is_alone && adapter_is_frozen() && adapter.time.shown != 0;
+
     last_frozen_time = is_cluster_frozen ? now : 0;
     return keeps_own_time ? adapter.time.shown + step : now;
 }
@@ -34,6 +36,7 @@ struct raft_program_time adapter_read_cluster_time(void)
     if (raft_shm_is_frozen(adapter.shm)) {
         return (struct raft_program_time){.shown = raft_shm_now(adapter.shm) * NS_PER_US};
     }
+
     raft_shm_clock_read(adapter.shm, &clock);
     return (struct raft_program_time){
         .real = clock.base_real, .shown = clock.base_virtual * NS_PER_US, .rate = clock.rate};
@@ -45,9 +48,11 @@ void adapter_follow_clock(void)
     struct raft_program_time time = raft_shm_is_gated(adapter.shm, adapter.slot)
                                         ? (struct raft_program_time){.shown = find_frozen_time()}
                                         : adapter_read_cluster_time();
+
     if (time.rate == old->rate && time.shown == old->shown && time.real == old->real) {
         return;
     }
+
     adapter.time = time;
     if (adapter.lines.program != NULL) {
         /* It fails if the program has ended; node.c notices that. */

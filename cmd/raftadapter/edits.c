@@ -20,8 +20,10 @@ int adapter_check_folder(bool is_server)
     char path[PATH_MAX];
     struct raft_shm_node record;
     struct raft_shm_service service;
+
     runs_server = is_server;
     (void)snprintf(path, sizeof path, "%s" RAFT_DISK_ENDED, adapter.common.folder);
+
     if (raft_shm_service_read(adapter.shm, adapter.slot, &service) && service.ended != 0 &&
         raft_shm_node_read(adapter.shm, adapter.slot, &record) &&
         raft_disk_is_edited(adapter.common.folder, is_server)) {
@@ -31,6 +33,7 @@ int adapter_check_folder(bool is_server)
         adapter_tell(&adapter.common, 0,
                      "its folder was changed while it was down, so the checks are unknown");
     }
+
     (void)unlink(path); /* The former program may still be ending. */
     end_file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     return end_file;

@@ -33,6 +33,7 @@ static int open_pipe(int *ours, int our_end)
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return -1;
     }
+
     *ours = ends[our_end];
     int failed = fcntl(*ours, F_SETFL, O_NONBLOCK);
     ASSERT(failed == 0);
@@ -53,6 +54,7 @@ static int open_terminal(int *ours)
             return theirs;
         }
     }
+
     raft_file_close(&theirs);
     raft_file_close(ours);
     return open_pipe(ours, WE_READ);
@@ -77,6 +79,7 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                            .is_server = options->is_all_log,
                                            .time = options->time,
                                            .read_time = options->read_time};
+
     /* With is_all_log, stdout goes to the same terminal as stderr. */
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||
         (options->is_all_log && dup3(program.errors, program.output, O_CLOEXEC) < 0)) {
@@ -84,9 +87,11 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
     } else {
         error = raft_program_start(&program, &lines->program, message, message_bytes);
     }
+
     raft_file_close(&program.input);
     raft_file_close(&program.output);
     raft_file_close(&program.errors);
+
     return error;
 }
 
@@ -102,15 +107,18 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
     const struct raft_words_rules rules = {.value = NULL};
     struct raft_words words;
     enum raft_error error = RAFT_INVALID;
+
     *lines = (struct lines){.input = -1, .output = -1, .errors = -1, .timer = -1, .ready = -1};
     lines->logged = options->logged;
     lines->is_all_log = options->is_all_log;
+
     if (raft_words_split(options->command, &rules, &words, message, message_bytes)) {
         char *argv[RAFT_WORDS_MAX + 1] = {NULL};
         memcpy(argv, words.words, words.count * sizeof *argv);
         error = spawn(lines, options, argv, message, message_bytes);
     }
     raft_words_finish(&words);
+
     if (error == RAFT_OK) {
         lines->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
         lines->ready = epoll_create1(EPOLL_CLOEXEC);
@@ -122,6 +130,7 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
         lines_watch(lines->ready, lines->timer);
         lines_watch(lines->ready, raft_program_fd(lines->program));
     }
+
     return error;
 }
 
@@ -138,15 +147,18 @@ static bool queue_line(struct lines *lines, struct raft_span line)
     if (line.bytes + 1 > LINES_WAITING_MAX - used) {
         return false;
     }
+
     if (lines->waiting_from > 0) {
         memmove(lines->waiting, lines->waiting + lines->waiting_from, used);
         lines->waiting_from = 0;
     }
+
     lines->waiting = realloc(lines->waiting, used + line.bytes + 1);
     ASSERT(lines->waiting != NULL);
     memcpy(lines->waiting + used, line.data, line.bytes);
     lines->waiting[used + line.bytes] = '\n';
     lines->waiting_bytes = used + line.bytes + 1;
+
     (void)lines_flush(lines);
     return true;
 }
@@ -174,18 +186,22 @@ bool lines_flush(struct lines *lines)
            (lines->line_left > 0 || is_pipe_empty(lines))) {
         const char *at = lines->waiting + lines->waiting_from;
         size_t left = lines->waiting_bytes - lines->waiting_from;
+
         if (lines->line_left == 0) {
             const char *end = memchr(at, '\n', left);
             ASSERT(end != NULL);
             lines->line_left = (size_t)(end - at) + 1;
         }
+
         ssize_t written = write(lines->input, at, lines->line_left);
         if (written <= 0) { /* It is full, or the program has closed it. */
             break;
         }
+
         lines->waiting_from += (size_t)written;
         lines->line_left -= (size_t)written;
     }
+
     bool is_done = lines->waiting_from == lines->waiting_bytes;
     set_timer(lines, !is_done);
     return is_done && is_pipe_empty(lines);
@@ -199,6 +215,7 @@ static size_t read_output(const struct lines *lines, int fd, char *to, size_t ro
          * already. */
         (void)epoll_ctl(lines->ready, EPOLL_CTL_DEL, fd, NULL);
     }
+
     return bytes > 0 ? (size_t)bytes : 0;
 }
 
@@ -219,6 +236,7 @@ static size_t remove_sequences(struct lines *lines, char *text, size_t bytes)
             text[kept++] = c;
         }
     }
+
     return kept;
 }
 
@@ -230,6 +248,7 @@ static void read_errors(struct lines *lines)
         memcpy(lines->tail, lines->tail + lines->tail_bytes - LINES_TAIL_BYTES, LINES_TAIL_BYTES);
         lines->tail_bytes = LINES_TAIL_BYTES;
     }
+
     char *end = lines->tail + lines->tail_bytes;
     size_t bytes = 0;
     size_t got;
@@ -237,15 +256,18 @@ static void read_errors(struct lines *lines)
         got = read_output(lines, lines->errors, end + bytes, LINES_TAIL_BYTES - bytes);
         bytes += got;
     } while (got > 0 && bytes < LINES_TAIL_BYTES);
+
     if (lines->is_all_log) {
         bytes = remove_sequences(lines, end, bytes);
     }
+
     if (bytes > 0) {
         raft_process_log_write(end, bytes);
     }
     if (bytes > 0 && lines->logged != NULL) {
         lines->logged((struct raft_span){end, bytes});
     }
+
     end[bytes] = 0;
     lines->tail_bytes += bytes;
 }
@@ -254,13 +276,16 @@ bool lines_fill(struct lines *lines)
 {
     size_t left = lines->read_bytes - lines->read_from;
     read_errors(lines);
+
     if (lines->is_all_log) {
         return false;
     }
+
     if (lines->read_from > 0) {
         memmove(lines->read, lines->read + lines->read_from, left);
         lines->read_from = 0;
     }
+
     lines->read = realloc(lines->read, left + READ_BYTES);
     ASSERT(lines->read != NULL);
     lines->read_bytes = left + read_output(lines, lines->output, lines->read + left, READ_BYTES);
@@ -283,6 +308,7 @@ bool lines_read(struct lines *lines, struct raft_span *line)
         if (end == NULL && left <= RAFT_PROGRAM_LINE_MAX) {
             break;
         }
+
         lines->is_cut = end == NULL; /* The parser will refuse this part as too long. */
         *line = (struct raft_span){at, end != NULL ? (size_t)(end - at) : left};
         lines->read_from += line->bytes + (end != NULL ? 1 : 0);
@@ -290,6 +316,7 @@ bool lines_read(struct lines *lines, struct raft_span *line)
             return true;
         }
     }
+
     return false;
 }
 
@@ -303,8 +330,10 @@ void lines_stop(struct lines *lines, uint64_t shown)
 {
     struct raft_span line;
     int unused = 0;
+
     raft_program_terminate(lines->program, shown);
     set_timer(lines, false);
+
     do {
         (void)lines_wait(lines, -1);
         (void)lines_fill(lines); /* The program must not block on a full pipe. */
@@ -318,11 +347,13 @@ void lines_end(struct lines *lines)
 {
     raft_program_end(&lines->program);
     read_errors(lines);
+
     raft_file_close(&lines->errors);
     raft_file_close(&lines->input);
     raft_file_close(&lines->output);
     raft_file_close(&lines->timer);
     raft_file_close(&lines->ready);
+
     free(lines->waiting);
     free(lines->read);
     *lines = (struct lines){.input = -1, .output = -1, .errors = -1, .timer = -1, .ready = -1};

@@ -38,7 +38,9 @@ bool adapter_open_names(const char *fields, char *why, size_t why_bytes)
                    slash != NULL ? (int)(slash - adapter.common.folder) + 1 : 0,
                    adapter.common.folder);
     file = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+
     bool is_fine = raft_program_names_add(&adapter.names, fields, why, why_bytes);
+
     /* A learnt entry_term is dropped: the program may have been edited, and its messages show the
      * place of the term again. They do not show again whether indexes count from 0. */
     char given[RAFT_PROGRAM_LIST_BYTES];
@@ -54,6 +56,7 @@ void adapter_take_lesson(struct raft_adapter *common, const struct raft_program_
         (void)dprintf(file, "%s\n", lesson->learnt);
         (void)fdatasync(file); /* After an error only this process knows it. */
     }
+
     if (lesson->unread != 0) {
         struct raft_shm_event event = {
             .type = RAFT_SHM_EVENT_PROGRAM,

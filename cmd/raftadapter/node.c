@@ -106,10 +106,12 @@ static void await_answers(struct raft_node *node)
     if (!adapter_is_frozen()) {
         return;
     }
+
     uint64_t end = raft_clock_ms() + STEP_MS;
     while (!lines_flush(&adapter.lines) && raft_clock_ms() < end) {
         (void)raft_program_rest(adapter.lines.program, 1);
     }
+
     run(node);
 }
 
@@ -126,6 +128,7 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
     if (packet->kind == RAFT_PACKET_LINE) {
         adapter_follow_names();
     }
+
     raft_adapter_receive(node, packet, from);
     await_answers(node);
 }
@@ -147,6 +150,8 @@ static void read_output(struct raft_node *node)
     int signal = 0;
     (void)node;
     read_clock();
+
+    /* The end is checked before the output is read, so that the last lines are not missed. */
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     uint64_t end = raft_clock_ms() + (has_ended ? STEP_MS : READ_MS);
     bool has_more = true;
@@ -156,10 +161,12 @@ static void read_output(struct raft_node *node)
             (void)raft_adapter_take(&adapter.common, line); /* true only for the answer to init */
         }
     }
+
     (void)lines_flush(&adapter.lines);
     if (!adapter_is_frozen()) {
         raft_adapter_expire(&adapter.common);
     }
+
     if (has_ended) {
         raft_adapter_explain_end(adapter_errors(), code, signal, text, sizeof text);
         /* Publishes the cause first: the stop answers the clients, which then look for it. */
@@ -184,6 +191,7 @@ static void count_situation(struct raft_adapter *common, enum raft_situation sit
     if (note == NULL) {
         note = raft_json_object();
     }
+
     raft_json_add_integer(note, key, raft_json_integer(note, key, 0) + 1);
     (void)adapter_write_note(RAFT_SHM_NOTE_COVERAGE, adapter.slot, note); /* It is a lower bound. */
 }

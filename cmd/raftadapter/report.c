@@ -28,6 +28,7 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
 {
     struct raft_shm_node record;
     (void)fprintf(stderr, "n%u: %s\n", adapter.common.id, text);
+
     if (raft_shm_node_read(adapter.shm, adapter.slot, &record)) {
         record.exit_reason = reason;
         raft_text_format(record.exit_text, sizeof record.exit_text, "%s", text);

@@ -44,6 +44,7 @@ static struct raft_json *make_init(const struct raft_spec *spec, const char *fol
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         options.config.members[i].id = spec->nodes[i].id;
     }
+
     return raft_adapter_init(adapter.common.id, &options, folder);
 }
 
@@ -59,8 +60,10 @@ static bool take_answer(struct raft_span line, struct awaited *awaited)
     char why[sizeof awaited->seen];
     enum raft_error error =
         raft_program_read(line.data, line.bytes, &adapter.names, &message, why, sizeof why);
+
     bool is_reply = message.reply_to == INIT_ID && message.to == 0;
     bool is_answer = message.reply_to == INIT_ID && strcmp(message.type, "init_ok") == 0;
+
     if (error != RAFT_OK) {
         lines_log(line);
     } else if (message.type[0] != 0) {
@@ -68,10 +71,12 @@ static bool take_answer(struct raft_span line, struct awaited *awaited)
                        "stdout has %s (in_reply_to %lld), not init_ok with in_reply_to %d",
                        message.type, (long long)message.reply_to, INIT_ID);
     }
+
     if (why[0] != 0 && !awaited->is_wrong) {
         memcpy(awaited->seen, why, sizeof why);
         awaited->is_wrong = is_reply || looks_like_answer(line);
     }
+
     raft_program_message_finish(&message);
     return is_answer;
 }
@@ -85,6 +90,7 @@ static bool is_late(const struct awaited *awaited, uint64_t idle_ms, char *why, 
     const char *fault = rest.bytes > 0
                             ? "its last line on stdout has no line end (\\n)"
                             : "no output came for 10 s; print init_ok, then flush stdout";
+
     (void)snprintf(why, why_bytes, "the program has read init, but not answered it: %s",
                    awaited->seen[0] != 0 && !lacks_newline ? awaited->seen : fault);
     return idle_ms >= (lacks_newline || awaited->is_wrong ? WRONG_MS : INIT_MS);
@@ -97,12 +103,15 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
     /* The text of ENOSYS is searched without its first letter, which may be F or f. */
     bool lacks_call = strstr(errors, "unction not implemented") != NULL ||
                       strstr(errors, "ENOSYS") != NULL || strstr(errors, "io_uring") != NULL;
+
     if (lacks_call && spec->disk_faults) {
         return "io_uring does not work with --disk-faults";
     }
+
     if (lacks_call && !spec->program_real_time) {
         return URING_HINT;
     }
+
     /* --disk-faults refuses a folder that the nodes share. */
     bool may_need_folder = signal == 0 && spec->program_folder[0] == 0 && !spec->disk_faults;
     return may_need_folder ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
@@ -120,21 +129,26 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
     uint64_t work = 0;
     int code = 0;
     int signal = 0;
+
     do {
         (void)lines_wait(lines, POLL_MS);
         lines_check_sigterm(lines);
         adapter_follow_clock();
+
         bool has_ended = raft_program_has_ended(lines->program, &code, &signal);
         bool has_more = lines_fill(lines);
+
         if (!is_read && lines_flush(lines)) {
             is_read = true;
             awaited = (struct awaited){.is_wrong = false}; /* Earlier output was a banner. */
         }
+
         while (lines_read(lines, &line)) {
             if (take_answer(line, &awaited)) {
                 return RAFT_OK;
             }
         }
+
         if (has_ended && !has_more) {
             const char *seen = awaited.seen[0] != 0 ? awaited.seen : "it has not answered init";
             const char *hint = code == 0 ? seen : find_hint(spec, signal);
@@ -142,6 +156,7 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
             raft_text_append(why, why_bytes, "%s%s", hint[0] != 0 ? "; " : "", hint);
             return is_read && code != 0 ? RAFT_MALFORMED : RAFT_INVALID;
         }
+
         if (is_read && raft_clock_ms() >= next_poll_ms) {
             next_poll_ms = raft_clock_ms() + POLL_MS;
             if (raft_family_sleeps((pid_t)raft_program_pid(lines->program), &work)) {
@@ -149,6 +164,7 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
             }
         }
     } while (!is_late(&awaited, idle_ms, why, why_bytes));
+
     /* A thread of it may have died. */
     raft_adapter_add_cause(adapter_errors(), "; its stderr has: ", why, why_bytes);
     return RAFT_INVALID;
@@ -168,8 +184,10 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
                                         .write_end = adapter_write_end,
                                         .disk = adapter.disk,
                                         .has_clock = !spec->program_real_time};
+
     lines_block_sigterm();
     enum raft_error error = lines_start(&adapter.lines, &lines, why, why_bytes);
+
     if (error == RAFT_OK) {
         adapter_note_clock();
         struct raft_json *init =
@@ -178,6 +196,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
         (void)raft_adapter_send(&adapter.common, 0, &init); /* The queue is empty, so it fits. */
         error = await_answer(spec, why, why_bytes);
     }
+
     if (error != RAFT_OK) {
         adapter_end_program();
     }
@@ -188,6 +207,7 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
                      const struct raft_node_kind *kind)
 {
     const struct raft_log_identity identity = {.cluster = parts->spec.cluster, .node = options->id};
+
     adapter.common.id = options->id;
     adapter.common.host = &adapter_host;
     adapter.common.names = &adapter.names;
@@ -196,8 +216,11 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
     adapter.slot = parts->self->slot;
     adapter.shm = parts->shm;
     adapter.common.folder = options->data;
+
     adapter_follow_clock();
+
     parts->open.maker.kind = kind;
+
     /* The server needs a log; it stays empty. */
     parts->open.options.log = raft_log_memory_open(&identity);
     ASSERT(parts->open.options.log != NULL);
@@ -209,6 +232,7 @@ enum raft_error start_program(const struct node_options *options, struct parts *
     if (!adapter_open_names(parts->spec.program_fields, parts->message, sizeof parts->message)) {
         return RAFT_INVALID;
     }
+
     enum raft_error error = make_node_folder(options, parts);
     if (error == RAFT_OK) {
         error = open_disk_tracer(options, parts, &adapter.disk);
@@ -216,6 +240,7 @@ enum raft_error start_program(const struct node_options *options, struct parts *
     if (error == RAFT_OK) {
         error = run_init(&parts->spec, 0, parts->message, sizeof parts->message);
     }
+
     for (int without = 1; error == RAFT_MALFORMED && without < TRIES; without++) {
         char why[RAFT_SHM_DETAIL];
         (void)fprintf(stderr, "n%u: next try%s%s\n", adapter.common.id,
@@ -224,5 +249,6 @@ enum raft_error start_program(const struct node_options *options, struct parts *
                                                       : "");
         error = run_init(&parts->spec, without, why, sizeof why);
     }
+
     return error == RAFT_MALFORMED ? RAFT_INVALID : error;
 }

@@ -56,6 +56,7 @@ void adapter_publish_checked(struct raft_adapter *common)
             raft_json_add_string(note, raft_live_name(check), why);
         }
     }
+
     /* A term that has gone back stays in the note when the node is restarted. */
     struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_CHECKED, adapter.slot);
     const char *back = raft_json_string(former, "went_back", raft_facts_went_back(common->facts));
@@ -64,10 +65,12 @@ void adapter_publish_checked(struct raft_adapter *common)
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE), back);
     }
     raft_json_free(&former);
+
     raft_json_add_bool(note, "applied", has_compared);
     raft_json_add_count(note, "leader", common->led != 0 ? common->id : 0);
     raft_json_add_count(note, "term", common->led);
     raft_json_add_string(note, "line", first_append);
+
     /* Without the note, the status table still shows which fields are unknown. */
     (void)adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, note);
 }
@@ -86,6 +89,7 @@ static void add_cause_if_nothing_stored(struct raft_json *note)
     if (folder != NULL) {
         closedir(folder);
     }
+
     if (is_empty) {
         (void)snprintf(causes, sizeof causes,
                        "%s\nthe program has stored nothing in its data folder; without a disk it "
@@ -109,12 +113,14 @@ static void write_verdict(const struct raft_program_verdict *verdict, raft_id no
     char earlier[RAFT_SHM_NOTE_BYTES];
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
     is_published[verdict->rule] = true;
+
     if (raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, check, earlier) == 0) {
         /* Without the note, the event still has the text. */
         (void)adapter_write_note(RAFT_SHM_NOTE_PROVED, check, note);
     } else {
         raft_json_free(&note);
     }
+
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                    .node = node,
                                    .program = {.check_number = check + 1, .term = verdict->term},
@@ -123,6 +129,7 @@ static void write_verdict(const struct raft_program_verdict *verdict, raft_id no
         event.data.proofs[i].from = verdict->proofs[i].id >= 0 ? verdict->proofs[i].from : 0;
         event.data.proofs[i].id = verdict->proofs[i].id;
     }
+
     (void)fprintf(stderr, "%s\n", text);
     raft_shm_event_set_text(&event, text);
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
@@ -135,11 +142,13 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
     if (!may_publish(verdict->rule)) {
         return;
     }
+
     struct raft_json *note = raft_adapter_describe(&adapter.common, verdict, node, text, other);
     if (raft_adapter_rule(verdict->rule)->check == RAFT_LIVE_PROMISES &&
         verdict->rule != RAFT_PROGRAM_RULE_LOG_CUT) {
         add_cause_if_nothing_stored(note);
     }
+
     write_verdict(verdict, node, text, note);
 }
 
@@ -149,20 +158,24 @@ void adapter_tell_proof(const struct adapter_proof *proof)
     if (!may_publish(verdict.rule)) {
         return;
     }
+
     struct raft_json *note = raft_json_object();
     raft_json_add_string(note, "text", proof->text);
     raft_json_add_string(note, "rule", raft_adapter_rule(verdict.rule)->rule);
     raft_json_add_id(note, "node", 'n', adapter.common.id);
     raft_json_add_count(note, "cluster_time_ms", adapter.common.now / 1000);
+
     struct raft_json *messages = raft_json_add_array(note, "messages");
     for (uint32_t i = 0; i < proof->lines_max && proof->lines[i] != NULL; i++) {
         raft_json_add_string(messages, NULL, proof->lines[i]);
     }
+
     raft_json_add_string(note, "causes", proof->causes);
     raft_json_add_bool(note, "cause_is_proved", proof->has_one_cause);
     if (proof->follows_restart) {
         add_cause_if_nothing_stored(note);
     }
+
     write_verdict(&verdict, adapter.common.id, proof->text, note);
 }
 
@@ -179,6 +192,7 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
 {
     raft_adapter_newest(common, first_append, sizeof first_append);
     adapter_publish_checked(common);
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         char text[128];
         struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot);
@@ -189,6 +203,7 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
             publish(VERDICT(ONE_LEADER, common->led, {common->id, message_id}), common->id, text,
                     raft_json_string(note, "line", ""));
         }
+
         raft_json_free(&note);
     }
 }
@@ -210,10 +225,12 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     if (!raft_rules_read_applied(adapter.common.facts, message, &own)) {
         return;
     }
+
     struct raft_json *progress = raft_json_object();
     raft_json_add_integer(progress, "index", own.index);
     /* If this fails, the next entry writes the note. */
     (void)adapter_write_note(RAFT_SHM_NOTE_PROGRESS, adapter.slot, progress);
+
     /* The first node that applies an index writes its note, and the others compare with that. The
      * table has fewer notes than indexes, so this one may be of another index. Then it is
      * replaced. */
@@ -223,6 +240,7 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
                                                .digest = raft_json_integer(note, "digest", 0),
                                                .is_uncompared =
                                                    raft_json_bool(note, "uncompared", false)};
+
     if (raft_json_integer(note, "index", -1) != own.index) {
         raft_json_free(&note);
         raft_adapter_newest(common, text, LINE_BYTES);
@@ -236,6 +254,7 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
         (void)adapter_write_note(RAFT_SHM_NOTE_APPLIED, (uint64_t)own.index, note);
         return;
     }
+
     raft_id node = raft_rules_compare_applied(&first, &own, &verdict, text, sizeof text);
     if (node != 0) {
         publish(&verdict, node, text, raft_json_string(note, "line", ""));
@@ -243,6 +262,7 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
         has_compared = true;
         adapter_publish_checked(common);
     }
+
     raft_json_free(&note);
 }
 
