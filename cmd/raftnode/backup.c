@@ -43,10 +43,12 @@ static bool find_marker(const char *folder, const char *name, char path[PATH_MAX
 {
     (void)snprintf(path, PATH_MAX, "%s", folder);
     bool is_embedded = strcmp(basename(path), "log") == 0;
+
     (void)snprintf(path, PATH_MAX, "%s/%s", folder, name);
     if (is_embedded && access(path, F_OK) != 0) {
         (void)snprintf(path, PATH_MAX, "%s/../%s", folder, name);
     }
+
     return access(path, F_OK) == 0;
 }
 
@@ -56,6 +58,7 @@ static enum raft_error check_source(const struct node_options *options, struct c
     const char *job = options->backup != NULL ? "backup" : "recover";
     const char *source = options->backup != NULL ? options->data : options->recover;
     char path[PATH_MAX];
+
     if (find_marker(source, "state_differs", path)) {
         (void)fprintf(stderr,
                       "raftnode: %s: warning: the state of n%u differed from that of the majority "
@@ -63,9 +66,11 @@ static enum raft_error check_source(const struct node_options *options, struct c
                       "node's data\n",
                       job, copy->identity.node);
     }
+
     if (options->accept_loss || copy_check_complete(copy, job) == RAFT_OK) {
         return RAFT_OK;
     }
+
     raft_text_append(copy->message, sizeof copy->message,
                      ": use another node's data, or go on without them with --accept-loss");
     return RAFT_CORRUPT;
@@ -94,13 +99,16 @@ static enum raft_error check_identity(const struct node_options *options, struct
                             "%s has the data of n%u, not of n%u: check --data and --id",
                             options->data, copy->identity.node, options->id);
     }
+
     if (options->spec == NULL) {
         return RAFT_OK;
     }
+
     if (read_spec(options, &parts) != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: backup: warning: --spec is ignored: %s\n", parts.message);
         return RAFT_OK;
     }
+
     return check_cluster(copy, options->data, options->spec, &parts.spec);
 }
 
@@ -112,6 +120,7 @@ static bool is_in_store(const char *file)
     char origin[PATH_MAX + 16]; /* A recovered store has no lock before its first start. */
     (void)snprintf(folder, sizeof folder, "%s", file);
     const char *parent = dirname(folder);
+
     (void)snprintf(lock, sizeof lock, "%s/owner.lock", parent);
     (void)snprintf(origin, sizeof origin, "%s/" RAFT_ORIGIN_FIRST, parent);
     return access(lock, F_OK) == 0 || access(origin, F_OK) == 0;
@@ -125,18 +134,21 @@ static int back_up(const struct node_options *options)
     const char *file = options->backup;
     bool is_stdout = strcmp(file, "-") == 0;
     bool is_special = !is_stdout && lstat(file, &status) == 0 && !S_ISREG(status.st_mode);
+
     if (is_special || (is_stdout && isatty(STDOUT_FILENO))) {
         return finish_job(&copy, "backup",
                           WITH_MESSAGE(&copy, RAFT_INVALID,
                                        "%s is %s: give a file, or - and a pipe", file,
                                        is_stdout ? "a terminal" : "no regular file"));
     }
+
     if (!is_stdout && is_in_store(file)) {
         return finish_job(&copy, "backup",
                           WITH_MESSAGE(&copy, RAFT_INVALID,
                                        "%s is in the data folder of a node: give a file elsewhere",
                                        file));
     }
+
     (void)snprintf(path, sizeof path, "%s", file);
     enum raft_error error = copy_open_folder(&copy, options->data);
     if (error == RAFT_OK) {
@@ -155,6 +167,7 @@ static int back_up(const struct node_options *options)
         (void)fprintf(is_stdout ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
     }
+
     return finish_job(&copy, "backup", error);
 }
 
@@ -166,6 +179,7 @@ static void find_owner(const struct node_options *options, uid_t *owner, gid_t *
     struct stat status;
     (void)snprintf(parent, sizeof parent, "%s", options->data);
     const char *const paths[] = {options->data, dirname(parent), options->spec, NULL};
+
     *owner = (uid_t)-1;
     *group = (gid_t)-1;
     for (const char *const *path = paths; geteuid() == 0 && *path != NULL; path++) {
@@ -183,11 +197,13 @@ static enum raft_error check_empty(struct copy *copy, const char *data)
 {
     enum raft_error error = copy_open_folder(copy, data);
     copy_close(copy);
+
     bool has_data = error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN;
     if (has_data) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
                             "%s has data: stop its node, and move the folder away", data);
     }
+
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
 
@@ -197,6 +213,7 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
                                         gid_t group)
 {
     char path[PATH_MAX];
+
     /* Creates the missing parent folders. */
     for (const char *at = strchr(data, '/'); at != NULL; at = strchr(at + 1, '/')) {
         (void)snprintf(path, sizeof path, "%.*s", (int)(at - data), data);
@@ -204,6 +221,7 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
             (void)chmod(path, 0755); /* The owner needs access, whatever the umask is. */
         }
     }
+
     (void)snprintf(path, sizeof path, "%s/lock.mdb", data);
     int fd = mkdir(data, 0700) == 0 || errno == EEXIST
                  ? open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)
@@ -212,6 +230,7 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
     bool is_made = is_owned || (fd >= 0 && errno == EPERM); /* chown may be forbidden */
     enum raft_error error = is_made ? RAFT_OK : copy_fail(copy, "write in", data);
     (void)close(fd); /* Nothing was written. */
+
     (void)snprintf(path, sizeof path, "%s/..", data);
     return is_made ? WITH_MESSAGE(copy, raft_directory_sync(path), "cannot sync %s", path) : error;
 }
@@ -226,6 +245,7 @@ static enum raft_error mark_unfinished(struct copy *copy, const char *data)
     if (fd < 0) {
         return errno == EEXIST ? RAFT_OK : copy_fail(copy, "write in", data);
     }
+
     (void)close(fd); /* Nothing was written. */
     return WITH_MESSAGE(copy, raft_directory_sync(data), "cannot sync %s", data);
 }
@@ -239,17 +259,20 @@ static enum raft_error open_source(const struct node_options *options, const str
         strcmp(source, "-") != 0 && stat(source, &status) == 0 && S_ISDIR(status.st_mode);
     enum raft_error error =
         is_folder ? copy_open_folder(copy, source) : copy_open_file(copy, source, options->data);
+
     if (error == RAFT_OK && options->spec != NULL) {
         error = check_cluster(copy, source, options->spec, spec);
     }
     if (error != RAFT_OK) {
         return error;
     }
+
     if (copy->identity.records != 0) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
                             "%s was written with a log_serializer, which raftnode does not have",
                             source);
     }
+
     return check_source(options, copy);
 }
 
@@ -266,6 +289,7 @@ static void use_members_of_file(struct copy *copy, const struct raft_spec *spec)
             .id = node->id, .endpoint = node->endpoint, .http = node->http};
         (void)raft_config_set(&copy->config, node->id, flags); /* All nodes fit. */
     }
+
     (void)raft_config_set(&copy->config, copy->identity.node, RAFT_MEMBER_VOTER);
 }
 
@@ -279,18 +303,21 @@ static enum raft_error append_new_config(struct copy *copy)
         .founding = copy->label.founding,
         .count = 1,
         .voters = {{copy->identity.node, copy->label.folder}}};
+
     struct raft_config config = copy->config;
     if (config.count > 0 && raft_config_flags(&config, copy->identity.node) == 0) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
                             "n%u is no member of the copy: give the --id of one, such as %u",
                             copy->identity.node, config.members[0].id);
     }
+
     for (uint32_t i = 0; i < config.count; i++) {
         if (config.members[i].flags != RAFT_MEMBER_LEARNER) {
             config.members[i].flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
         }
     }
     (void)raft_config_set(&config, copy->identity.node, RAFT_MEMBER_VOTER);
+
     size_t bytes = raft_config_encode(&config, payload);
     bytes += raft_metadata_write(&config, (struct raft_span){NULL, 0}, &places, &voter_folders,
                                  payload + bytes);
@@ -299,6 +326,7 @@ static enum raft_error append_new_config(struct copy *copy)
                                      .type = RAFT_ENTRY_CONFIG,
                                      .bytes = (uint32_t)bytes,
                                      .data = payload};
+
     const struct raft_log_write write = {
         .term = entry.term, .commit = entry.index, .entries = &entry, .count = 1};
     enum raft_error error = raft_log_write(copy->to, &write, 1);
@@ -316,8 +344,10 @@ static void print_members(const struct copy *copy)
                 raft_endpoint_text(&copy->places[k].endpoint, endpoint, sizeof endpoint);
             }
         }
+
         (void)printf("n%u is expected at %s\n", id, endpoint);
     }
+
     if (copy->config.count == 0) {
         (void)printf("The copy names no members: add each other node before you start it\n");
     }
@@ -332,6 +362,7 @@ static int recover(struct node_options *options)
     char file[PATH_MAX];
     uid_t owner;
     gid_t group;
+
     (void)snprintf(file, sizeof file, "%s", options->data);
     if (options->spec == NULL && strcmp(basename(file), "log") != 0) {
         return finish_job(
@@ -341,6 +372,7 @@ static int recover(struct node_options *options)
                          "folder: give --data %s/log, or --spec for raftnode",
                          options->data));
     }
+
     find_owner(options, &owner, &group);
     enum raft_error error = check_empty(&copy, options->data);
     if (error == RAFT_OK) {
@@ -356,11 +388,13 @@ static int recover(struct node_options *options)
     if (error == RAFT_OK) {
         error = open_source(options, &parts.spec, &copy);
     }
+
     raft_id source = copy.identity.node;
     raft_index last = copy.state.last;
     copy.identity.node = options->id;
     copy.label.founding = raft_founding_make(raft_random_system(), 1); /* a new founding id */
     copy.label.folder = raft_folder_of_recovery(copy.label.founding);
+
     if (error == RAFT_OK) {
         error = copy_log(&copy, options->data);
     }
@@ -370,26 +404,31 @@ static int recover(struct node_options *options)
     if (error == RAFT_OK) {
         error = append_new_config(&copy);
     }
+
     if (error == RAFT_OK) { /* Checks again: a running node may have stored entries meanwhile. */
         static struct copy present;
         error = check_empty(&present, options->data);
         memcpy(copy.message, present.message, sizeof copy.message);
     }
+
     /* The markers of the former log would apply to the new one. */
     while (error == RAFT_OK && (find_marker(options->data, "state_differs", file) ||
                                 find_marker(options->data, "data_lost", file))) {
         error = unlink(file) == 0 ? RAFT_OK : copy_fail(&copy, "delete", file);
     }
+
     (void)snprintf(file, sizeof file, "%s/data.mdb", options->data);
     if (error == RAFT_OK) {
         error = copy_save(&copy, file, options->data, owner, group);
     }
+
     if (error == RAFT_OK) {
         (void)printf("%s has the data of n%u up to entry %" PRIu64
                      ". Start n%u first, and then the other nodes without data\n",
                      options->data, source, last, options->id);
         print_members(&copy);
     }
+
     return finish_job(&copy, "recover", error);
 }
 

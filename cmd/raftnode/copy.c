@@ -50,6 +50,7 @@ static bool copy_to_end(int from, int to)
             }
         }
     }
+
     return got == 0;
 }
 
@@ -63,6 +64,7 @@ static int make_unnamed_file(const char *directory)
     if (fd < 0 && (fd = mkostemp(path, O_CLOEXEC)) >= 0) {
         (void)unlink(path); /* If this fails, the file is only left behind. */
     }
+
     return fd;
 }
 
@@ -82,6 +84,7 @@ static bool make_link_folder(const char *directory, int fd, char folder[PATH_MAX
     if (mkdtemp(folder) == NULL) {
         return false;
     }
+
     (void)snprintf(path, sizeof path, "%s/data.mdb", folder);
     return symlink(path_of(fd, file), path) == 0;
 }
@@ -94,10 +97,12 @@ static void remove_link_folders(const char *directory)
     if (list == NULL) {
         return;
     }
+
     for (const struct dirent *found; (found = readdir(list)) != NULL;) {
         if (fnmatch(".copy.??????", found->d_name, 0) != 0) {
             continue;
         }
+
         int fd = openat(dirfd(list), found->d_name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
             (void)unlinkat(fd, names[i], 0); /* It may not be there. */
@@ -105,6 +110,7 @@ static void remove_link_folders(const char *directory)
         (void)unlinkat(dirfd(list), found->d_name, AT_REMOVEDIR);
         raft_file_close(&fd);
     }
+
     (void)closedir(list);
 }
 
@@ -115,18 +121,21 @@ enum raft_error copy_open_folder(struct copy *copy, const char *folder)
     if (access(inner, F_OK) == 0) {
         folder = dirname(inner);
     }
+
     enum raft_error error =
         raft_log_open_fixed(folder, &copy->from, &copy->identity, &copy->is_checked, copy->message,
                             sizeof copy->message);
     if (error != RAFT_OK) {
         return error;
     }
+
     copy->label = (struct raft_log_label){.folder = 0};
     error = raft_log_label(copy->from, &copy->label);
     copy->label.folder = raft_random_system() | 1; /* never 0 */
     if (error == RAFT_OK) {
         error = raft_log_load(copy->from, &copy->state);
     }
+
     bool is_empty = error == RAFT_OK && copy->state.last == 0 && copy->state.lost.index == 0;
     return raft_text_fail(copy->message, sizeof copy->message, is_empty ? RAFT_NOT_FOUND : error,
                           "%s: %s", folder,
@@ -142,11 +151,13 @@ enum raft_error copy_check_complete(struct copy *copy, const char *job)
                               " are lost",
                               state->last);
     }
+
     if (state->lost.index != 0) {
         return raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
                               "the disk has lost the entries after %" PRIu64 ", up to %" PRIu64,
                               state->last, state->lost.index);
     }
+
     if (!copy->is_checked) {
         (void)fprintf(stderr,
                       "raftnode: %s: warning: the file last_write is missing or damaged, so it is "
@@ -154,6 +165,7 @@ enum raft_error copy_check_complete(struct copy *copy, const char *job)
                       ". If you can, use another node's data\n",
                       job, state->last);
     }
+
     return RAFT_OK;
 }
 
@@ -173,10 +185,12 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     if (from < 0) {
         return copy_fail(copy, "read", file);
     }
+
     int to = make_unnamed_file(directory);
     bool is_copied = to >= 0 && copy_to_end(from, to);
     enum raft_error error = is_copied ? copy_open_folder(copy, path_of(to, path))
                                       : copy_fail(copy, "copy the backup to", directory);
+
     if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
         error = RAFT_CORRUPT; /* a data.mdb without its journal */
     }
@@ -187,6 +201,7 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
                                "archive, unpack it and give the folder",
                                file);
     }
+
     (void)close(from);
     (void)close(to); /* The log has read what was written. */
     return error;
@@ -204,19 +219,23 @@ static enum raft_error copy_snapshot(struct copy *copy)
         error = raft_log_read_image(copy->from, snapshot->index, image.bytes, bytes, buffer);
         raft_image_buffer_write(&image, (struct raft_span){buffer, bytes});
     }
+
     if (error == RAFT_OK && image.checksum != snapshot->checksum) {
         error = RAFT_CORRUPT;
     }
+
     struct raft_image parts;
     if (error == RAFT_OK && raft_image_read((struct raft_span){image.data, image.bytes}, &parts)) {
         copy->config = parts.config.config;
         copy->places_count = raft_metadata_read_endpoints(parts.metadata, copy->places);
     }
+
     const struct raft_log_write write = {
         .term = copy->state.term, .install = snapshot, .image = image.data};
     if (error == RAFT_OK) {
         error = raft_log_write(copy->to, &write, 1);
     }
+
     raft_image_buffer_finish(&image);
     return error;
 }
@@ -244,6 +263,7 @@ static enum raft_error copy_entries(struct copy *copy)
         for (uint32_t i = 0; error == RAFT_OK && i < write.count; i++) {
             update_config(copy, &entries[i]);
         }
+
         next += write.count;
         bool has_reached_commit = next > state->commit;
         write.commit = has_reached_commit ? state->commit : 0;
@@ -251,6 +271,7 @@ static enum raft_error copy_entries(struct copy *copy)
             error = raft_log_write(copy->to, &write, 1);
         }
     }
+
     return error;
 }
 
@@ -262,6 +283,7 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     if (copy->fd < 0) {
         return copy_fail(copy, "write in", directory);
     }
+
     const struct raft_log_lmdb_options options = {
         .directory = path_of(copy->fd, path), .identity = copy->identity, .is_temporary = true};
     enum raft_error error = raft_log_lmdb_open(&options, &copy->to, NULL, 0);
@@ -277,6 +299,7 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     if (error == RAFT_OK) {
         error = copy_entries(copy);
     }
+
     raft_log_close(&copy->from);
     if (error == RAFT_CORRUPT) {
         return raft_text_fail(
@@ -304,17 +327,20 @@ static enum raft_error add_origin(struct copy *copy, const char *directory, int 
     if (error == RAFT_OK) {
         error = raft_log_load(copy->to, &state);
     }
+
     /* Writes the label again, in case the store has taken itself for a copy when it was opened. */
     if (error == RAFT_OK) {
         error = raft_log_label(copy->to, &copy->label);
     }
     raft_log_close(&copy->to);
+
     (void)snprintf(from, sizeof from, "%s/" RAFT_ORIGIN_FIRST, folder);
     (void)snprintf(to, sizeof to, "%s/" RAFT_ORIGIN_FIRST, directory);
     if (error == RAFT_OK &&
         ((lchown(from, owner, group) != 0 && errno != EPERM) || rename(from, to) != 0)) {
         error = raft_error_of_errno(errno);
     }
+
     remove_link_folders(directory);
     return raft_text_fail(copy->message, sizeof copy->message, error, "cannot write in %s: %s",
                           directory, raft_error_text(error));
@@ -328,6 +354,7 @@ static bool give_name(int fd, const char *part, const char *file)
     if (linkat(AT_FDCWD, path_of(fd, path), AT_FDCWD, file, AT_SYMLINK_FOLLOW) == 0) {
         return fsync(fd) == 0;
     }
+
     return linkat(AT_FDCWD, path, AT_FDCWD, part, AT_SYMLINK_FOLLOW) == 0 && fsync(fd) == 0 &&
            rename(part, file) == 0;
 }
@@ -340,6 +367,7 @@ static bool move_in_place(const char *part, const char *file, const char *store)
     if (store == NULL) {
         return rename(part, file) == 0;
     }
+
     (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, store);
     return rename(part, mark) == 0 && rename(mark, file) == 0;
 }
@@ -353,29 +381,35 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
 {
     char part[PATH_MAX + 8];
     raft_log_close(&copy->to);
+
     if (strcmp(file, "-") == 0) {
         return copy_to_end(copy->fd, STDOUT_FILENO) ? RAFT_OK
                                                     : copy_fail(copy, "write to", "the output");
     }
+
     /* The lock lets two processes save the same file in turn. Not all file systems have locks. */
     (void)snprintf(part, sizeof part, "%s", file);
     int folder = open(dirname(part), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     (void)flock(folder, LOCK_EX);
+
     (void)snprintf(part, sizeof part, "%s.%s", file, store != NULL ? "new" : "part");
     (void)unlink(part); /* A killed process may have left it. */
     int unnamed = store == NULL ? openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
     int fd = unnamed >= 0 ? unnamed : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
     enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
+
     if (error == RAFT_OK && store != NULL) {
         error = add_origin(copy, store, fd, owner, group);
     }
+
     bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
                     fsync(fd) == 0 &&
                     (unnamed >= 0 ? give_name(fd, part, file) : move_in_place(part, file, store));
     if (error == RAFT_OK && !is_saved) {
         error = copy_fail(copy, "write", file);
     }
+
     (void)close(fd); /* It was synced. */
     if (!is_saved) {
         (void)unlink(part);
@@ -384,6 +418,7 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     if (!is_saved) {
         return error;
     }
+
     return raft_text_fail(copy->message, sizeof copy->message, raft_directory_sync(dirname(part)),
                           "cannot sync the folder of %s", file);
 }

@@ -28,14 +28,17 @@ static void handle_crash(int number, siginfo_t *info, void *context)
 {
     bool is_fault = info->si_code > 0; /* raised by the kernel, and not by kill() or abort() */
     (void)context;
+
     if (raft_table_is_in_use() && (is_fault || info->si_pid == getpid())) {
         report(STDERR_FILENO, "raftnode: ");
         report(*ready_fd, "error ");
         _exit(RAFT_SHM_EXIT_CORRUPT);
     }
+
     for (int i = 0; i < SIGNALS_COUNT; i++) { /* Any other crash gets the former handlers. */
         (void)sigaction(signals[i], &former_actions[i], NULL);
     }
+
     if (!is_fault) { /* A fault happens again after the return. */
         (void)raise(number);
     }

@@ -46,6 +46,7 @@ static enum raft_error print_range(struct raft_log *log, const struct node_optio
             next += count;
         }
     }
+
     free(buffer);
     return error;
 }
@@ -57,14 +58,17 @@ static void print_lost(const struct raft_log_state *state)
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "term", (int64_t)state->term);
     raft_json_add_integer(json, "last", (int64_t)state->last);
+
     if (state->lost.index == RAFT_LOG_LOST_UNKNOWN) {
         raft_json_add_null(json, "lost");
     } else {
         raft_json_add_integer(json, "lost", (int64_t)state->lost.index);
     }
+
     if (state->last > 0 && state->first > state->last) {
         raft_json_add_integer(json, "snapshot_term", (int64_t)state->snapshot.term);
     }
+
     raft_json_print(json, stdout, false);
     raft_json_free(&json);
 }
@@ -76,10 +80,12 @@ static enum raft_error open_backup(const struct node_options *options, struct co
     if (temporary == NULL || temporary[0] == '\0') {
         temporary = "/tmp";
     }
+
     enum raft_error error = copy_open_file(copy, options->dump, temporary);
     if (error == RAFT_OK) {
         error = copy_log(copy, temporary);
     }
+
     if (error == RAFT_OK && !options->json && !options->lost) {
         (void)fprintf(stderr,
                       "complete backup of n%u up to entry %" PRIu64 ", cluster %016" PRIx64
@@ -87,6 +93,7 @@ static enum raft_error open_backup(const struct node_options *options, struct co
                       copy->identity.node, copy->state.last, copy->identity.cluster,
                       copy->label.founding);
     }
+
     return error;
 }
 
@@ -96,12 +103,14 @@ static enum raft_error open_folder(const struct node_options *options, struct co
         .directory = options->dump, .read_only = true, .repairable = options->lost};
     enum raft_error error =
         raft_log_lmdb_open(&store, &copy->to, copy->message, sizeof copy->message);
+
     /* A log that has lost entries opens only with `repairable`. Without --json it is printed too,
      * with a warning at the end. */
     if (error != RAFT_OK && !options->json) {
         store.repairable = true;
         error = raft_log_lmdb_open(&store, &copy->to, copy->message, sizeof copy->message);
     }
+
     return error;
 }
 
@@ -117,6 +126,7 @@ int dump_log(const struct node_options *options)
         copy_close(&copy);
         return fail_job("dump", error, copy.message);
     }
+
     struct raft_log *log = copy.to;
     error = raft_log_load(log, &state);
     bool has_only_snapshot = error == RAFT_OK && state.last > 0 && state.first > state.last;
@@ -133,12 +143,15 @@ int dump_log(const struct node_options *options)
     } else if (error == RAFT_OK && options->first < 0 && !options->json) {
         (void)fprintf(stderr, "%s has no entries\n", options->dump);
     }
+
     copy_close(&copy);
     if (error != RAFT_OK) {
         return fail_job("dump", error, raft_error_text(error));
     }
+
     if (!is_backup && !options->lost && !options->json) {
         copy_warn_of_loss(options->dump, "dump");
     }
+
     return finish_output("dump");
 }

@@ -80,6 +80,7 @@ static bool read_number(const char *text, int base, uint64_t max, uint64_t *numb
     char *end = NULL;
     errno = 0;
     unsigned long long value = strtoull(text, &end, base);
+
     /* strtoull() accepts a sign and blanks in front. */
     bool is_clean = strspn(text, "0123456789abcdefABCDEF") == strlen(text);
     *number = value <= max ? value : 0;
@@ -114,6 +115,7 @@ static bool set_option(const struct option_line *row, const char *text,
         *(int *)field = (int)number;
         break;
     }
+
     return is_valid;
 }
 
@@ -125,13 +127,16 @@ static bool set_operand(const char *text, struct node_options *options, char *me
         options->config = text;
         return text[0] != '\0' || REFUSE("the config has no name");
     }
+
     if (options->has_index) {
         return REFUSE("%s is one word too many (see --help)", text);
     }
+
     options->has_index = true;
     if (!read_number(text, 10, RAFT_NODES_MAX - 1, &index)) {
         return REFUSE("\"%s\" is not a valid INDEX: a node's number, from 0 on", text);
     }
+
     options->index = (uint32_t)index;
     return true;
 }
@@ -163,11 +168,13 @@ static bool find_job(const struct node_options *options, const char **job, char 
         {options->accept_loss && !is_copy_job(options), "--accept-loss"},
         {options->dump != NULL, "--dump"},
     };
+
     *job = NULL;
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
         if (!jobs[i].is_given) {
             continue;
         }
+
         if (*job == NULL) {
             *job = jobs[i].name;
         } else if (!is_copy_job(options)) {
@@ -176,6 +183,7 @@ static bool find_job(const struct node_options *options, const char **job, char 
             return REFUSE("%s does not go with %s (see --help)", *job, jobs[i].name);
         }
     }
+
     return true;
 }
 
@@ -192,6 +200,7 @@ static void warn_of_dump_options(const struct node_options *options)
     } else if (options->last != -1) {
         ignored = "--last";
     }
+
     if (ignored != NULL && options->dump == NULL) {
         (void)fprintf(stderr, "raftnode: warning: %s is ignored without --dump\n", ignored);
     }
@@ -203,27 +212,34 @@ static bool check_options(const struct node_options *options, char *message, siz
     if (options->help || options->version) {
         return true;
     }
+
     if (!find_job(options, &job, message, bytes)) {
         return false;
     }
+
     if (job != NULL && strcmp(job, "--dump") == 0) { /* It needs no other option. */
         return true;
     }
+
     warn_of_dump_options(options);
     bool is_status_job = options->status && !options->check; /* --check takes precedence. */
     if (options->config != NULL && (is_copy_job(options) || is_status_job)) {
         return REFUSE("%s does not go with a config (see --help)", job);
     }
+
     if (options->data == NULL && job != NULL && !is_query_job(options)) {
         return REFUSE("%s needs --data (see --help)", job);
     }
+
     if (is_copy_job(options) && options->table != NULL) {
         return REFUSE("%s does not go with --table (see --help)", job);
     }
+
     if (is_copy_job(options)) {
         return options->backup != NULL || options->id != 0 ||
                REFUSE("--recover needs --id (see --help)");
     }
+
     if (options->config != NULL) {
         const char *conflict = NULL;
         if (options->spec != NULL) {
@@ -245,6 +261,7 @@ static bool check_options(const struct node_options *options, char *message, siz
         return options->has_index ||
                REFUSE("INDEX is missing: which node of %s this is, from 0 on", options->config);
     }
+
     bool needs_data = !options->status && options->dump == NULL;
     if (options->spec == NULL || options->id == 0 || (options->data == NULL && needs_data)) {
         const char *missing = "--data";
@@ -255,6 +272,7 @@ static bool check_options(const struct node_options *options, char *message, siz
         }
         return REFUSE("%s is missing (see --help)", missing);
     }
+
     return true;
 }
 
@@ -266,6 +284,7 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
         int argument = rows[i].argument != NULL ? required_argument : no_argument;
         long_options[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
     }
+
     /* "-" returns each operand in its place; ":" returns ':' for a missing argument. */
     for (int at = 1, found; (found = getopt_long(argc, argv, "-:", long_options, NULL)) != -1;
          at = optind) {
@@ -276,6 +295,7 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
             const struct option_line *row = &rows[optopt - FIRST_ROW];
             return REFUSE("--%s needs %s", row->name, row->argument);
         }
+
         if (found == OPERAND && !set_operand(optarg, options, message, bytes)) {
             return false;
         }
@@ -284,14 +304,17 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
             return REFUSE("--%s: \"%s\" is not a valid %s", row->name, optarg, row->argument);
         }
     }
+
     for (; optind < argc; optind++) { /* after "--" */
         if (!set_operand(argv[optind], options, message, bytes)) {
             return false;
         }
     }
+
     while (options->incarnation == 0) {
         options->incarnation = raft_random_system();
     }
+
     return check_options(options, message, bytes);
 }
 
@@ -304,6 +327,7 @@ void print_help(void)
          "       raftnode [--spec FILE] --id ID --data DIR --recover COPY\n"
          "One node of a Raft cluster; raftctl starts it. CONFIG is a config.json of a replicated\n"
          "message queue, INDEX counts its addresses from 0; without --data it is in memory.\n");
+
     for (size_t i = 0; i < ROWS; i++) {
         char left[40];
         (void)snprintf(left, sizeof left, "--%s%s%s", rows[i].name,

@@ -33,9 +33,11 @@ static struct raft_spec_node *find_or_add_node(struct raft_spec *spec, raft_id i
             return &spec->nodes[i];
         }
     }
+
     if (spec->nodes_count == RAFT_NODES_MAX) {
         return NULL;
     }
+
     uint32_t slot = raft_spec_free_slot(spec);
     struct raft_spec_node *node = &spec->nodes[spec->nodes_count++];
     raft_spec_node_init(node, id, slot);
@@ -56,11 +58,13 @@ static enum raft_error set_own_endpoint(struct raft_spec *spec, raft_id id, cons
             "port, like db4.example.org:9100, got \"%s\"",
             text);
     }
+
     struct raft_spec_node *node = find_or_add_node(spec, id);
     if (node == NULL) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                               "cluster %s has no room for one more node", spec->name);
     }
+
     node->endpoint = endpoint;
     memcpy(node->http.host, endpoint.host, sizeof node->http.host);
     return RAFT_OK;
@@ -77,6 +81,7 @@ static void print_config_summary(const struct node_options *options, const struc
                   options->config, options->id, spec->nodes_count, spec->app, self->http.host,
                   self->http.port, self->endpoint.host, self->endpoint.port,
                   spec->election_timeout / 1000, 2 * spec->election_timeout / 1000);
+
     if (options->data == NULL) {
         (void)fprintf(stderr, "raftnode: in memory: a restart forgets the log, the term and the "
                               "vote, and may vote twice in a term (--data DIR keeps them)\n");
@@ -103,13 +108,16 @@ static enum raft_error read_config(struct node_options *options, struct parts *p
         for (uint32_t i = 0; i < file.spec.nodes_count; i++) {
             parts->has_start_states |= raft_start_is_given(&file.starts[i]);
         }
+
         parts->start = file.starts[options->index];
         file.starts[options->index] = (struct raft_start_state){0}; /* parts->start owns it. */
         options->id = file.spec.nodes[options->index].id;
         parts->start.id = options->id;
+
         print_notices(file.notices);
         print_config_summary(options, &parts->spec);
     }
+
     raft_spec_file_finish(&file);
     return error;
 }
@@ -122,6 +130,7 @@ enum raft_error read_spec(const struct node_options *options, struct parts *part
         error = set_own_endpoint(&parts->spec, options->id, options->endpoint, parts->message,
                                  sizeof parts->message);
     }
+
     return error;
 }
 
@@ -136,20 +145,24 @@ enum raft_error open_table(struct node_options *options, struct parts *parts)
     if (error != RAFT_OK) {
         return error == RAFT_CORRUPT || error == RAFT_MALFORMED ? RAFT_INVALID : error;
     }
+
     parts->self = raft_spec_find(&parts->spec, options->id);
     if (options->lease_reads && !parts->spec.check_quorum) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "--lease-reads needs check_quorum, which cluster %s does not have",
                               parts->spec.name);
     }
+
     if (parts->self == NULL) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "cluster %s has no node n%u", parts->spec.name, options->id);
     }
+
     if (options->table == NULL) {
         parts->shm = raft_shm_private(parts->spec.cluster);
         return RAFT_OK;
     }
+
     return raft_shm_open(options->table, true, &parts->shm, parts->message, sizeof parts->message);
 }
 
@@ -161,6 +174,7 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
     if (!parts->is_seeded) {
         return;
     }
+
     if (start->role == RAFT_START_LEADER) {
         node->role = RAFT_ROLE_LEADER;
     } else if (start->role == RAFT_START_CANDIDATE) {
@@ -168,6 +182,7 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
     } else {
         node->role = RAFT_ROLE_FOLLOWER;
     }
+
     for (uint32_t i = 0; i < start->peers_count; i++) {
         const struct raft_start_peer *peer = &start->peers[i];
         parts->known[i] = (struct raft_known_peer){
@@ -185,8 +200,10 @@ static void choose_snapshots(const struct node_options *options, const struct ra
                              struct raft_node_options *node)
 {
     uint32_t keep = spec->snapshot_every / 8;
+
     node->snapshot_every = options->snapshot_every;
     node->snapshot_trailing = options->snapshot_keep;
+
     if (options->snapshot_every == 0 && spec->snapshot_every != 0) {
         node->snapshot_every = spec->snapshot_every;
         keep = MIN(keep, SNAPSHOT_KEEP_DEFAULT);
@@ -229,7 +246,9 @@ static void choose_founding(const struct node_options *options, struct parts *pa
     if (raft_spec_is_foreign(spec) || (options->start != NULL && !by_supervisor)) {
         return;
     }
+
     node->folder = raft_random_system() | 1; /* never 0, which means no id */
+
     /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
     if (by_supervisor) {
         node->founding = RAFT_FOUNDING_NEVER;
@@ -238,6 +257,7 @@ static void choose_founding(const struct node_options *options, struct parts *pa
     } else {
         node->founding = spec->founding;
     }
+
     node->copies = spec->copies;
     if (options->config != NULL) {
         node->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
@@ -248,8 +268,10 @@ static void choose_founding(const struct node_options *options, struct parts *pa
             options->data == NULL || parts->has_start_states || spec->nodes_count <= 2;
         return;
     }
+
     node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
     node->has_launcher = by_supervisor;
+
     /* `others` gets the nodes that are not in node->config. Founders are marked as voters. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
@@ -260,6 +282,7 @@ static void choose_founding(const struct node_options *options, struct parts *pa
             (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
         }
     }
+
     node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
     check_founding(options, parts, node);
 }
@@ -273,6 +296,7 @@ static uint64_t draw_timeout(void *context)
         parts->is_first_election = false;
         spread = parts->spec.election_timeout;
     }
+
     return spread > 0 ? raft_random_below(&parts->timeouts, spread) : 0;
 }
 
@@ -296,19 +320,23 @@ static struct raft_node_options make_node_options(const struct node_options *opt
         .seed = raft_hash_u64(seed, options->incarnation),
         .fresh = options->fresh && options->start == NULL && is_founder,
         .check = true};
+
     if (spec->election_timeout_max != 0) {
         raft_random_seed(&parts->timeouts, node.seed);
         parts->is_first_election = node.fresh;
         node.entropy = draw_timeout;
         node.entropy_context = parts;
     }
+
     if (spec->append_max != 0) {
         node.limits.batch_max = spec->append_max;
     }
+
     /* A node that was added later learns the members from the log or a snapshot. */
     for (uint32_t i = 0; is_founder && i < spec->founders_count; i++) {
         (void)raft_config_set(&node.config, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
     }
+
     choose_snapshots(options, spec, &node);
     choose_founding(options, parts, &node);
     force_role(parts, &node);
@@ -352,12 +380,14 @@ static void fill_server_options(const struct node_options *options, struct parts
         parts->http[i].id = spec->nodes[i].id;
     }
     open->nodes.count = spec->nodes_count;
+
     open->cluster = spec->cluster;
     open->transport = spec->transport;
     open->socket = options->udp_fd;
     open->key_file = options->key;
     open->host = find_host(options);
     open->spec_file = options->spec;
+
     open->options.node = make_node_options(options, parts);
     open->options.slot = parts->self->slot;
     open->options.shm = parts->shm;
@@ -365,6 +395,7 @@ static void fill_server_options(const struct node_options *options, struct parts
     open->options.socket = options->socket;
     open->options.error_file = name_error_file(options, parts);
     open->options.key_file = options->key;
+
     open->options.http = (struct raft_http_options){.endpoint = make_endpoint(0, parts->self->http),
                                                     .token = spec->http_token,
                                                     .open = spec->http_open,
@@ -379,22 +410,26 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
     if (error != RAFT_OK) {
         return error;
     }
+
     parts->open.options.app = raft_app_make(parts->spec.app);
     if (parts->open.options.app == NULL) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "there is no app \"%s\" (there is: " RAFT_APP_NAMES ")",
                               parts->spec.app);
     }
+
     error = prepare(options, parts);
     if (error != RAFT_OK) {
         return error;
     }
+
     fill_server_options(options, parts);
     error =
         raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
     if (error == RAFT_OK) { /* The server owns log, udp and app. */
         parts->open.options = (struct raft_server_options){.log = NULL};
     }
+
     return error;
 }
 
@@ -403,6 +438,7 @@ enum raft_error make_node_folder(const struct node_options *options, struct part
     if (mkdir(options->data, 0700) == 0 || errno == EEXIST) {
         return RAFT_OK;
     }
+
     int code = errno;
     return raft_text_fail(parts->message, sizeof parts->message,
                           code == ELOOP ? RAFT_INVALID : raft_error_of_errno(code),

@@ -35,21 +35,25 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
     char report[256];
     const char *shortage = raft_assert_lack(text);
     enum raft_shm_exit code = shortage != NULL ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
+
     if (shortage != NULL) {
         (void)snprintf(report, sizeof report, "%s", shortage);
     } else {
         (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
     }
     (void)fprintf(stderr, "raftnode: %s\n", report);
+
     (void)raft_assert_set_hook(NULL); /* A second failure aborts. */
     if (is_open && shortage == NULL) {
         raft_server_note_invariant(parts.server, report);
     }
+
     if (is_open && raft_shm_node_read(parts.shm, parts.self->slot, &record)) {
         record.exit_reason = code;
         raft_text_format(record.exit_text, sizeof record.exit_text, "%s", report);
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
+
     _exit((int)code);
 }
 
@@ -72,6 +76,7 @@ static void close_inherited(const struct node_options *options)
     int high = options->ready_fd < options->udp_fd ? options->udp_fd : options->ready_fd;
     low = MAX(low, STDERR_FILENO);
     high = MAX(high, STDERR_FILENO);
+
     raft_process_close(STDERR_FILENO + 1, low - 1); /* The two descriptors of options stay. */
     raft_process_close(low + 1, high - 1);
     raft_process_close(high + 1, INT_MAX);
@@ -88,6 +93,7 @@ static void report_ready(struct node_options *options, enum raft_error error)
     if (options->ready_fd >= 0) {
         print_result(options->ready_fd, error);
     }
+
     if (options->ready_fd > STDERR_FILENO) {
         (void)close(options->ready_fd);
     }
@@ -102,6 +108,7 @@ static bool has_other_voter(raft_id id)
             return true;
         }
     }
+
     return false;
 }
 
@@ -143,6 +150,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
     bool is_alone = parts.spec.nodes_count <= 1;
     const char *copy = is_alone ? ": no other node has a copy"
                                 : ", or see --recover in raftctl-troubleshooting(7)";
+
     if (error == RAFT_VERSION) {
         (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
     } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || has_lost_commit(options) ||
@@ -189,15 +197,18 @@ static int serve(struct node_options *options, prepare_node prepare)
     if (options->table != NULL) { /* The supervisor made its stderr a log file. */
         raft_process_log_start();
     }
+
     (void)signal(SIGPIPE, SIG_IGN); /* The supervisor may end first. */
     (void)signal(SIGXFSZ, SIG_IGN); /* Its stderr may be a file that has the maximum size. */
     raise_descriptor_limit();
     (void)raft_assert_set_hook(end_by_assert);
+
     enum raft_error error = open_parts(options, prepare, &parts);
     if (error == RAFT_OK) {
         is_open = true;
         error = raft_server_start(parts.server, parts.message, sizeof parts.message);
     }
+
     int code = (int)raft_server_exit_code(error);
     if (error == RAFT_OK) {
         report_ready(options, error);
@@ -211,6 +222,7 @@ static int serve(struct node_options *options, prepare_node prepare)
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
         report_ready(options, error);
     }
+
     is_open = false;
     close_parts(&parts);
     return code;
@@ -233,15 +245,18 @@ static int accept_loss(struct node_options *options)
     struct raft_shm_node record = {.id = 0};
     enum raft_error error = open_table(options, &parts);
     bool lacks_log = !raft_paths_has_log(options->data);
+
     if (error == RAFT_OK && options->table == NULL) { /* With --table, raftctl has warned. */
         copy_warn_of_loss(options->data, "accept-loss");
     }
+
     if (error == RAFT_OK) {
         const struct raft_log_lmdb_options store = {
             .directory = options->data,
             .identity = {.cluster = raft_spec_stores(&parts.spec), .node = options->id}};
         error = raft_log_accept_loss(&store, parts.message, sizeof parts.message);
     }
+
     if (error == RAFT_OK) {
         (void)raft_shm_node_read(parts.shm, parts.self->slot, &record); /* none after `down` */
         record.id = options->id;
@@ -251,6 +266,7 @@ static int accept_loss(struct node_options *options)
         record.edited = 1; /* Raft's guarantees may not hold any more. */
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
+
     if (error != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: %s\n", parts.message);
     } else if (lacks_log) {
@@ -259,6 +275,7 @@ static int accept_loss(struct node_options *options)
                       "is the data folder of n%u\n",
                       options->data, options->id);
     }
+
     close_parts(&parts);
     return (int)raft_server_exit_code(error);
 }
@@ -268,10 +285,12 @@ int run_process(int argc, char **argv, prepare_node prepare)
     static struct node_options options; /* catch_crashes() keeps it */
     char message[256];
     raft_spawn_below_init();
+
     if (!read_options(argc, argv, &options, message, sizeof message)) {
         (void)fprintf(stderr, "raftnode: %s\n", message);
         return RAFT_SHM_EXIT_CONFIG;
     }
+
     if (options.help) {
         print_help();
         return 0;
@@ -280,19 +299,24 @@ int run_process(int argc, char **argv, prepare_node prepare)
         (void)printf("raftnode %s\n", RAFTCTL_VERSION);
         return 0;
     }
+
     catch_crashes(&options);
     if (options.check) {
         return run_check(&options);
     }
+
     if (options.status) {
         return print_status(&options);
     }
+
     if (options.backup != NULL || options.recover != NULL) {
         return copy_data(&options);
     }
+
     if (options.accept_loss) {
         return accept_loss(&options);
     }
+
     return options.dump != NULL ? dump_log(&options)
                                 : serve_traceably(serve, &options, prepare, &parts);
 }

@@ -26,11 +26,13 @@ static int connect_to(const struct addrinfo *address)
     if (fd < 0) {
         return -1;
     }
+
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait); /* for connect() too */
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
     if (connect(fd, address->ai_addr, address->ai_addrlen) == 0) {
         return fd;
     }
+
     raft_file_close(&fd);
     return -1;
 }
@@ -50,10 +52,12 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
         *reason = gai_strerror(code);
         return -1;
     }
+
     for (const struct addrinfo *address = addresses; fd < 0 && address != NULL;
          address = address->ai_next) {
         fd = connect_to(address);
     }
+
     *reason = errno == EINPROGRESS ? "no answer" : strerror(errno); /* EINPROGRESS: timed out */
     freeaddrinfo(addresses);
     return fd;
@@ -74,11 +78,13 @@ static const char *request_status(int fd, const struct raft_spec *spec, char ans
     if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes) {
         return NULL;
     }
+
     do {
         used += (size_t)got;
         got = recv(fd, answer + used, ANSWER_BYTES - 1 - used, 0);
     } while (got > 0);
     answer[used] = 0;
+
     const char *end = strstr(answer, "\r\n\r\n");
     return got == 0 && end != NULL ? end + 4 : NULL;
 }
@@ -92,6 +98,7 @@ static const char *check_sender(const char *body, raft_id id, char *text, size_t
     if (raft_json_parse(body, strlen(body), &json, text, text_bytes) != RAFT_OK) {
         return "the answer is not the status of a node";
     }
+
     (void)snprintf(name, sizeof name, "n%u", id);
     const char *sender = raft_json_string(json, "id", "another program");
     bool is_own = strcmp(sender, name) == 0;
@@ -108,31 +115,37 @@ int print_status(const struct node_options *options)
     char message[512] = "";
     char text[128];
     const char *reason = "no answer";
+
     if (read_spec(options, &parts) != RAFT_OK) {
         return fail_job("status", RAFT_INVALID, parts.message);
     }
+
     const struct raft_spec_node *node = raft_spec_find(&parts.spec, options->id);
     if (node == NULL || node->http.port == 0) {
         (void)snprintf(message, sizeof message, "cluster %s has no node n%u with HTTP",
                        parts.spec.name, options->id);
         return fail_job("status", RAFT_INVALID, message);
     }
+
     int fd = connect_to_node(&node->http, &reason);
     const char *body = fd >= 0 ? request_status(fd, &parts.spec, answer) : NULL;
     if (fd >= 0) {
         (void)close(fd);
         reason = "no answer";
     }
+
     const char *status = strchr(answer, ' '); /* in "HTTP/1.1 200 OK" */
     if (body != NULL) {
         bool is_ok = status != NULL && strncmp(status, " 200 ", 5) == 0;
         reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
     }
+
     if (body == NULL || reason != NULL) {
         (void)snprintf(message, sizeof message, "n%u at %s:%u: %s", options->id, node->http.host,
                        node->http.port, reason);
         return fail_job("status", RAFT_BUSY, message);
     }
+
     (void)fputs(body, stdout);
     return finish_output("status");
 }

@@ -58,18 +58,21 @@ static enum raft_error open_durable(const struct node_options *options,
     if (error != RAFT_OK) {
         return error;
     }
+
     warn_of_empty_folder(options, parts);
     error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
     bool is_supervised = options->table != NULL;
     if (error == RAFT_OK && is_supervised) { /* The supervisor's home may be renamed. */
         raft_folder_follow_parent(raft_log_folder(*log));
     }
+
     if (error == RAFT_FOREIGN && !is_supervised && is_unused(options->data)) {
         raft_text_append(parts->message, sizeof parts->message,
                          ". It has no entries, no term and no vote: a start with a wrong --id or "
                          "--spec may have made it. If they are right this time, delete %s/data.mdb",
                          options->data);
     }
+
     return error;
 }
 
@@ -77,6 +80,7 @@ static enum raft_error open_memory(const struct raft_log_lmdb_options *lmdb, str
 {
     *log = raft_log_memory_open(&lmdb->identity);
     ASSERT(*log != NULL);
+
     if (lmdb->seed == NULL) {
         return RAFT_OK;
     }
@@ -93,6 +97,7 @@ static void *make_seed(const struct raft_start_state *start, struct raft_log_see
     for (size_t i = 0; i < start->entries_count; i++) {
         room += sizeof(struct raft_entry) + RAFT_SESSION_NAME_BYTES + start->entries[i].bytes;
     }
+
     struct raft_entry *entries = raft_malloc(room);
     uint8_t *at = (uint8_t *)(entries + start->entries_count);
     for (size_t i = 0; i < start->entries_count; i++) {
@@ -107,6 +112,7 @@ static void *make_seed(const struct raft_start_state *start, struct raft_log_see
             at += entries[i].bytes;
         }
     }
+
     seed->write = (struct raft_log_write){.term = start->term,
                                           .vote = start->voted_for,
                                           .entries = entries,
@@ -139,12 +145,15 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
         .seed = is_given ? &seed : NULL,
         .repairable = parts->spec.nodes_count > 1,
     };
+
     enum raft_error error = options->data == NULL ? open_memory(&lmdb, &parts->open.options.log)
                                                   : open_durable(options, &lmdb, parts);
     free(entries);
+
     if (error == RAFT_OK && is_given) {
         parts->is_seeded = seed.written;
         report_seed(options, start, seed.written);
     }
+
     return error;
 }

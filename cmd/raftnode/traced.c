@@ -27,10 +27,12 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
     if (!parts->spec.disk_faults || options->table == NULL || options->data == NULL) {
         return RAFT_OK;
     }
+
     enum raft_error error = make_node_folder(options, parts);
     if (error != RAFT_OK) {
         return error;
     }
+
     *tracer = raft_disk_tracer_open(options->data, parts->spec.recipe[0] != 0, parts->shm,
                                     parts->self->slot);
     return *tracer != NULL ? RAFT_OK
@@ -44,17 +46,21 @@ static _Noreturn void trace_node(struct raft_disk_tracer *tracer, pid_t thread, 
 {
     sigset_t signals;
     int status = 0;
+
     sigfillset(&signals);
     sigprocmask(SIG_BLOCK, &signals, NULL);
     prctl(PR_SET_PDEATHSIG, 0); /* It seals the records after a kill of the node or its group. */
     setsid();
+
     int error = raft_disk_tracer_attach(thread) ? 0 : errno;
     if (write(result, &error, sizeof error) != sizeof error || error != 0) {
         _exit(1);
     }
+
     raft_disk_tracer_close_others(tracer);
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
+
     while ((thread = raft_disk_tracer_next(tracer, &status)) >= 0) {
         if (thread > 0) {
             raft_disk_tracer_resume(thread, status);
@@ -62,6 +68,7 @@ static _Noreturn void trace_node(struct raft_disk_tracer *tracer, pid_t thread, 
             raft_disk_tracer_wait(tracer, &signals);
         }
     }
+
     raft_disk_tracer_end(tracer);
     _exit(0);
 }
@@ -73,17 +80,21 @@ static int start_tracer(struct raft_disk_tracer *tracer)
     int result = -1;
     int error = 0;
     prctl(PR_SET_PTRACER, getpid()); /* Lets our children trace us. It fails without Yama. */
+
     pid_t pid = raft_spawn_worker(&result);
     if (pid < 0) {
         return errno;
     }
+
     if (pid == 0) {
         trace_node(tracer, thread, result);
     }
+
     if (read(result, &error, sizeof error) != sizeof error) {
         error = ECHILD;
     }
     raft_file_close(&result);
+
     return error != 0 || raft_disk_tracer_filter() ? error : errno;
 }
 
@@ -92,9 +103,11 @@ enum raft_error trace_this_thread(const struct node_options *options, struct par
     struct raft_disk_tracer *tracer;
     enum raft_error error = open_disk_tracer(options, parts, &tracer);
     int number = tracer != NULL ? start_tracer(tracer) : 0;
+
     if (options->data != NULL) {
         raft_last_write_add_boots(raft_power_count(options->data));
     }
+
     return number == 0
                ? error
                : raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
@@ -124,6 +137,7 @@ int serve_traceably(serve_node *serve, struct node_options *options, prepare_nod
         !parts->spec.disk_faults || raft_spec_is_foreign(&parts->spec)) {
         return serve(options, prepare);
     }
+
     struct node_thread node = {.serve = serve, .options = options, .prepare = prepare};
     pthread_t thread;
     sigset_t all;
@@ -133,6 +147,7 @@ int serve_traceably(serve_node *serve, struct node_options *options, prepare_nod
     if (error != 0) {
         return fail_job("cannot start a thread", RAFT_BUSY, strerror(error));
     }
+
     pthread_join(thread, NULL);
     return node.code;
 }
