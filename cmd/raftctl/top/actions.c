@@ -55,10 +55,12 @@ void top_actions_destroy(struct top_actions **actions)
     if (!destroyed) {
         return;
     }
+
     *actions = NULL;
     if (destroyed->child.pidfd >= 0) {
         raft_spawn_kill(destroyed->child.pidfd);
     }
+
     raft_file_close(&destroyed->child.pidfd);
     raft_file_close(&destroyed->child.ready);
     raft_file_close(&destroyed->result_fd);
@@ -81,6 +83,7 @@ static bool copy_word(const char **line, char **to)
         if (!quote && is_step_end(at)) {
             break;
         }
+
         if (!quote && (*at == '\'' || *at == '"')) {
             quote = *at;
         } else if (*at == quote) {
@@ -89,6 +92,7 @@ static bool copy_word(const char **line, char **to)
             *(*to)++ = *at;
         }
     }
+
     *(*to)++ = '\0';
     *line = at;
     return quote == 0;
@@ -100,14 +104,18 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     size_t count = 0;
     bool in_step = false;
     ASSERT(words_max >= 3);
+
+    /* In the worst case each character is a word, which needs a NUL too. */
     if (strlen(line) * 2 + 2 > buffer_bytes) {
         return 0;
     }
+
     for (;;) {
         line += strspn(line, " \t");
         if (line[0] == '\0' || count + 3 > words_max) { /* room for a word and two NULLs */
             break;
         }
+
         if (is_step_end(line)) {
             line++;
             if (in_step) {
@@ -116,15 +124,18 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
             in_step = false;
             continue;
         }
+
         words[count++] = buffer;
         in_step = true;
         if (!copy_word(&line, &buffer)) {
             return 0;
         }
     }
+
     if (count == 0 || line[0] != '\0') {
         return 0;
     }
+
     if (in_step) {
         words[count++] = NULL;
     }
@@ -142,6 +153,7 @@ static size_t count_steps(char *const *words)
         }
         count++;
     }
+
     return count;
 }
 
@@ -162,10 +174,12 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
         snprintf(message, message_bytes, "%d commands wait already", TOP_ACTIONS_WAITING);
         return false;
     }
+
     if (top_actions_count_steps(line) == 0) {
         snprintf(message, message_bytes, "not a command: an open quote, or too long");
         return false;
     }
+
     snprintf(actions->waiting[actions->waiting_count], TOP_COMMAND_BYTES, "%s", line);
     actions->waiting_count++;
     return true;
@@ -175,15 +189,19 @@ static void start_step(struct top_actions *actions)
 {
     char *argv[WORDS_MAX + FIXED_WORDS] = {"raftctl", "-c", actions->cluster};
     size_t count = 3;
+
+    /* The user may have typed "raftctl" before the command. */
     bool has_program_name = strcmp(actions->words[actions->next_step], "raftctl") == 0;
     if (has_program_name && actions->words[actions->next_step + 1]) {
         actions->next_step++;
     }
+
     while (actions->words[actions->next_step]) {
         argv[count++] = actions->words[actions->next_step++];
     }
     argv[count] = NULL;
     actions->next_step++;
+
     actions->step_at = actions->output_length;
     char message[256];
     const struct raft_spawn_self self = {.argv = argv, .kept = actions->result_fd};
@@ -202,9 +220,11 @@ static void start_line(struct top_actions *actions)
     actions->waiting_count--;
     memmove(actions->waiting[0], actions->waiting[1],
             actions->waiting_count * sizeof actions->waiting[0]);
+
     size_t count = top_actions_parse(actions->line, actions->words_text, sizeof actions->words_text,
                                      actions->words, WORDS_MAX);
     ASSERT(count > 0);
+
     actions->running = true;
     actions->cancelled = false;
     actions->next_step = 0;
@@ -220,23 +240,29 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         *outcome = (struct top_outcome){.command = actions->line};
         return true;
     }
+
     if (!actions->running) {
         return false;
     }
+
     if (actions->child.pidfd >= 0 &&
         !child_collect(&actions->child, NULL, actions->output, sizeof actions->output,
                        &actions->output_length, &actions->exit_code)) {
         return false;
     }
+
     bool can_go_on = actions->exit_code == 0 && actions->words[actions->next_step];
     if (can_go_on && !actions->cancelled) {
         (void)raft_spawn_result_take(actions->result_fd); /* Only that of the last step counts. */
         start_step(actions);
     }
+
     if (actions->child.pidfd >= 0) {
         return false;
     }
+
     actions->running = false;
+
     /* After a failure, only the output of the failed step is shown. */
     size_t first = actions->exit_code != 0 ? actions->step_at : 0;
     *outcome = (struct top_outcome){

@@ -22,10 +22,12 @@ static void offer_word(struct completion *completion, const char *word, size_t b
         strncmp(word, completion->typed, completion->typed_bytes) != 0) {
         return;
     }
+
     if (completion->matches++ == 0) {
         memcpy(completion->common, word, bytes);
         completion->common_bytes = bytes;
     }
+
     size_t same = 0;
     while (same < completion->common_bytes && same < bytes &&
            completion->common[same] == word[same]) {
@@ -49,6 +51,7 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     char name[64];
     snprintf(name, sizeof name, "%.*s", (int)strcspn(line, " "), line);
     const struct command *command = command_find(name);
+
     const char *kind;
     if (command == NULL) {
         kind = NULL;
@@ -57,14 +60,17 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     } else {
         kind = command->completes_rest;
     }
+
     if (kind == NULL) {
         return;
     }
+
     if (strstr(kind, "targets") != NULL || strcmp(kind, "ends") == 0) {
         for (uint32_t i = 0; i < target_words_count; i++) {
             offer_word(completion, target_words[i], strlen(target_words[i]));
         }
     }
+
     for (int i = 0; strcmp(kind, "partitions") == 0 && i < RAFT_PARTITION_COUNT; i++) {
         const char *shape = raft_partition_name((enum raft_partition)i);
         offer_word(completion, shape, strlen(shape));
@@ -76,6 +82,7 @@ void top_complete(struct top_edit *edit)
     if (edit->cursor != edit->length) { /* It completes only at the end of the line. */
         return;
     }
+
     const char *space = strrchr(edit->text, ' ');
     struct completion completion = {.typed = space ? space + 1 : edit->text};
     completion.typed_bytes = strlen(completion.typed);
@@ -84,9 +91,11 @@ void top_complete(struct top_edit *edit)
     } else {
         offer_commands(&completion);
     }
+
     for (size_t i = completion.typed_bytes; i < completion.common_bytes; i++) {
         top_edit_key(edit, (unsigned char)completion.common[i]);
     }
+
     if (completion.matches == 1) {
         top_edit_key(edit, ' ');
     }

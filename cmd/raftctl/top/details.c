@@ -23,9 +23,11 @@ bool top_log_find(const struct top_log *known, const struct raft_shm_node *node,
     bool reaches_end = known->count > 0 && node->last + 1 >= end;
     raft_term newest = top_log_term(known, reaches_end ? end - 1 : node->last);
     bool is_valid = newest != 0 && newest == node->last_term;
+
     bool is_complete = true;
     log->id = node->id;
     log->count = 0;
+
     for (uint32_t i = 0; i < entries && i < TOP_LOG_ENTRIES && log->first + i <= node->last; i++) {
         raft_index index = log->first + i;
         bool has_last_term = index == node->last || (is_valid && index >= end);
@@ -33,6 +35,7 @@ bool top_log_find(const struct top_log *known, const struct raft_shm_node *node,
         is_complete &= index == node->last || index < node->first || (is_valid && term != 0);
         log->terms[log->count++] = index < node->first ? 0 : term;
     }
+
     return is_complete;
 }
 

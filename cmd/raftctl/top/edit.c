@@ -62,6 +62,7 @@ static size_t find_word_start(const struct top_edit *edit)
     while (at > 0 && edit->text[at - 1] == ' ') {
         at--;
     }
+
     while (at > 0 && edit->text[at - 1] != ' ') {
         at--;
     }
@@ -75,6 +76,7 @@ static void insert_character(struct top_edit *edit, uint32_t code_point)
     if (edit->length + count >= sizeof edit->text) {
         return;
     }
+
     memmove(edit->text + edit->cursor + count, edit->text + edit->cursor,
             edit->length - edit->cursor + 1);
     memcpy(edit->text + edit->cursor, bytes, count);

@@ -17,13 +17,16 @@ bool top_event_is_routine(const struct raft_shm_event *event)
     if (event->type == RAFT_SHM_EVENT_ROLE) {
         return event->role.to != RAFT_ROLE_LEADER;
     }
+
     if (event->type == RAFT_SHM_EVENT_PROCESS) { /* UP or DOWN follows. */
         return event->process.state == RAFT_SHM_PROCESS_STARTING ||
                event->process.state == RAFT_SHM_PROCESS_STOPPING;
     }
+
     if (event->type != RAFT_SHM_EVENT_TRACE) {
         return event->type == RAFT_SHM_EVENT_SUBSTATE || event->type == RAFT_SHM_EVENT_LEADER;
     }
+
     static const uint64_t notable[] = {
         RAFT_TRACE_TIMEOUT,          RAFT_TRACE_WON,
         RAFT_TRACE_STEPPED_DOWN,     RAFT_TRACE_TRUNCATED,
@@ -33,11 +36,13 @@ bool top_event_is_routine(const struct raft_shm_event *event)
         RAFT_TRACE_REPAIRING,        RAFT_TRACE_REPAIRED,
         RAFT_TRACE_DISK_HANGS,       RAFT_TRACE_EARLY_ELECTION,
     };
+
     for (size_t i = 0; i < sizeof notable / sizeof notable[0]; i++) {
         if (event->trace.code == notable[i]) {
             return false;
         }
     }
+
     return true;
 }
 
@@ -50,13 +55,16 @@ static bool update_set(raft_id *set, raft_id id, bool add)
             set[i] = add ? id : 0;
             return true;
         }
+
         if (!free_slot && set[i] == 0) {
             free_slot = &set[i];
         }
     }
+
     if (free_slot && add) {
         *free_slot = id;
     }
+
     return false;
 }
 
@@ -71,6 +79,7 @@ static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event 
     if (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_STEPPED_DOWN) {
         return !update_set(log->leading, event->node, false);
     }
+
     if (event->type == RAFT_SHM_EVENT_PROCESS ||
         (is_role && event->role.to != RAFT_ROLE_CANDIDATE)) {
         (void)update_set(log->waiting, event->node, false);
@@ -121,11 +130,13 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
     struct top_event *kept = add_to_ring(log, routine ? &log->routine : &log->notable);
     kept->real = event->real;
     kept->style = choose_style(event);
+
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         snprintf(kept->who, sizeof kept->who, "you");
     } else if (event->node) {
         snprintf(kept->who, sizeof kept->who, "n%u", event->node % 1000000); /* so that it fits */
     }
+
     raft_shm_event_text(event, kept->text, sizeof kept->text);
 }
 
@@ -165,6 +176,7 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
     uint64_t notable_back = 0;
     /* Without a filter, all routine events are skipped. The filter "." shows all. */
     uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT;
+
     uint32_t count = 0;
     while (count < max) {
         const struct top_event *notable = find_next(&log->notable, filter, &notable_back);
@@ -172,17 +184,20 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
         if (!notable && !routine) {
             break;
         }
+
         bool take_notable = notable && (!routine || notable->order > routine->order);
         const struct top_event *event = take_notable ? notable : routine;
         if (log->shown_until == 0 || event->order <= log->shown_until) {
             events[count++] = event;
         }
+
         if (take_notable) {
             notable_back++;
         } else {
             routine_back++;
         }
     }
+
     return count;
 }
 
@@ -192,10 +207,12 @@ void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows,
     uint64_t until = log->shown_until;
     log->shown_until = 0;
     int count = (int)top_eventlog_list(log, filter, events, 2 * TOP_EVENTS_KEPT);
+
     int newer = 0;
     while (until != 0 && newer < count && events[newer]->order > until) {
         newer++;
     }
+
     newer = MIN(newer + rows * pages, count - rows);
     if (newer > 0) {
         log->shown_until = events[newer]->order;

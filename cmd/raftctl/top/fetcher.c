@@ -93,11 +93,13 @@ static void read_log(struct top_fetcher *fetcher, struct remote *remote,
     if (!node->has_record) {
         return;
     }
+
     bool is_known = top_log_find(&remote->log, &node->node, needs->entries, log);
     bool is_edited = node->node.edited != 0 && remote->requested_seq[FETCH_LOG] != model->view.seq;
     if (is_known && log->count > 0) {
         remote->log = *log;
     }
+
     if (!is_known || is_edited) {
         fetch(fetcher, remote, &model->view, FETCH_LOG, needs);
     }
@@ -110,14 +112,18 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         struct remote *remote = &fetcher->remotes[node->slot];
+
+        /* Another node has taken this slot. */
         if (remote->id != node->id) {
             close_request(remote);
             free(remote->answer);
             *remote = (struct remote){.id = node->id, .fd = -1};
         }
+
         if (!raft_view_is_up(node)) {
             close_request(remote);
         }
+
         if (needs->held && node->frozen) {
             fetch(fetcher, remote, view, FETCH_HELD, needs);
         }
@@ -125,6 +131,7 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
             read_log(fetcher, remote, needs, node, model);
         }
     }
+
     collect_held(fetcher, view, &model->details);
 }
 
@@ -134,12 +141,15 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
 {
     const struct raft_view_node *node = raft_view_find(view, remote->id);
     uint64_t now_ms = raft_clock_ms();
+
+    /* In a frozen cluster each step is shown at once. */
     bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
     bool is_due = has_news || now_ms >= remote->requested_ms[what] + REPEAT_MS;
     char path[PATH_MAX];
     if (remote->fd >= 0 || !is_due || !raft_view_is_up(node)) {
         return;
     }
+
     struct raft_json *request = raft_json_object();
     raft_json_add_string(request, "verb", what == FETCH_LOG ? "log" : "held");
     if (what == FETCH_LOG) {
@@ -147,10 +157,12 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
         raft_json_add_count(request, "first", first > node->node.first ? first : node->node.first);
         raft_json_add_count(request, "last", first + needs->entries - 1);
     }
+
     raft_paths_node_socket(fetcher->paths, remote->id, path, sizeof path);
     if (raft_control_send(path, request, &remote->fd) == RAFT_OK) {
         remote->what = what;
     }
+
     remote->requested_ms[what] = now_ms;
     remote->requested_seq[what] = view->seq;
     raft_json_free(&request);
@@ -187,6 +199,7 @@ static struct raft_message read_fields(const struct raft_json *row, uint32_t typ
     raft_index index = (raft_index)raft_json_integer(row, "index", 0);
     bool is_pre = raft_json_bool(row, "pre", false);
     bool is_ok = raft_json_bool(row, "ok", false);
+
     if (type == RAFT_MESSAGE_APPEND || type == RAFT_BREAK_HEARTBEAT) {
         raft.type = RAFT_MESSAGE_APPEND;
         raft.append.prev_index = index;
@@ -201,6 +214,7 @@ static struct raft_message read_fields(const struct raft_json *row, uint32_t typ
         raft.type = RAFT_MESSAGE_APPEND_REPLY;
         raft.append_reply = (struct raft_append_reply){.ok = is_ok, .index = index};
     }
+
     return raft;
 }
 
@@ -214,9 +228,11 @@ static void store_message(struct remote *remote, const struct raft_json *row)
     held->message.is_kept = raft_json_bool(row, "kept", false);
     held->message.peer = raft_text_node(raft_json_string(row, "peer", ""));
     held->message.type = find_type(raft_json_string(row, "type", ""));
+
     if (raft_json_integer(row, "term", -1) >= 0) { /* Older nodes send only the text. */
         held->message.raft = read_fields(row, held->message.type);
     }
+
     snprintf(held->message.text, sizeof held->message.text, "%s",
              raft_json_string(row, "text", "?"));
     uint64_t content_at = (uint64_t)raft_json_integer(row, "content_at", 0);
@@ -231,6 +247,7 @@ static void store_held(struct remote *remote, const struct raft_json *answer)
     remote->held_more = 0;
     remote->held_others = (uint64_t)(raft_json_integer(answer, "writes", 0) +
                                      raft_json_integer(answer, "requests", 0));
+
     for (size_t i = 0; i < raft_json_count(list); i++) {
         const struct raft_json *row = raft_json_at(list, i);
         if (strcmp(raft_json_string(row, "type", ""), "request") == 0) {
@@ -247,6 +264,7 @@ static void store_answer(struct remote *remote)
 {
     struct raft_json *answer = NULL;
     char message[128];
+
     if (raft_json_parse(remote->answer, remote->length, &answer, message, sizeof message) ==
             RAFT_OK &&
         raft_json_bool(answer, "ok", false)) {
@@ -256,6 +274,7 @@ static void store_answer(struct remote *remote)
             store_held(remote, answer);
         }
     }
+
     raft_json_free(&answer);
     close_request(remote);
 }
@@ -268,6 +287,7 @@ static bool receive(struct remote *remote)
             close_request(remote);
             return false;
         }
+
         remote->answer = raft_array_reserve(remote->answer, &remote->size,
                                             remote->length + READ_BYTES, sizeof *remote->answer);
         ssize_t got = read(remote->fd, remote->answer + remote->length, READ_BYTES);
@@ -278,6 +298,7 @@ static bool receive(struct remote *remote)
             close_request(remote);
             return false;
         }
+
         remote->length += (size_t)got;
         if (remote->answer[remote->length - 1] == '\n') {
             store_answer(remote);
@@ -317,6 +338,7 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     details->held_count = 0;
     details->held_more = 0;
     details->held_others = 0;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool shows_held = node->frozen && raft_view_is_up(node);
@@ -325,6 +347,9 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
             details->held_more += fetcher->remotes[node->slot].held_more;
         }
     }
+
+    /* Each list is in order already, so take the oldest of their first messages, until all are
+     * used. */
     for (;;) {
         const struct top_held *first = NULL;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -337,9 +362,11 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
                 first = held;
             }
         }
+
         if (first == NULL) {
             return;
         }
+
         next[raft_view_find(view, first->node)->slot]++;
         if (details->held_count < TOP_HELD_MAX) {
             details->held[details->held_count++] = *first;

@@ -31,6 +31,7 @@ void top_frame_reset(struct top_frame *frame, int width, int height)
     frame->cursor_x = -1;
     frame->cursor_y = -1;
     frame->scroll_max = 0;
+
     size_t count = (size_t)frame->width * (size_t)frame->height;
     frame->cells = raft_array_reserve(frame->cells, &frame->cells_max, count, sizeof *frame->cells);
     for (size_t i = 0; i < count; i++) {
@@ -78,9 +79,11 @@ static struct glyph read_glyph(const struct top_frame *frame, const char *text, 
         bool is_printable = bytes == 1 && rune >= ' ' && rune <= '~';
         return (struct glyph){is_printable ? rune : '?', 1, bytes > 0 ? bytes : 1};
     }
+
     if (rune == NON_JOINER || rune == JOINER || rune == TEXT_STYLE || rune == EMOJI_STYLE) {
         return (struct glyph){0, 0, bytes};
     }
+
     char escaped[24]; /* What commands escape, such as a change of direction, is replaced here. */
     raft_text_escape((struct raft_span){text, bytes}, escaped, sizeof escaped);
     int columns = escaped[0] != '\\' ? wcwidth((wchar_t)rune) : -1;
@@ -101,6 +104,7 @@ int top_frame_measure(const struct top_frame *frame, const char *text, size_t by
 size_t top_frame_fit(const struct top_frame *frame, const char *text, size_t bytes, int columns)
 {
     size_t at = 0;
+
     while (at < bytes) {
         struct glyph glyph = read_glyph(frame, text + at, bytes - at);
         columns -= glyph.columns;
@@ -109,6 +113,7 @@ size_t top_frame_fit(const struct top_frame *frame, const char *text, size_t byt
         }
         at += glyph.bytes;
     }
+
     return at;
 }
 
@@ -119,6 +124,7 @@ void top_frame_print(const struct top_frame *frame, FILE *file)
         while (end > 0 && top_frame_at(frame, end - 1, y)->rune == ' ') {
             end--;
         }
+
         for (int x = 0; x < end; x++) {
             char bytes[TOP_CELL_BYTES];
             fwrite(bytes, 1, top_cell_encode(top_frame_at(frame, x, y), bytes), file);
@@ -142,8 +148,10 @@ void top_pen_rune(struct top_pen *pen, uint8_t style, uint32_t rune)
         if (other != NULL && (cell->rune == 0 || other->rune == 0)) {
             *other = (struct top_cell){.rune = ' ', .style = other->style};
         }
+
         *cell = (struct top_cell){.rune = rune, .style = style};
     }
+
     pen->x++;
 }
 
@@ -161,6 +169,7 @@ static void add_accent(const struct top_pen *pen, uint32_t rune)
     if (cell != NULL && cell->rune == 0) {
         cell = top_frame_at(pen->frame, pen->x - 2, pen->y);
     }
+
     for (size_t i = 0; cell != NULL && i < TOP_CELL_ACCENTS; i++) {
         if (cell->accents[i] == 0) {
             cell->accents[i] = rune;
@@ -189,15 +198,18 @@ void top_pen_text(struct top_pen *pen, uint8_t style, const char *text)
             top_pen_repeat(pen, style, ' ', pen->end - pen->x);
             break;
         }
+
         if (glyph.columns == 0) {
             add_accent(pen, glyph.rune);
         } else {
             top_pen_rune(pen, style, glyph.rune);
             top_pen_repeat(pen, style, 0, glyph.columns - 1);
         }
+
         text += glyph.bytes;
         left -= glyph.bytes;
     }
+
     if (left > 0 && pen->marks) {
         mark_cut(*pen);
     }
@@ -217,15 +229,18 @@ void top_pen_field(struct top_pen *pen, uint8_t style, const char *text, int wid
 {
     int columns = width < 0 ? -width : width;
     int blanks = columns - top_frame_measure(pen->frame, text, strlen(text));
+
     struct top_pen field = *pen;
     field.end = pen->x + columns < pen->end ? pen->x + columns : pen->end;
     if (width < 0 && blanks > 0) { /* A negative width aligns to the right. */
         top_pen_repeat(&field, style, ' ', blanks);
     }
+
     top_pen_text(&field, style, text);
     while (field.x < pen->x + columns) {
         top_pen_rune(&field, style, ' ');
     }
+
     pen->x += columns;
 }
 
@@ -252,6 +267,7 @@ void top_flow_text(struct top_flow *flow, uint8_t style, const char *text)
         if (pen->x + columns > pen->end && pen->x > flow->left && has_next_row) {
             top_flow_break(flow);
         }
+
         top_pen_format(pen, style, "%.*s", bytes, text);
         top_pen_rune(pen, style, ' ');
         text += bytes;

@@ -25,17 +25,21 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
 {
     *request = (struct top_request){.want = TOP_WANT_NOTHING};
     model->notice[0] = '\0';
+
     if (key < '0' || key > '9') {
         model->typed_number = 0;
     }
+
     if (key == KEY_CTRL_L || key == KEY_CTRL_Z) {
         request->want = key == KEY_CTRL_L ? TOP_WANT_REPAINT : TOP_WANT_SUSPEND;
         return;
     }
+
     if (key >= TOP_KEY_ALT) {
         press_alt(model, key - TOP_KEY_ALT, request);
         return;
     }
+
     static void (*const modes[])(struct top_model *, uint32_t, struct top_request *) = {
         [TOP_MODE_NODES] = press_nodes,   [TOP_MODE_HELD] = press_held,
         [TOP_MODE_HELP] = press_page,     [TOP_MODE_INSPECT] = press_page,
@@ -64,6 +68,7 @@ static void move_selection(struct top_model *model, raft_id *id, int step)
     if (count == 0) {
         return;
     }
+
     int64_t place = (int64_t)top_model_place(model, *id) + step;
     *id = model->view.nodes[MAX(0, MIN(place, count - 1))].id;
 }
@@ -75,18 +80,22 @@ static bool select_digit(struct top_model *model, uint32_t key, raft_id *id)
     if (key < '0' || key > '9') {
         return false;
     }
+
     raft_id wanted = model->typed_number * 10 + (key - '0');
     if (wanted > top_model_highest_id(model)) {
         wanted = key - '0';
     }
     model->typed_number = wanted;
+
     if (wanted == 0) {
         wanted = 10;
     }
+
     if (!raft_view_find(&model->view, wanted)) {
         snprintf(model->notice, sizeof model->notice, "there is no n%u", wanted);
         return false;
     }
+
     *id = wanted;
     return true;
 }
@@ -114,6 +123,7 @@ static void open_cut(struct top_model *model)
         top_request_refuse(model, "partition cut", "there is no other node");
         return;
     }
+
     bool is_first_selected = top_model_place(model, model->selected) == 0;
     model->cut_to = model->view.nodes[is_first_selected ? 1 : 0].id;
     model->mode = TOP_MODE_CUT;
@@ -131,6 +141,7 @@ static void open_command(struct top_model *model, const struct top_key *key)
     } else {
         top_request_expand(model, key, command, sizeof command);
     }
+
     open_edit(model, TOP_MODE_PROMPT, command);
 }
 
@@ -138,12 +149,14 @@ static void open_dialog(struct top_model *model, const struct top_key *key)
 {
     struct top_dialog *dialog = &model->dialog;
     snprintf(dialog->command, sizeof dialog->command, "%s", key->command);
+
     bool is_local = raft_view_can(&model->view, RAFT_CAN_CONTROL);
     snprintf(dialog->question, sizeof dialog->question, "Stop %s cluster %s?",
              is_local ? "the whole" : "watching", model->name);
     snprintf(dialog->detail, sizeof dialog->detail, "%s (raftctl %s)",
              is_local ? "All nodes and the supervisor end; data stays." : "No node ends.",
              key->command);
+
     model->mode = TOP_MODE_DIALOG;
 }
 
@@ -172,6 +185,7 @@ static void open_page(struct top_model *model, enum top_act act)
     } else {
         model->mode = TOP_MODE_INSPECT;
     }
+
     model->text.scroll = 0;
 }
 
@@ -261,6 +275,7 @@ static void press_escape(struct top_model *model, struct top_request *request)
         request->want = TOP_WANT_CANCEL;
         return;
     }
+
     memset(model->tagged, 0, sizeof model->tagged);
     model->filter[0] = '\0';
     model->log.shown_until = 0;
@@ -281,9 +296,11 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
     if (row && row->simulated && !model->simulated) {
         row = NULL; /* a key only for simulations */
     }
+
     if (row && model->prompt.state != TOP_RUN_RUNNING) { /* Hides the last command's result. */
         model->prompt.state = TOP_RUN_NONE;
     }
+
     if (key == TOP_KEY_ESCAPE) {
         press_escape(model, request);
     } else if (row && row->changes && model->readonly) {
@@ -306,9 +323,11 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
     bool is_empty = !top_model_can_choose(model);
     bool moves =
         normal_row && (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP);
+
     if (is_empty && !row && !top_model_is_frozen(model)) { /* No message can wait any more. */
         model->mode = TOP_MODE_NODES;
     }
+
     if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || (is_empty && moves)) {
         model->mode = TOP_MODE_NODES;
     } else if (is_empty && row) { /* Stays here: on the nodes, a repeated x would stop one. */
@@ -386,12 +405,14 @@ static void press_filter(struct top_model *model, uint32_t key, struct top_reque
         model->mode = TOP_MODE_NODES;
         return;
     }
+
     if (key == TOP_KEY_ESCAPE || key == KEY_CTRL_C) {
         top_edit_set(&model->edit, "");
         model->mode = TOP_MODE_NODES;
     } else {
         top_edit_key(&model->edit, key);
     }
+
     snprintf(model->filter, sizeof model->filter, "%s", model->edit.text);
 }
 
@@ -440,6 +461,7 @@ static void press_cut(struct top_model *model, uint32_t key, struct top_request 
     raft_id id = model->cut_to;
     bool is_other_node = select_digit(model, key, &id) && id != model->selected;
     bool may_get_digit = id * 10 <= top_model_highest_id(model);
+
     if (key == 'j' || key == TOP_KEY_DOWN || key == 'k' || key == TOP_KEY_UP) {
         move_cut(model, key == 'j' || key == TOP_KEY_DOWN ? 1 : -1);
     } else if (is_other_node && may_get_digit) {
@@ -460,6 +482,7 @@ static void press_dialog(struct top_model *model, uint32_t key, struct top_reque
         request->want = TOP_WANT_RUN;
         snprintf(request->text, sizeof request->text, "%s", model->dialog.command);
     }
+
     bool is_character = key < TOP_KEY_UP; /* Arrows and other special keys have higher codes. */
     if (is_character || key == TOP_KEY_DELETE) {
         model->mode = TOP_MODE_NODES;

@@ -66,9 +66,11 @@ bool top_keyboard_next(struct top_keyboard *keyboard, bool is_line, uint32_t *ke
         if (is_text && keyboard->character_bytes == 0 && looks_pasted(keyboard, is_line)) {
             begin_paste(keyboard, TOP_KEYBOARD_BURST);
         }
+
         keyboard->left--;
         found = parse_byte(keyboard, *keyboard->next++, key);
     }
+
     return found;
 }
 
@@ -99,6 +101,7 @@ bool top_keyboard_quiet(struct top_keyboard *keyboard, uint32_t *key)
     if (top_keyboard_patience_ms(keyboard) == 0) {
         return false;
     }
+
     keyboard->state = TOP_KEYBOARD_TYPED;
     if (state == TOP_KEYBOARD_ESCAPE) {
         /* On a slow connection the rest of a sequence may still arrive. */
@@ -106,6 +109,7 @@ bool top_keyboard_quiet(struct top_keyboard *keyboard, uint32_t *key)
         *key = TOP_KEY_ESCAPE;
         return !keyboard->in_string;
     }
+
     *key = TOP_KEY_PASTE;
     return state == TOP_KEYBOARD_BRACKETED || state == TOP_KEYBOARD_BURST;
 }
@@ -157,10 +161,12 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
     bool is_continuation = (byte & 0xc0) == 0x80;
     uint32_t code = 0;
     keyboard->state = TOP_KEYBOARD_TYPED;
+
     if (byte == ESC) {
         begin_escape(keyboard, false);
         return false;
     }
+
     if (!is_continuation) {
         if (keyboard->character_bytes > 0) { /* Alt was for the previous, broken character. */
             keyboard->drops_character = false;
@@ -172,6 +178,7 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         }
         return false;
     }
+
     keyboard->character[keyboard->character_bytes++] = byte;
     if (raft_text_decode(keyboard->character, keyboard->character_bytes, &code) == 0) {
         if (keyboard->character_bytes == sizeof keyboard->character) { /* invalid UTF-8 */
@@ -179,11 +186,13 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
         }
         return false;
     }
+
     keyboard->character_bytes = 0;
     if (code >= C1_FIRST && code < C1_END) {
         parse_c1(keyboard, code);
         return false;
     }
+
     *key = code;
     bool is_key = !keyboard->drops_character;
     keyboard->drops_character = false;
@@ -198,6 +207,7 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     if (byte == ESC) {
         return false;
     }
+
     if (byte == '[' || byte == 'O' || is_string) {
         keyboard->state = is_string ? TOP_KEYBOARD_STRING : TOP_KEYBOARD_CONTROL;
         keyboard->is_ss3 = byte == 'O';
@@ -209,11 +219,13 @@ static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
         keyboard->last = 0;
         return false;
     }
+
     /* A key with Alt. If it is not ASCII, parse_typed() reads its other bytes and drops it. */
     keyboard->state = TOP_KEYBOARD_TYPED;
     keyboard->drops_character = byte >= UTF8_LEAD_FIRST;
     keyboard->character[0] = byte;
     keyboard->character_bytes = keyboard->drops_character ? 1 : 0;
+
     *key = TOP_KEY_ALT + byte;
     bool ends_string = keyboard->in_string || byte == '\\';
     return !ends_string && byte > ' ' && byte < DEL;
@@ -257,6 +269,7 @@ static uint32_t key_without_parameters(const struct top_keyboard *keyboard, uint
         }
         return 0;
     }
+
     /* The keypad in application mode sends its characters plus 0x40. */
     bool is_keypad = byte == 'M' || (byte >= 'j' && byte <= 'y');
     return is_keypad ? byte - 0x40U : 0;
@@ -267,6 +280,7 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
     bool is_csi = !keyboard->is_ss3;
     bool is_bare = keyboard->ends_at_pause; /* no parameter, or rxvt's '$' has ended them */
     keyboard->state = TOP_KEYBOARD_TYPED;
+
     if (keyboard->is_mouse && !keyboard->is_unknown) {
         const uint32_t *report = keyboard->report;
         keyboard->mouse = (struct top_mouse){report[0], (int)report[1] - 1, (int)report[2] - 1};
@@ -274,19 +288,23 @@ static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t
         bool has_all_numbers = keyboard->place == 2;
         return byte == 'M' && has_all_numbers; /* 'M' = pressed, 'm' = released */
     }
+
     if (keyboard->is_unknown) {
         return false;
     }
+
     if (is_csi && is_bare && (byte == 'M' || byte == '[')) {
         /* An old mouse report has three more characters, a Linux console function key one. */
         keyboard->state = TOP_KEYBOARD_SKIPPED;
         keyboard->skip = byte == 'M' ? 3 : 1;
         return false;
     }
+
     if (is_csi && byte == '~' && keyboard->number == PASTE_BEGIN_NUMBER) {
         begin_paste(keyboard, TOP_KEYBOARD_BRACKETED);
         return false;
     }
+
     *key = is_csi && byte == '~' ? key_of_number(keyboard->number) : key_of_final_byte(byte);
     if (*key == 0 && is_bare) {
         *key = key_without_parameters(keyboard, byte);
@@ -312,9 +330,11 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     if (byte == ESC || is_cancel(byte)) {
         return parse_typed(keyboard, byte, key);
     }
+
     if (byte >= FINAL_BYTE_FIRST && byte < DEL) {
         return finish_control(keyboard, byte, key);
     }
+
     if (keyboard->is_mouse && byte != '<') {
         parse_mouse_report(keyboard, byte);
     } else if (byte == '<' && keyboard->ends_at_pause && !keyboard->is_ss3) {
@@ -331,6 +351,7 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
         keyboard->is_unknown = true;
     }
+
     /* rxvt ends a key with Shift by '$', but other sequences go on after it. Only a pause tells
      * them apart. */
     keyboard->ends_at_pause = byte == '$' && keyboard->number > 0;
@@ -342,11 +363,13 @@ static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     if (is_cancel(byte)) {
         return parse_typed(keyboard, byte, key);
     }
+
     if (byte == ESC) {
         begin_escape(keyboard, true);
     } else if (byte == BELL || (byte == C1_ST && keyboard->last == C1_LEAD)) {
         keyboard->state = TOP_KEYBOARD_TYPED;
     }
+
     keyboard->ends_at_pause = false;
     keyboard->last = byte;
     return false;
@@ -359,6 +382,7 @@ static bool parse_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
     if (byte == ESC || (keyboard->skip == 0 && !is_continuation)) {
         return parse_typed(keyboard, byte, key);
     }
+
     if (!is_continuation) {
         keyboard->skip--;
     }
@@ -396,6 +420,7 @@ static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line)
         bool repeats = length > 0 && memcmp(text, text + 1, length - 1) == 0; /* a key held down */
         return length > TYPED_AHEAD && !repeats && !opens_line(text[0]);
     }
+
     size_t at = 0; /* Looks for text after the first line. */
     while (at < length && text[at] != '\r' && text[at] != '\n') {
         at++;
@@ -425,6 +450,7 @@ static void add_pasted(struct top_paste *paste, uint8_t byte)
         paste->text[paste->length] = '\0';
         return;
     }
+
     bool is_blank = byte <= ' ' || byte == DEL;
     if (!is_blank && (paste->lines == 0 || paste->is_line_over)) {
         if (paste->lines < UINT32_MAX) {
@@ -432,10 +458,12 @@ static void add_pasted(struct top_paste *paste, uint8_t byte)
         }
         paste->is_line_over = false;
     }
+
     bool is_kept = paste->lines == 0 || (paste->lines == 1 && !paste->is_line_over);
     if (!is_kept || (is_blank && byte != ' ' && byte != '\t')) {
         return;
     }
+
     if (paste->length + 1 < sizeof paste->text) {
         paste->text[paste->length++] = byte == '\t' ? ' ' : (char)byte;
         paste->text[paste->length] = '\0';
@@ -459,14 +487,18 @@ static bool parse_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_
         if (keyboard->matched < sizeof paste_end - 1) {
             return false;
         }
+
         keyboard->matched = 0;
         if (has_later_paste_end(keyboard)) {
             return false;
         }
+
         keyboard->state = TOP_KEYBOARD_TYPED;
         *key = TOP_KEY_PASTE;
         return true;
     }
+
+    /* What looked like the closing bracket was text. */
     for (size_t i = 0; i < keyboard->matched; i++) {
         add_pasted(&keyboard->paste, (uint8_t)paste_end[i]);
     }

@@ -88,6 +88,7 @@ const char *top_key_label(uint32_t key, char letter[2])
 {
     letter[0] = (char)key;
     letter[1] = '\0';
+
     if (key == TOP_KEY_ENTER) {
         return "Enter";
     }
@@ -103,6 +104,7 @@ const char *top_key_label(uint32_t key, char letter[2])
     if (key == '0') {
         return "0-9";
     }
+
     return letter;
 }
 

@@ -43,7 +43,9 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
     int rows = (int)model->view.nodes_count + TOP_BORDER_ROWS;
     int client_rows = model->view.clients.slots != 0 ? 1 : 0;
     add_pane(layout, TOP_PANE_NODES, width, at_most(rows + client_rows, free_rows - LIST_ROWS_MIN));
+
     free_rows -= client_rows;
+
     int graph_rows = at_most(free_rows - 2 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
     if (!shows_held_messages(model) && width >= NORMAL_WIDTH && graph_rows >= GRAPH_ROWS_MIN) {
         int side_width = at_most(width / 2 + 1, SIDE_WIDTH);
@@ -81,6 +83,7 @@ static void add_links(const struct top_model *model, struct top_layout *layout)
     if (rest < 0 || model->view.nodes_count > SIDE_NODES_MAX) {
         return;
     }
+
     split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LINKS, SIDE_WIDTH);
     if (rest >= LIST_ROWS_MIN) {
         links->rows = rows;
@@ -122,8 +125,10 @@ static void add_more(const struct top_model *model, int width, int height,
     } else {
         add_pane(layout, TOP_PANE_VOTES, width, LIST_ROWS_GOOD);
     }
+
     add_pane(layout, TOP_PANE_CHECKS, width,
              model->has_checks ? RAFT_LIVE_COUNT + TOP_BORDER_ROWS : 0);
+
     int free_rows = height - layout->end;
     add_pane(layout, TOP_PANE_MESSAGES, width,
              free_rows > LIST_ROWS_MIN ? free_rows : LIST_ROWS_GOOD);

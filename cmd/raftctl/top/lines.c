@@ -25,6 +25,7 @@ __attribute__((format(printf, 3, 4))) static void add_piece(struct top_pen *pen,
     va_start(list, format);
     int length = vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     if (length > 0 && pen->x + length <= pen->end) {
         top_pen_text(pen, style, text);
         pen->x += 2;
@@ -38,12 +39,14 @@ static void add_health(const struct top_model *model, struct top_pen *pen)
     bool is_unknown = view->health == RAFT_HEALTH_UNKNOWN;
     add_piece(pen, TOP_CYAN | TOP_BOLD | TOP_REVERSE, "%s", view->frozen ? " FROZEN " : "");
     add_piece(pen, TOP_PLAIN, "%u/%u up", view->up, view->nodes_count);
+
     if (view->leader != 0) {
         add_piece(pen, TOP_PLAIN, "leader n%u", view->leader);
     } else {
         add_piece(pen, TOP_YELLOW | TOP_BOLD, "%s", is_unknown ? "leader -" : "no leader");
     }
     add_piece(pen, TOP_PLAIN, "term %s", raft_field_headline_term(view, text));
+
     bool has_failed_check = top_model_failure(model) != RAFT_LIVE_COUNT;
     if (has_failed_check) {
         add_piece(pen, TOP_RED | TOP_BOLD | TOP_REVERSE, " NOT SAFE ");
@@ -56,6 +59,7 @@ static void add_health(const struct top_model *model, struct top_pen *pen)
         }
         add_piece(pen, colour | TOP_BOLD, "%s", raft_health_text(view->health));
     }
+
     add_piece(pen, TOP_RED | TOP_BOLD, "%s", view->supervised ? "" : "no supervisor");
 }
 
@@ -79,11 +83,13 @@ static void add_modes(const struct top_model *model, struct top_pen *pen)
 {
     const struct raft_view *view = &model->view;
     uint32_t breaks = 0;
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         if (view->breaks.list[i].id != 0) {
             breaks++;
         }
     }
+
     add_piece(pen, TOP_CYAN, "%s", model->readonly ? "readonly" : "");
     add_piece(pen, TOP_CYAN, "%s", model->has_load ? "load on" : "");
     if (view->rate != 0 && view->rate != REAL_RATE_PPM) {
@@ -97,6 +103,7 @@ static void add_modes(const struct top_model *model, struct top_pen *pen)
         raft_sides_text(&model->sides, true, sides, sizeof sides);
         add_piece(pen, TOP_RED, "split %s", sides);
     }
+
     add_piece(pen, TOP_CYAN, "%s", view->edited ? "edited" : "");
     add_piece(pen, TOP_CYAN, "%s", view->joint ? "members change" : "");
     if (view->cluster.app[0] != '\0' && strcmp(view->cluster.app, "kv") != 0) {
@@ -110,6 +117,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     char clock[32];
     char failover[48];
     write_failover(model, failover, sizeof failover);
+
     struct top_pen pen = top_pen_at(frame, 1, 0);
     int room = frame->width - STATE_WIDTH - (int)strlen("raftctl:");
     if (failover[0] != '\0') {
@@ -118,14 +126,17 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     if (room >= NAME_MIN) {
         add_piece(&pen, TOP_BOLD, "raftctl:%.*s", room, model->name);
     }
+
     if (model->gone) {
         add_piece(&pen, TOP_RED | TOP_BOLD, "%s",
                   raft_view_can(&model->view, RAFT_CAN_CONTROL) ? "down" : "not watched");
         return;
     }
+
     add_health(model, &pen);
     add_piece(&pen, TOP_BOLD, "%s", failover);
     add_modes(model, &pen);
+
     top_words_clock(model, model->real, false, clock, sizeof clock);
     int x = frame->width - 1 - (int)strlen(clock);
     pen.x = MAX(pen.x, x); /* The clock is aligned to the right. */
@@ -138,6 +149,7 @@ void top_line_why(const struct top_model *model, struct top_frame *frame, int y,
     struct top_pen pen = top_pen_at(frame, 1, y);
     pen.end--;
     struct top_flow flow = top_flow_at(pen, rows);
+
     top_why_find(model, &why);
     top_flow_text(&flow, why.style, why.text);
     top_flow_text(&flow, TOP_CYAN, why.advice);
@@ -149,6 +161,8 @@ static void draw_edit(const struct top_edit *edit, const char *sign, const char 
                       struct top_pen *pen)
 {
     size_t start = edit->cursor;
+
+    /* Find the leftmost character from which the text up to the cursor still fits. */
     while (start > 0) {
         size_t left = top_edit_left(edit, start);
         if (top_frame_measure(pen->frame, edit->text + left, edit->cursor - left) > pen->end - 2) {
@@ -156,6 +170,7 @@ static void draw_edit(const struct top_edit *edit, const char *sign, const char 
         }
         start = left;
     }
+
     top_pen_text(pen, TOP_BOLD, sign);
     top_pen_format(pen, TOP_PLAIN, "%.*s", (int)(edit->cursor - start), edit->text + start);
     pen->frame->cursor_x = pen->x < pen->end ? pen->x : pen->end - 1;
@@ -177,6 +192,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     const struct top_prompt *prompt = &model->prompt;
     struct top_pen pen = top_pen_at(frame, 0, y);
     pen.marks = true;
+
     if (model->mode == TOP_MODE_PROMPT) {
         draw_edit(&model->edit, ":", " a command, such as put x 1. Tab completes, Up repeats",
                   &pen);
@@ -195,6 +211,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     } else if (model->waiting[0] != '\0') {
         draw_unfinished(model, model->waiting, "waits for its answer", &pen);
     }
+
     return pen.x > 0;
 }
 
@@ -228,6 +245,7 @@ static const struct hint *choose_hints(const struct top_model *model)
         {TOP_KEY_TAB, "nodes"},     {0, NULL}};
     static const struct hint watched[] = {
         {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
+
     if (model->mode == TOP_MODE_HELD) {
         return held;
     }
@@ -240,6 +258,7 @@ static const struct hint *choose_hints(const struct top_model *model)
     if (model->view.frozen) {
         return frozen;
     }
+
     return running;
 }
 
@@ -261,17 +280,20 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     struct top_pen pen = top_pen_at(frame, 1, y);
     char tagged[TOP_COMMAND_BYTES];
     pen.end = right.x - 2;
+
     bool has_tags = !is_held && top_model_targets(model, tagged, sizeof tagged);
     if (has_tags) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
         pen.x++;
         draw_hint(&pen, TOP_KEY_ESCAPE, "untag");
     }
+
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
         if (key == NULL) {
             key = top_key_find(hint->key);
         }
+
         bool is_forbidden = model->readonly && key->changes;
         bool ignores_tags = key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD;
         if (!is_forbidden && !(has_tags && ignores_tags)) {
@@ -279,6 +301,7 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
             draw_hint(&pen, hint->key, reversal != NULL ? reversal : hint->name);
         }
     }
+
     draw_hint(&right, '?', "help");
     draw_hint(&right, 'q', is_held ? "back" : "detach");
 }

@@ -43,6 +43,7 @@ static void begin_run(struct top_live *live, struct top_model *model)
     top_tap_close(&live->tap);
     top_fetcher_destroy(&live->fetcher);
     live->fetcher = top_fetcher_create(live->table.paths);
+
     top_actions_destroy(&live->load);
     top_actions_cancel(live->clients);
     top_model_begin_run(model);
@@ -67,16 +68,20 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 {
     struct top_live *live = context;
     top_table_check(&live->table);
+
     if (live->table.shm != NULL && live->table.archive == NULL) {
         begin_run(live, model);
     }
+
     live->has_news = false;
     top_actions_list(find_shown_queue(live), model->queued, sizeof model->queued);
     model->has_load = live->load != NULL;
+
     if (live->load_error[0] != '\0') {
         memcpy(model->notice, live->load_error, sizeof model->notice);
         live->load_error[0] = '\0';
     }
+
     live->read_ms = raft_clock_ms();
     if (!top_table_read(&live->table, model)) {
         char spec[PATH_MAX];
@@ -85,15 +90,18 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         model->is_deleted = access(spec, F_OK) != 0;
         return;
     }
+
     live->is_frozen = top_model_is_frozen(model);
     live->was_frozen |= live->is_frozen;
     top_fetcher_read(live->fetcher, needs, model);
     read_checks(live, model);
+
     if (needs->messages) {
         top_tap_read(&live->tap, live->table.paths, model);
     } else {
         top_tap_close(&live->tap);
     }
+
     top_model_update(model, top_table_time(&live->table));
 }
 
@@ -113,12 +121,14 @@ static bool is_client_command(const char *line)
     if (strncmp(line, "raftctl ", 8) == 0) {
         line += 8;
     }
+
     size_t length = strcspn(line, " \t");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strlen(verbs[i]) == length && strncmp(line, verbs[i], length) == 0) {
             return top_actions_count_steps(line) == 1; /* not a line with further commands */
         }
     }
+
     return false;
 }
 
@@ -160,6 +170,7 @@ static void toggle_load(void *context, const char *line)
         top_actions_destroy(&live->load);
         return;
     }
+
     live->load = top_actions_create(live->table.paths->name);
     if (!top_actions_add(live->load, line, live->load_error, sizeof live->load_error)) {
         top_actions_destroy(&live->load);
@@ -172,6 +183,7 @@ static bool work(void *context, struct top_outcome *outcome)
     struct top_live *live = context;
     poll_load(live);
     live->has_news |= top_fetcher_work(live->fetcher);
+
     if (top_actions_work(live->clients, outcome)) {
         if (!outcome->has_ended) {
             live->was_frozen = live->is_frozen;
@@ -181,6 +193,7 @@ static bool work(void *context, struct top_outcome *outcome)
     } else if (!top_actions_work(live->actions, outcome)) {
         return false;
     }
+
     live->has_news = true;
     return true;
 }
@@ -206,6 +219,7 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
 {
     struct top_live *opened = raft_calloc(1, sizeof *opened);
     *live = opened;
+
     *source = (struct top_source){.name = paths->name,
                                   .context = opened,
                                   .read = read_cluster,
@@ -216,6 +230,7 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
                                   .toggle_load = toggle_load,
                                   .cancel = cancel,
                                   .fds = fill_fds};
+
     opened->actions = top_actions_create(paths->name);
     opened->clients = top_actions_create(paths->name);
     opened->fetcher = top_fetcher_create(paths);
@@ -233,6 +248,7 @@ void top_live_close(struct top_live **live)
     if (closed == NULL) {
         return;
     }
+
     *live = NULL;
     top_actions_destroy(&closed->actions);
     top_actions_destroy(&closed->clients);

@@ -61,6 +61,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     struct raft_reading *reading = &model->timeline.reading;
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
+
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
         track_freeze(model, event->freeze.state != RAFT_SHM_THAWED, event->real);
     }
@@ -68,12 +69,14 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
         model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->fault.id : 0;
         model->healed_seq = event->seq;
     }
+
     uint64_t time = unfrozen_time(model, event->real);
     raft_reading_begin(reading, &model->view);
     /* A program or server has no role until it shows one. */
     reading->is_complete = !model->is_in_gap && !reading->is_inferred;
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
+
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
     if (node != NULL && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
         track_stop(model, node->slot, event);
@@ -106,6 +109,7 @@ static void select_held(struct top_model *model)
             return;
         }
     }
+
     top_model_choose_held(model, model->held_place);
 }
 
@@ -142,14 +146,17 @@ void top_model_update(struct top_model *model, uint64_t real)
     if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
         track_freeze(model, false, real);
     }
+
     select_held(model);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
+
     top_model_tick(model, real);
     raft_timeline_sample(&model->timeline, &model->view, unfrozen_time(model, real));
     if (model->view.commit > 0 || model->rates.column > 0) {
         top_rates_add(&model->rates, top_model_rates_ms(model, real), find_commit(model));
     }
     track_progress(model);
+
     /* At first selects the leader. After a removal selects the next node, or else the last one. */
     raft_id wanted = model->selected != 0 ? model->selected : model->view.leader;
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
@@ -168,10 +175,12 @@ void top_model_vanish(struct top_model *model, uint64_t real)
     view->frozen = false;
     view->leader = 0;
     view->up = 0;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         view->nodes[i].process = RAFT_SHM_PROCESS_DOWN;
         view->nodes[i].is_silent = !raft_view_can(view, RAFT_CAN_CONTROL);
     }
+
     top_model_update(model, real);
 }
 
@@ -183,6 +192,7 @@ void top_model_forget(struct top_model *model)
     memset(&model->log, 0, sizeof model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);
     memset(model->progress, 0, sizeof model->progress);
+
     model->is_in_gap = false;
     model->healed_id = 0;
     model->frozen_total = 0;
@@ -196,6 +206,7 @@ void top_model_begin_run(struct top_model *model)
     memset(model->tagged, 0, sizeof model->tagged);
     model->selected = 0;
     model->has_steps = false;
+
     if (model->prompt.state != TOP_RUN_RUNNING) {
         model->prompt.state = TOP_RUN_NONE;
     }
@@ -209,6 +220,7 @@ void top_model_tick(struct top_model *model, uint64_t real)
 {
     model->real = real;
     model->timeline.end = raft_timeline_order(&model->timeline, unfrozen_time(model, real));
+
     bool ended = model->prompt.state == TOP_RUN_DONE || model->prompt.state == TOP_RUN_FAILED;
     uint64_t age = real > model->prompt.since ? real - model->prompt.since : 0;
     if (ended && age > (uint64_t)TOP_RESULT_SECONDS * 1000000000) {
@@ -261,6 +273,7 @@ void top_model_choose_held(struct top_model *model, int64_t place)
     int64_t last = (int64_t)model->details.held_count - 1;
     int64_t bounded = place > last ? last : place;
     model->held_place = bounded < 0 ? 0 : (uint32_t)bounded;
+
     const struct top_held *held = top_model_held(model);
     model->held_id = held != NULL ? held->message.id : 0;
     model->held_node = held != NULL ? held->node : 0;
@@ -300,6 +313,7 @@ bool top_model_targets(const struct top_model *model, char *text, size_t bytes)
             raft_text_append(text, bytes, "%sn%u", text[0] != '\0' ? "," : "", node->id);
         }
     }
+
     bool has_tags = text[0] != '\0';
     const struct raft_view_node *node = top_model_selected(model);
     if (!has_tags && node) {
@@ -318,6 +332,7 @@ bool top_model_is_cut_off(const struct raft_view *view, raft_id id, bool both_wa
             return false;
         }
     }
+
     return view->nodes_count > 1;
 }
 
@@ -325,6 +340,7 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
 {
     uint64_t newest = 0; /* the seq of the event that made the newest fault or stop */
     command[0] = '\0';
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &model->view.faults.list[i];
         if (fault->id && fault->since >= newest) {
@@ -332,6 +348,7 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
             snprintf(command, bytes, "heal f%llu", (unsigned long long)fault->id);
         }
     }
+
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         bool paused = node->process == RAFT_SHM_PROCESS_PAUSED;
@@ -371,6 +388,7 @@ bool top_model_is_step(const char *command)
             return true;
         }
     }
+
     return false;
 }
 
@@ -393,17 +411,21 @@ void top_model_result(struct top_model *model, uint64_t real, int exit_code, boo
     char line[TOP_TITLE_BYTES];
     bool names_command = exit_code != 0 && error[0] != '\0';
     copy_first_line(names_command ? error : output, line, sizeof line);
+
     prompt->since = real;
     prompt->state = exit_code == 0 ? TOP_RUN_DONE : TOP_RUN_FAILED;
     snprintf(prompt->result, sizeof prompt->result, exit_code == 0 ? "%.*s" : "%.*s (exit %d)",
              TOP_TITLE_BYTES - 16, line, exit_code);
+
     if (exit_code == 0 && (model->simulated || has_event)) {
         return; /* The cluster's events contain this command if it has changed something. */
     }
+
     if (exit_code == 0 && top_model_is_step(prompt->command)) {
         log_step_output(model, real, output);
         return;
     }
+
     char note[TOP_EVENT_TEXT];
     snprintf(note, sizeof note, "%.60s%s%.120s", names_command ? "" : prompt->command,
              names_command || !prompt->result[0] ? "" : ": ", prompt->result);
@@ -427,6 +449,7 @@ static size_t measure_unseen(const char *at, size_t left)
     if (left < 2 || memcmp(at, "\033[", 2) != 0) {
         return left >= 2 && memcmp(at, "\r\n", 2) == 0 ? 1 : 0;
     }
+
     size_t end = 2;
     while (end < left && at[end] >= '0' && at[end] <= ';') {
         end++;
@@ -444,12 +467,15 @@ static void copy_plain(struct top_text *text, const char *bytes, size_t length)
     for (size_t at = 0; at < length; at++) {
         size_t unseen = measure_unseen(bytes + at, length - at);
         size_t count = bytes[at] == '\t' ? TAB_WIDTH - column % TAB_WIDTH : 1;
+
         if (unseen > 0) {
             at += unseen - 1;
             continue;
         }
+
         memset(plain + used, bytes[at] == '\t' ? ' ' : bytes[at], count);
         used += count;
+
         bool is_continuation = ((uint8_t)bytes[at] & 0xc0) == 0x80; /* of a UTF-8 character */
         if (bytes[at] == '\n') {
             column = 0;
@@ -457,6 +483,7 @@ static void copy_plain(struct top_text *text, const char *bytes, size_t length)
             column = column + (is_continuation ? 0 : count);
         }
     }
+
     size_t kept = used < sizeof text->bytes ? used : sizeof text->bytes - 1;
     memcpy(text->bytes, plain + used - kept, kept);
     text->bytes[kept] = '\0';

@@ -24,6 +24,7 @@ __attribute__((format(printf, 3, 4))) static void add_line(struct top_pen *pen, 
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     struct top_pen row = *pen;
     top_pen_format(&row, TOP_CYAN | TOP_BOLD, "%-*s", LABEL_WIDTH, label);
     top_pen_text(&row, TOP_PLAIN, text);
@@ -41,11 +42,13 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
         if (needs_simulator || is_forbidden) {
             continue;
         }
+
         if (key->section != NULL) {
             struct top_pen title = top_pen_at(pen->frame, pen->x, pen->y + 1);
             top_pen_text(&title, TOP_BOLD, key->section);
             pen->y += 2;
         }
+
         top_request_expand(model, key, command, sizeof command);
         add_line(pen, top_key_label(key->key, letter), "%-35s%s", key->help, command);
     }
@@ -64,16 +67,21 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         {"c/s", "commits a second, at the times of the roles above"},
         {"-", "not known, or none"},
     };
+
     struct top_pen pen = top_pen_at(frame, 1, y);
     size_t count = 0;
     const struct top_key *keys = top_keys(&count);
     add_keys(model, keys, count, &pen);
     keys = top_held_keys(&count);
     add_keys(model, keys, count, &pen);
+
     pen.y++;
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         add_line(&pen, words[i][0], "%s", words[i][1]);
     }
+
+    /* Fill rows with the legend until it is complete, or until a row is too narrow for any of the
+     * rest. */
     const char *label = "roles";
     for (uint32_t states = UINT32_MAX, before = 0; states != 0 && states != before; label = "") {
         struct top_pen legend = top_pen_at(frame, pen.x + LABEL_WIDTH - 1, pen.y);
@@ -93,12 +101,14 @@ static void add_traffic(const struct raft_shm_node *record, struct top_pen *pen)
                      raft_drop_name((enum raft_drop)i));
         }
     }
+
     for (unsigned i = 0; i < RAFT_SHAPE_COUNT; i++) {
         if (record->shaped[i] > 0) {
             add_line(pen, "", "%s %" PRIu64, raft_shape_name((enum raft_shape)i),
                      record->shaped[i]);
         }
     }
+
     bool knows_peers = (record->unknown & RAFT_KNOWN_MATCH) == 0;
     for (uint32_t i = 0; knows_peers && i < record->peers_count && i < RAFT_NODES_MAX; i++) {
         char round_trip[24];
@@ -129,15 +139,19 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
     const struct raft_view_node *node = top_model_selected(model);
     struct top_pen pen = top_pen_at(frame, 1, y + 1);
     char text[TOP_FRAME_WIDTH_MAX];
+
     if (node == NULL) {
         return y;
     }
+
     (void)top_words_note(model, node, text, sizeof text); /* Its style is not used. */
     add_line(&pen, "role", "%s%s%s", top_words_role(node), text[0] != '\0' ? ": " : "", text);
+
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         add_line(&pen, lines[i][0], "%s",
                  raft_fields_format(lines[i][1], &model->view, node, text));
     }
+
     if (node->has_record) {
         add_traffic(&node->node, &pen);
     }
@@ -168,6 +182,7 @@ void top_page_dialog(const struct top_model *model, struct top_frame *frame)
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD, "%s? y/[N]", dialog->command);
         return;
     }
+
     top_pane_border(frame, &box, "y: yes, any other key: no", true);
     struct top_flow flow = top_flow_at(top_pane_row(frame, &box, 0), ROWS - TOP_BORDER_ROWS);
     top_flow_text(&flow, TOP_BOLD, dialog->question);

@@ -16,6 +16,7 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
     static const uint32_t ascii[3][3] = {{'+', '-', '+'}, {'|', ' ', '|'}, {'+', '-', '+'}};
     static const uint32_t round[3][3] = {
         {0x256d, 0x2500, 0x256e}, {0x2502, ' ', 0x2502}, {0x2570, 0x2500, 0x256f}};
+
     uint8_t style = has_focus ? TOP_CYAN | TOP_BOLD : TOP_DIM;
     for (int row = 0; row < box->rows; row++) {
         int part = (row > 0) + (row == box->rows - 1); /* 0 upper, 1 inner, 2 lower */
@@ -25,6 +26,7 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
         top_pen_repeat(&pen, runes[1] == ' ' ? TOP_PLAIN : style, runes[1], box->width - 2);
         top_pen_rune(&pen, style, runes[2]);
     }
+
     struct top_pen pen = top_pane_row(frame, box, UPPER_BORDER);
     pen.x--; /* for the blank before the title */
     top_pen_format(&pen, has_focus ? style : TOP_BOLD, " %s ", title);
@@ -38,11 +40,13 @@ void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_b
     const struct top_cell *border_cell = top_frame_at(frame, pen.end, pen.y);
     pen.end++;                               /* for the blank after the text */
     pen.x = pen.end - (int)strlen(text) - 2; /* with a blank on each side */
+
     /* The note may cover only the line of the border, not a title or another note. */
     bool is_free = text[0] != '\0' && border_cell != NULL && pen.x > box->x;
     for (int x = pen.x; is_free && x < pen.end; x++) {
         is_free = top_frame_at(frame, x, pen.y)->rune == border_cell->rune;
     }
+
     if (is_free) {
         top_pen_format(&pen, TOP_DIM, " %s ", text);
     }

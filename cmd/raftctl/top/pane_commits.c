@@ -37,6 +37,7 @@ static uint64_t find_highest(const struct top_model *model, const struct top_box
         uint64_t rate = find_rate(model, box, age);
         highest = MAX(highest, rate);
     }
+
     uint64_t peak = top_rates_peak(&model->rates);
     return highest < peak ? highest : peak;
 }
@@ -48,10 +49,12 @@ static void draw_row(const struct top_model *model, const struct top_box *box, i
     uint64_t top = find_highest(model, box);
     top = MAX(top, LOAD_RATE_MIN);
     static const char ascii[] = "_.:-=+*#";
+
     while (pen->x < pen->end) {
         uint64_t rate = find_rate(model, box, pen->end - pen->x - 1);
         int height = (int)((rate * (uint64_t)rows * LEVELS + top - 1) / top) - row * LEVELS;
         int level = (height < LEVELS ? height : LEVELS) - 1;
+
         int rune;
         if (level < 0) {
             rune = ' ';
@@ -60,6 +63,7 @@ static void draw_row(const struct top_model *model, const struct top_box *box, i
         } else {
             rune = (unsigned char)ascii[level];
         }
+
         top_pen_rune(pen, TOP_CYAN, (uint32_t)rune);
     }
 }
@@ -70,19 +74,23 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
     int rows = box->rows - TOP_BORDER_ROWS;
     uint64_t top = find_highest(model, box);
     struct top_pen pen = top_pane_row(frame, box, 0);
+
     top_pane_border(frame, box, "Commits a second", false);
     if (!knows_rate(model)) {
         top_pen_text(&pen, TOP_DIM, "The commit index is not known.");
         return;
     }
+
     if (top < LOAD_RATE_MIN) {
         top = LOAD_RATE_MIN;
         top_pane_note(frame, box, true,
                       model->readonly || model->has_load ? "" : "W starts a load");
     }
+
     char scale[32];
     snprintf(scale, sizeof scale, "0 to %" PRIu64, top);
     top_pane_note(frame, box, false, scale);
+
     for (int row = 0; row < rows; row++) {
         pen = top_pane_row(frame, box, rows - 1 - row);
         pen.x += top_pane_name_width(model);

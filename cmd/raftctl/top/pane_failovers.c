@@ -19,16 +19,19 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     size_t first = failovers->count > rows ? failovers->count - rows : 0;
     char time[TOP_WORDS_TIME];
     struct top_pen pen = top_pane_row(frame, box, 0);
+
     top_pane_border(frame, box, "Failovers", false);
     if (failovers->count == 0) {
         top_pen_text(&pen, TOP_DIM,
                      model->timeline.reading.is_watched ? "They are not measured."
                                                         : "None was seen.");
     }
+
     for (size_t i = first; i < failovers->count; i++) {
         const struct raft_failover *one = &failovers->list[i];
         bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
         bool is_approximate = one->timing == RAFT_FAILOVER_APPROXIMATE;
+
         pen = top_pane_row(frame, box, (int)(i - first));
         top_pen_field(&pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
                       is_timed ? top_words_failover(model, one->duration_us, is_approximate, time)
@@ -41,10 +44,12 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
         }
         top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader.id);
     }
+
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
     if (summary.count < 2) {
         return;
     }
+
     char median[64];
     char worst[64];
     char rest[64];
@@ -57,6 +62,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     if (summary.count < failovers->count) {
         raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - summary.count);
     }
+
     bool has_room =
         (int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN <= box->width;
     snprintf(note, sizeof note, "%s%s%s", median, has_room ? worst : "", rest);

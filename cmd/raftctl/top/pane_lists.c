@@ -19,11 +19,13 @@ void top_pane_events(const struct top_model *model, struct top_frame *frame,
     const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
     uint32_t count = top_eventlog_list(&model->log, model->filter, events,
                                        (uint32_t)(box->rows - TOP_BORDER_ROWS));
+
     snprintf(text, sizeof text, "Events%s%s", model->filter[0] != '\0' ? " /" : "", model->filter);
     top_pane_border(frame, box, text, false);
     top_pane_note(frame, box, false, model->filter[0] != '\0' ? "Esc ends the filter" : "/ filter");
     top_pane_note(frame, box, true,
                   model->log.shown_until != 0 ? "older events; Esc: the newest" : "");
+
     for (uint32_t i = 0; i < count; i++) {
         const struct top_event *event = events[count - 1 - i];
         struct top_pen pen = top_pane_row(frame, box, (int)i);
@@ -41,6 +43,7 @@ static void draw_message(const struct top_model *model, const struct top_held *h
     const struct raft_gate_message *message = &held->message;
     char content[RAFT_GATE_TEXT];
     bool is_between_nodes = message->type != 0 && message->peer != 0;
+
     if (!is_between_nodes) {
         if (held->node != 0) { /* 0 is a client. */
             top_pen_format(pen, TOP_PLAIN, "n%u: ", held->node);
@@ -48,6 +51,7 @@ static void draw_message(const struct top_model *model, const struct top_held *h
         top_pen_text(pen, TOP_PLAIN, message->text);
         return;
     }
+
     const char *name = top_words_message(message, content, sizeof content);
     int digits = top_pane_name_width(model) - 2; /* without the "n" and the blank */
     top_pen_format(pen, TOP_PLAIN, "n%-*u to n%-*u  ", digits,
@@ -69,6 +73,7 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
             first = node;
         }
     }
+
     if (first != NULL) {
         uint64_t left = first->node.timer > view->now ? first->node.timer - view->now : 0;
         snprintf(text, bytes, "next timer: n%u in %.1f ms", first->id, (double)left / 1000);
@@ -82,6 +87,7 @@ uint32_t top_pane_messages_first(const struct top_model *model, const struct top
     if (model->mode == TOP_MODE_HELD) {
         return top_layout_first(box, count, model->held_place);
     }
+
     /* Without a selection, shows the oldest messages that wait, or the newest that were sent. */
     return top_layout_first(box, count, top_model_can_choose(model) ? 0 : count);
 }
@@ -93,6 +99,7 @@ void top_pane_messages(const struct top_model *model, struct top_frame *frame,
     bool has_focus = model->mode == TOP_MODE_HELD;
     char title[96] = "Newest messages";
     char timer[64] = "";
+
     if (top_model_is_frozen(model) || model->simulated) {
         uint64_t count = details->held_count + details->held_more;
         uint64_t others = details->held_others;
@@ -104,11 +111,13 @@ void top_pane_messages(const struct top_model *model, struct top_frame *frame,
         raft_text_append(title, sizeof title, " wait%s", count == 1 && others == 0 ? "s" : "");
         write_timer(&model->view, timer, sizeof timer);
     }
+
     top_pane_border(frame, box, title, has_focus);
     top_pane_note(frame, box, true, timer);
     if (top_model_can_choose(model) && model->mode != TOP_MODE_MORE) {
         top_pane_note(frame, box, false, has_focus ? "Esc: back" : "Tab: choose");
     }
+
     uint32_t place = top_pane_messages_first(model, box);
     for (int row = 0; row < box->rows - TOP_BORDER_ROWS && place < details->held_count; row++) {
         struct top_pen pen = top_pane_row(frame, box, row);

@@ -41,6 +41,7 @@ uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_b
     if (box->rows == 0 || fits < 1) {
         return 0;
     }
+
     uint32_t entries = (uint32_t)MIN(fits, TOP_LOG_ENTRIES);
     bool runs = !model->simulated && !top_model_is_frozen(model);
     return runs && top_log_end(&model->view) > entries ? 0 : entries;
@@ -51,16 +52,21 @@ static struct scale choose_scale(const struct raft_view *view, const struct top_
 {
     int room = box->width - 2 * TOP_PANE_MARGIN - LABEL_WIDTH - measure_entry(view) - LAG_WIDTH;
     struct scale scale = {.high = top_log_end(view), .columns = MAX(room, BAR_MIN)};
+
     raft_index lag = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_field_knows(view, &view->nodes[i], RAFT_KNOWN_LOG)) {
             lag = MAX(lag, scale.high - view->nodes[i].node.last);
         }
     }
+
+    /* Double the range until the lag takes at most four fifths of it. If the log is too short for
+     * that, show all of it. */
     raft_index span = (raft_index)scale.columns;
     while (span - span / 5 < lag && span <= scale.high / 2) {
         span *= 2;
     }
+
     scale.low = span - span / 5 < lag ? 0 : scale.high - MIN(span, scale.high);
     return scale;
 }
@@ -83,11 +89,13 @@ static void draw_bar(const struct raft_view *view, const struct raft_view_node *
     raft_index commit = raft_view_knows(node, RAFT_KNOWN_COMMIT) ? record->commit : 0;
     int committed = count_columns(scale, MIN(commit, record->last));
     int all = count_columns(scale, record->last);
+
     char text[24];
     snprintf(text, sizeof text, "t%" PRIu64, record->last_term);
     top_pen_field(pen, style, record->last_term != 0 ? text : "-", measure_entry(view));
     top_pen_repeat(pen, style, pen->frame->utf8 ? U'■' : '#', committed);
     top_pen_repeat(pen, style, pen->frame->utf8 ? U'□' : 'o', all - committed);
+
     if (all < scale->columns) {
         top_pen_format(pen, TOP_DIM, " -%" PRIu64, scale->high - record->last);
     }
@@ -105,6 +113,7 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
         raft_term term = log->terms[i];
         bool is_committed = raft_view_knows(node, RAFT_KNOWN_COMMIT) && index <= node->node.commit;
         bool differs = top_why_differs(model, index, term);
+
         char text[24];
         snprintf(text, sizeof text, "t%" PRIu64, term);
         if (term != 0) { /* 0 = not known */
@@ -112,9 +121,11 @@ static bool draw_entries(const struct top_model *model, const struct raft_view_n
         } else {
             top_pen_field(pen, TOP_DIM, "-", width);
         }
+
         top_pen_rune(pen, differs ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN, differs ? '*' : ' ');
         has_different |= differs;
     }
+
     return has_different;
 }
 
@@ -126,8 +137,10 @@ static void draw_indexes(const struct top_model *model, uint32_t entries, struct
     int width = measure_entry(&model->view);
     int digits = snprintf(NULL, 0, "%" PRIu64, last);
     int left = pen->x + LABEL_WIDTH;
+
     pen->x--; /* for the blank before the label */
     top_pen_text(pen, TOP_DIM, last > 0 ? " index " : "");
+
     for (uint32_t i = 0; i < entries && i <= last - first && last > 0; i++) {
         int x = left + (int)i * width;
         bool has_room = x >= pen->x && x + digits + 2 <= pen->end; /* 2: an arrow and a blank */
@@ -149,16 +162,19 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     bool has_different = false;
     int row = 0;
     bool is_inferred = false;
+
     /* A user's program does not report its invariants. Its log is inferred from its messages. */
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         is_inferred |= (model->view.nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
     }
     top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
+
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
         int left = pen.x + LABEL_WIDTH;
         top_pane_name(model, node->id, &pen);
         pen.x = left;
+
         if (!raft_field_knows(&model->view, node, RAFT_KNOWN_LOG)) {
             top_pen_text(&pen, TOP_DIM, "-");
         } else if (node->node.last == 0) {
@@ -171,10 +187,12 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
             has_different |= draw_entries(model, node, &pen);
         }
     }
+
     /* Each note is written only if it still fits into the upper border. */
     top_pane_note(frame, box, false, has_different ? "* = differs from the leader" : "");
     top_pane_note(frame, box, false, "t = term, filled = committed");
     top_pane_note(frame, box, false, "t = term"); /* for a narrow pane */
+
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
     if (entries > 0) {
         draw_indexes(model, entries, &pen);

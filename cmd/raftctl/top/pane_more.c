@@ -34,11 +34,14 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     enum { TITLE_WIDTH = 6, ID_WIDTH = 3 }; /* "Links to " is as wide as "from n" and an id. */
     const struct raft_view *view = &model->view;
     int width = top_pane_name_width(model);
+
     top_pane_border(frame, box, "Links", false);
     top_pane_note(frame, box, true, view->faults.used != 0 ? "X = cut, ~ = slow or lossy" : "");
+
     struct top_pen titles = top_pane_row(frame, box, -1); /* in the upper border */
     titles.x += TITLE_WIDTH;
     top_pen_text(&titles, TOP_DIM, "to ");
+
     for (uint32_t from = 0; from < view->nodes_count; from++) {
         struct top_pen pen = top_pane_row(frame, box, (int)from);
         top_pen_format(&titles, TOP_DIM, "n%-*u", width - 1, view->nodes[from].id);
@@ -56,6 +59,7 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
 {
     char voters[3][RAFT_SIDES_TEXT] = {"", "", ""}; /* yes, no, for another */
     char text[sizeof voters + 64];
+
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         enum raft_answer answer = raft_elections_vote(candidacy, node);
@@ -67,11 +71,13 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
                              " n%u", node->id);
         }
     }
+
     const char *ended = candidacy->has_requested_votes ? "lost" : "asked";
     const char *unelected = candidacy->end == 0 ? "asks" : ended;
     snprintf(text, sizeof text, "n%u %s.", candidacy->id,
              candidacy->is_elected ? "won" : unelected);
     top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
+
     /* The labels for pre-votes, then for votes. */
     static const char *const labels[2][3] = {{"Would vote:", "Would not:", ""},
                                              {"Yes:", "No:", "For another:"}};
@@ -79,6 +85,7 @@ static void draw_candidacy(const struct top_model *model, const struct raft_cand
         snprintf(text, sizeof text, "%s%s.", labels[candidacy->has_requested_votes][i], voters[i]);
         top_flow_text(flow, TOP_PLAIN, voters[i][0] != '\0' ? text : "");
     }
+
     top_flow_break(flow);
 }
 
@@ -95,8 +102,10 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
         snprintf(title, sizeof title, "%s term %" PRIu64,
                  has_term_begun ? "Votes in" : "Pre-votes for", list[i]->term);
     }
+
     top_pane_border(frame, box, title, false);
     top_pane_note(frame, box, true, count > 0 && !has_term_begun ? "pre-votes are not votes" : "");
+
     struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
     for (uint32_t i = 0; i < count; i++) {
         if (list[i]->has_requested_votes == has_term_begun) {
@@ -117,8 +126,10 @@ void top_pane_checks(const struct top_model *model, struct top_frame *frame,
         [RAFT_LIVE_UNKNOWN] = {"unknown", TOP_YELLOW},
         [RAFT_LIVE_BROKEN] = {"FAILED", TOP_RED | TOP_BOLD},
     };
+
     top_pane_border(frame, box, "Checks", false);
     top_pane_note(frame, box, false, "raftctl check tells more");
+
     for (int i = 0; i < RAFT_LIVE_COUNT; i++) {
         const struct raft_live_result *result = &model->checks[i];
         struct top_pen pen = top_pane_row(frame, box, i);

@@ -95,6 +95,7 @@ static void draw_marks(const struct top_model *model, const struct raft_view_nod
     } else if (is_selected) {
         marker = '>';
     }
+
     top_pen_rune(pen, TOP_CYAN | TOP_BOLD, marker);
     top_pen_rune(pen, TOP_CYAN | TOP_BOLD, top_model_is_tagged(model, node) ? '*' : ' ');
     top_pane_name(model, node->id, pen);
@@ -117,15 +118,18 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
         if (box->width < column->pane_width_min) {
             continue;
         }
+
         if (column->format != NULL) {
             raft_fields_format(column->format, &model->view, node, text);
         } else {
             column->write(&model->view, node, text);
         }
+
         uint64_t number = 0;
         if (raft_text_number(text, &number)) {
             top_words_number(number, width, text, sizeof text);
         }
+
         /* A negative width aligns the text to the right. */
         top_pen_field(pen, raft_view_is_up(node) ? TOP_PLAIN : TOP_DIM, text, -(width + GAP));
     }
@@ -140,6 +144,7 @@ static int measure_substates(const struct top_model *model, const struct top_box
         int length = (int)strlen(top_words_substate(model, &model->view.nodes[i]));
         width = MAX(width, length);
     }
+
     return box->width >= TOP_NODES_WIDTH ? GAP + width : 0;
 }
 
@@ -151,6 +156,7 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
     int width = measure_substates(model, box);
     uint8_t style = top_words_note(model, node, note, sizeof note);
     bool is_replaced = width > 0 && note[0] != '\0' && box->width < NOTES_PANE_WIDTH_MIN;
+
     if (width > 0) {
         pen->x += GAP;
         uint8_t note_style = TOP_DIM;
@@ -162,6 +168,7 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
         top_pen_field(pen, note_style, is_replaced ? note : top_words_substate(model, node),
                       width - GAP);
     }
+
     draw_values(model, node, box, pen);
     if (!is_replaced) {
         draw_note(model, node, pen);
@@ -192,7 +199,9 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     int id_width = MARKS_WIDTH + top_pane_name_width(model);
     int names_x = box->x + TOP_PANE_MARGIN + (id_width > TITLE_WIDTH ? id_width : TITLE_WIDTH);
     int role_x = names_x + names_width;
+
     top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD);
+
     struct top_pen pen = top_pane_row(frame, box, -1); /* the upper border */
     pen.x = role_x - 1;                                /* Each title begins with a blank. */
     top_pen_text(&pen, TOP_DIM, " state ");
@@ -206,7 +215,9 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
             top_pen_format(&pen, TOP_DIM, " %s ", columns[i].title);
         }
     }
+
     top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: details" : "");
+
     int row = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         pen = top_pane_row(frame, box, row);
@@ -217,16 +228,19 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                       ROLE_WIDTH);
         draw_details(model, node, box, &pen);
     }
+
     if ((uint32_t)row < model->view.nodes_count) {
         char note[48];
         snprintf(note, sizeof note, "%d of %u, j/k scroll", row, model->view.nodes_count);
         top_pane_note(frame, box, true, note);
         return;
     }
+
     if (model->view.clients.slots != 0 && row < box->rows - TOP_BORDER_ROWS) {
         pen = top_pane_row(frame, box, row++);
         draw_clients(model, &pen);
     }
+
     pen = top_pane_row(frame, box, row);
     draw_rate(model, &pen);
 }
@@ -241,6 +255,7 @@ void top_pane_node_lines(const struct top_model *model, struct top_frame *frame,
         pen.marks = true;
         draw_marks(model, node, &pen);
         top_pen_text(&pen, top_roles[raft_timeline_state(node)].style, top_words_role(node));
+
         raft_fields_format(", term {term}", &model->view, node, text);
         top_pen_text(&pen, TOP_PLAIN, pen.x + (int)strlen(text) <= pen.end ? text : "");
         draw_note(model, node, &pen);

@@ -25,6 +25,7 @@ uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box 
     if (model->simulated) { /* It runs in steps. */
         return (uint64_t)SIMULATED_COLUMN_MS * NS_PER_MS;
     }
+
     uint64_t longest = (uint64_t)TOP_RATES_MS * NS_PER_MS;
     uint64_t length = longest / ZOOM_MAX;
     uint64_t age = model->timeline.end - model->timeline.begin;
@@ -42,12 +43,15 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
     if (node == NULL || age > column) {
         return RAFT_TIMELINE_UNKNOWN;
     }
+
     uint64_t from = age == 0 ? model->timeline.end : (column - age) * length;
     uint64_t to = from + length;
+
     /* The time before a node's first start is not shown as "down". */
     if (node->count > 1 && node->spans[0].state == RAFT_TIMELINE_DOWN && !node->has_forgotten) {
         from = MAX(from, node->spans[1].begin);
     }
+
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
 }
 
@@ -59,6 +63,7 @@ static bool draw_stretch(enum raft_timeline_state state, int columns, struct top
     bool has_name = after > 0 && state != RAFT_TIMELINE_UNKNOWN; /* with its line on both sides */
     uint8_t style = state == RAFT_TIMELINE_FOLLOWER ? TOP_DIM : role->style;
     uint32_t rune = pen->frame->utf8 ? role->rune : (uint32_t)role->ascii;
+
     top_pen_rune(pen, style, rune);
     top_pen_text(pen, style, has_name ? role->name : "");
     top_pen_repeat(pen, style, rune, has_name ? after : columns - 1);
@@ -83,10 +88,12 @@ static void draw_node_row(const struct top_model *model, raft_id id, uint64_t le
                    state) {
             columns++;
         }
+
         shown->drawn |= 1U << state;
         if (draw_stretch(state, columns, pen)) {
             shown->named |= 1U << state;
         }
+
         columns_left -= columns;
     }
 }
@@ -104,6 +111,7 @@ uint32_t top_pane_roles_legend(uint32_t states, struct top_pen *pen)
             top_pen_format(pen, TOP_DIM, " %s ", name);
         }
     }
+
     return left_out;
 }
 
@@ -114,8 +122,10 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     uint64_t length = top_pane_column_ns(model, box);
     top_words_duration((uint64_t)count_columns(model, box) * length / NS_PER_MS,
                        title + strlen(title), sizeof title - strlen(title));
+
     top_pane_border(frame, box, title, false);
     top_pane_note(frame, box, false, "now");
+
     struct shown shown = {0, 0};
     int row = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
@@ -123,6 +133,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         top_pane_name(model, node->id, &pen);
         draw_node_row(model, node->id, length, &pen, &shown);
     }
+
     struct top_pen pen = top_pane_row(frame, box, row); /* the lower border, for the legend */
     pen.x--; /* Its outer blanks may be in the margins. */
     pen.end++;

@@ -19,11 +19,13 @@ void top_input_paste(struct top_model *model, const struct top_paste *paste)
     char *notice = model->notice;
     size_t bytes = sizeof model->notice;
     const char *enter_hint = model->mode == TOP_MODE_PROMPT ? "; Enter runs it" : "";
+
     if (!top_input_has_line(model)) {
         snprintf(notice, bytes, "pasted text was ignored%s",
                  model->readonly ? "" : ": press : first to paste a command");
         return;
     }
+
     size_t room = sizeof model->edit.text - 1 - model->edit.length;
     bool is_cut = insert(model, paste) < paste->length || paste->is_cut;
     if (paste->lines == 0) {
@@ -47,6 +49,7 @@ static size_t insert(struct top_model *model, const struct top_paste *paste)
         size_t length = raft_text_decode(text + at, paste->length - at, &code);
         size_t before = model->edit.length;
         struct top_request request;
+
         if (length == 0 || code < ' ' || (code >= 0x7f && code < 0xa0)) {
             if (length <= 0) {
                 length = 1; /* Skips malformed bytes and control characters. */
@@ -56,7 +59,9 @@ static size_t insert(struct top_model *model, const struct top_paste *paste)
             top_input(model, code, &request);
             inserted += model->edit.length - before;
         }
+
         at += length;
     }
+
     return inserted;
 }

@@ -43,6 +43,7 @@ static void read_details(const struct top_source *source, struct top_model *mode
     struct top_outcome outcome;
     uint64_t end = raft_clock_ms() + DETAILS_MS;
     size_t count = 0;
+
     read_source(source, model, width, height); /* The details that are needed depend on this. */
     do {
         read_source(source, model, width, height);
@@ -57,11 +58,13 @@ int top_plain_run(const struct top_source *source, struct top_model *model, stru
 {
     int width = read_env_number("COLUMNS", DEFAULT_WIDTH);
     int height = read_env_number("LINES", DEFAULT_HEIGHT);
+
     for (uint32_t i = 0; i < frames; i++) {
         struct pollfd reader = output_reader();
         if (i > 0 && poll(&reader, 1, raft_clock_left_ms(raft_clock_ms() + interval_ms)) > 0) {
             return EXIT_DONE; /* The output was closed during the pause. */
         }
+
         read_details(source, model, width, height);
         top_view_draw(model, frame, width, height);
         top_frame_print(frame, stdout);
@@ -69,5 +72,6 @@ int top_plain_run(const struct top_source *source, struct top_model *model, stru
             return EXIT_FALSE;
         }
     }
+
     return model->gone ? EXIT_NOT_RUNNING : EXIT_DONE;
 }

@@ -34,6 +34,7 @@ uint32_t top_pointer_press(struct top_model *model, const struct top_layout *lay
             click(model, (enum top_pane)i, box, row);
         }
     }
+
     if (mouse->button == WHEEL_UP) {
         return TOP_KEY_UP;
     }

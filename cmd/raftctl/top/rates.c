@@ -18,12 +18,15 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
         rates->commit = commit;
         return;
     }
+
     uint64_t new_columns = column > rates->column ? column - rates->column : 0;
     for (uint64_t i = 0; i < new_columns && i < TOP_RATES_COLUMNS; i++) {
         rates->counts[(column - i) % TOP_RATES_COLUMNS] = 0;
     }
     rates->column += new_columns;
+
     uint64_t rise = rates->commit != 0 && commit > rates->commit ? commit - rates->commit : 0;
+
     /* After a long gap, the rise is spread evenly over the columns of the gap. Each gets the
      * difference of two rounded sums, so that rounding loses no entry. */
     uint64_t parts = new_columns > GAP_COLUMNS ? new_columns : 1;
@@ -31,6 +34,7 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
         rates->counts[(rates->column - i) % TOP_RATES_COLUMNS] +=
             rise * (parts - i) / parts - rise * (parts - i - 1) / parts;
     }
+
     rates->commit = commit;
 }
 

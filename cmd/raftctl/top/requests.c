@@ -37,7 +37,9 @@ static void expand(const struct top_model *model, const char *command, bool igno
     if (has_tags && ignores_tags) {
         snprintf(targets, sizeof targets, "n%u", model->selected);
     }
+
     name_message(model, message, sizeof message);
+
     text[0] = '\0';
     for (; *command != '\0'; command++) {
         if (command[0] == '%' && (command[1] == 'n' || command[1] == 'm')) {
@@ -72,6 +74,7 @@ static uint64_t find_target_slots(const struct top_model *model)
         tagged |= (uint64_t)top_model_is_tagged(model, node) << node->slot;
         selected |= (uint64_t)(node->id == model->selected) << node->slot;
     }
+
     return tagged != 0 ? tagged : selected;
 }
 
@@ -85,6 +88,7 @@ static bool is_true_of_all(const struct top_model *model,
         const struct raft_view_node *node = &model->view.nodes[i];
         is_true &= (slots >> node->slot & 1) == 0 || holds(model, node);
     }
+
     return is_true;
 }
 
@@ -114,6 +118,7 @@ static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *f
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         present |= UINT64_C(1) << view->nodes[i].slot;
     }
+
     bool has_other_link = false;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         uint64_t bit = UINT64_C(1) << slot;
@@ -123,6 +128,7 @@ static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *f
             return true;
         }
     }
+
     return !has_other_link;
 }
 
@@ -136,11 +142,13 @@ static bool request_rejoin(const struct top_model *model, struct top_request *re
     char command[TOP_COMMAND_BYTES] = "heal";
     bool has_own = false;
     bool has_other = false;
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if (fault->id == 0 || (raft_fault_slots(fault) & slots) == 0) {
             continue;
         }
+
         bool is_cut =
             (faults->shaping >> i & 1) == 0 && !raft_fault_is_of_clients(fault, faults->ids);
         if (is_cut && is_aimed_at(&model->view, fault, slots)) {
@@ -150,6 +158,7 @@ static bool request_rejoin(const struct top_model *model, struct top_request *re
             has_other = true;
         }
     }
+
     if (has_own) {
         top_request_command(model, has_other ? command : "heal %n", request);
     }
@@ -160,6 +169,7 @@ const char *top_request_reversal(const struct top_model *model, const struct top
 {
     struct top_request unused;
     bool has_tags = top_model_targets(model, unused.text, sizeof unused.text);
+
     if (key->act == TOP_ACT_PAUSE && is_true_of_all(model, is_paused)) {
         return "resume";
     }
@@ -171,6 +181,7 @@ const char *top_request_reversal(const struct top_model *model, const struct top
         (model->view.frozen || (has_tags && is_true_of_all(model, is_frozen)))) {
         return "thaw";
     }
+
     return NULL;
 }
 
@@ -183,6 +194,7 @@ static void request_time(struct top_model *model, const struct top_key *key,
     bool has_tags = top_model_targets(model, targets, sizeof targets);
     bool thaws = top_request_reversal(model, key) != NULL;
     has_tags &= !(thaws && model->view.frozen); /* A frozen cluster thaws only as a whole. */
+
     /* With --message a step does not stop at the inputs of clients. */
     bool is_to_message = key->act == TOP_ACT_STEP && !model->simulated;
     snprintf(command, sizeof command, "%s%s%s", thaws ? "thaw" : key->command,
@@ -210,6 +222,7 @@ static void request_kill_leader(struct top_model *model, const struct top_key *k
         top_model_drop_used_tags(model);
         model->selected = model->view.leader;
     }
+
     top_request_command(model, key->command, request);
 }
 
@@ -222,6 +235,7 @@ static void request_start(struct top_model *model, const struct top_key *key,
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         is_any_down |= raft_view_is_down(&model->view.nodes[i]);
     }
+
     bool means_others = is_any_down && !has_tags && !raft_view_is_down(top_model_selected(model));
     top_request_command(model, means_others ? "start down" : key->command, request);
 }
@@ -244,6 +258,7 @@ static void request_transfer(struct top_model *model, struct top_request *reques
         top_request_refuse(model, "transfer", why);
         return;
     }
+
     snprintf(request->text, sizeof request->text, "transfer n%u", model->selected); /* no tags */
     request->want = TOP_WANT_RUN;
 }
@@ -255,6 +270,7 @@ static void request_write(struct top_model *model, struct top_request *request)
     const char *app = model->view.cluster.app;
     model->writes++;
     unsigned long long commit = model->view.commit;
+
     if (strcmp(app, "bank") == 0) {
         snprintf(request->text, sizeof request->text, "bank credit %u", model->writes);
     } else if (strcmp(app, "queue") == 0) {
@@ -265,9 +281,11 @@ static void request_write(struct top_model *model, struct top_request *request)
     } else { /* It stores only numbers. load and bench use lower keys, chaos higher ones. */
         snprintf(request->text, sizeof request->text, "put 9%05u %llu", model->writes, commit);
     }
+
     if (top_model_is_frozen(model) && !model->simulated) {
         raft_text_append(request->text, sizeof request->text, " --timeout 1h");
     }
+
     request->is_beside = true;
     request->want = TOP_WANT_RUN;
 }

@@ -116,6 +116,7 @@ static void arm_restore(void)
     add_to_restore(find_capability("sgr0"));  /* plain text */
     add_to_restore(find_capability("cnorm")); /* visible cursor */
     add_to_restore(find_capability("rmcup")); /* the screen from before the start */
+
     restore.active = 1;
     struct sigaction action = {.sa_sigaction = restore_and_die, .sa_flags = SA_SIGINFO};
     sigemptyset(&action.sa_mask);
@@ -130,9 +131,11 @@ static void set_modes(struct top_screen *screen)
     noecho();
     nonl();
     typeahead(-1); /* Waiting input does not interrupt an update. */
+
     if (screen->colour) {
         start_color();
         use_default_colors();
+
         /* Indexed by the colours of frame.h, then GREY_PAIR. -1 is the terminal's default. */
         static const short basic_colours[] = {-1,         COLOR_RED,     COLOR_GREEN, COLOR_YELLOW,
                                               COLOR_BLUE, COLOR_MAGENTA, COLOR_CYAN,  -1};
@@ -163,15 +166,18 @@ static bool open_terminal(struct top_screen *screen, char *message, size_t messa
 {
     const char *type = getenv("TERM");
     const char *advice = "try TERM=xterm; raftctl top | cat prints one plain frame";
+
     if (!type || type[0] == '\0') {
         snprintf(message, message_bytes, "TERM is not set; %s", advice);
         return false;
     }
+
     screen->terminal = newterm(NULL, stdout, screen->input);
     if (!screen->terminal) {
         snprintf(message, message_bytes, "unknown terminal type '%.64s'; %s", type, advice);
         return false;
     }
+
     if (!find_capability("cup")) {
         endwin();
         delscreen(screen->terminal);
@@ -179,6 +185,7 @@ static bool open_terminal(struct top_screen *screen, char *message, size_t messa
                  advice);
         return false;
     }
+
     return true;
 }
 
@@ -190,6 +197,7 @@ struct top_screen *top_screen_open(bool no_colour, char *message, size_t message
     if (!is_open) {
         snprintf(message, message_bytes, "cannot read keys: %s", strerror(errno));
     }
+
     if (!is_open || !open_terminal(screen, message, message_bytes)) {
         if (screen->input && screen->input != stdin) {
             fclose(screen->input);
@@ -197,12 +205,14 @@ struct top_screen *top_screen_open(bool no_colour, char *message, size_t message
         free(screen);
         return NULL;
     }
+
     arm_restore();
     screen->colour = !no_colour && has_colors();
     screen->redraws_all = true;
     set_modes(screen);
     screen->sync = find_capability("Sync");
     screen->focus = tigetflag("XT") > 0;
+
     set_reports(screen, true);
     return screen;
 }
@@ -213,11 +223,13 @@ void top_screen_close(struct top_screen **screen)
     if (!closed) {
         return;
     }
+
     *screen = NULL;
     set_reports(closed, false);
     curs_set(1);
     endwin();
     fflush(stdout);
+
     disarm_restore();
     delscreen(closed->terminal);
     if (closed->input != stdin) {
@@ -255,14 +267,17 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
     if (cell->rune == 0) { /* The cell before it has a wide character. */
         return;
     }
+
     wchar_t text[TOP_CELL_ACCENTS + 2] = {(wchar_t)cell->rune};
     for (size_t i = 0; i < TOP_CELL_ACCENTS; i++) {
         text[1 + i] = (wchar_t)cell->accents[i];
     }
+
     short pair = screen->colour ? (short)(cell->style & TOP_COLOUR_MASK) : 0;
     if (pair == 0 && screen->has_grey && (cell->style & TOP_DIM)) {
         pair = GREY_PAIR;
     }
+
     cchar_t wide;
     setcchar(&wide, text, choose_attributes(screen, cell->style), pair, NULL);
     mvadd_wch(y, x, &wide);
@@ -281,22 +296,26 @@ void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
     int width = 0;
     int height = 0;
     top_screen_size(&width, &height);
+
     if (width != COLS || height != LINES) {
         resizeterm(height, width);
         screen->redraws_all = true;
     }
+
     erase(); /* ncurses sends only the cells that differ from what the terminal shows. */
     for (int y = 0; y < frame->height; y++) {
         for (int x = 0; x < frame->width; x++) {
             put_cell(screen, x, y, top_frame_at(frame, x, y));
         }
     }
+
     bool cursor = frame->cursor_x >= 0;
     curs_set(cursor ? 1 : 0);
     move(cursor ? frame->cursor_y : 0, cursor ? frame->cursor_x : 0);
     if (screen->redraws_all) {
         clearok(curscr, TRUE);
     }
+
     put_sync(screen, 1);
     refresh();
     put_sync(screen, 0);
@@ -308,6 +327,7 @@ bool top_screen_read(struct top_screen *screen, uint8_t *bytes, size_t room, siz
 {
     struct pollfd more = {.fd = fileno(screen->input), .events = POLLIN};
     *count = 0;
+
     do {
         ssize_t got = read(more.fd, bytes + *count, room - *count);
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) {
@@ -316,6 +336,7 @@ bool top_screen_read(struct top_screen *screen, uint8_t *bytes, size_t room, siz
         if (got <= 0) {
             return *count > 0; /* The next call reports the end. */
         }
+
         *count += (size_t)got;
     } while (*count < TOGETHER_BYTES && *count < room && poll(&more, 1, TOGETHER_MS) > 0);
     return true;
@@ -334,14 +355,17 @@ static bool stop_group(void)
     sigemptyset(&stop);
     sigaddset(&stop, SIGTSTP);
     sigemptyset(&action.sa_mask);
+
     if (sigaction(SIGTSTP, NULL, &former) != 0 || former.sa_handler == SIG_IGN) {
         return false;
     }
+
     (void)sigaction(SIGTSTP, &action, NULL); /* Valid: cannot fail. */
     sigprocmask(SIG_UNBLOCK, &stop, &mask);
     kill(0, SIGTSTP);
     sigprocmask(SIG_SETMASK, &mask, NULL);
     (void)sigaction(SIGTSTP, &former, NULL); /* It was valid before. */
+
     /* The caller blocks SIGCONT: it is pending if the group was stopped and continued. */
     return sigpending(&waiting) == 0 && sigismember(&waiting, SIGCONT) == 1;
 }
@@ -351,7 +375,9 @@ bool top_screen_suspend(struct top_screen *screen)
     set_reports(screen, false);
     endwin();
     fflush(stdout);
+
     bool stopped = stop_group();
+
     set_reports(screen, true);
     screen->redraws_all = true;
     refresh();

@@ -45,11 +45,13 @@ static size_t match_node(const char *step, const char *at, raft_id id)
     if (at == step || !begins_with(at, name)) {
         return 0;
     }
+
     snprintf(verb, sizeof verb, "%.*s", (int)strcspn(step, " "), step);
     const struct command *command = command_find(verb);
     bool is_data =
         command != NULL && command->app != NULL &&
         !(at - step > 5 && (begins_with(at - 5, "--at ") || begins_with(at - 6, "--via ")));
+
     bool has_links = command == &command_link || begins_with(step, "partition cut ");
     const char *borders = has_links ? " ,;:>=!-" : " ,;:>=!";
     bool is_word = strchr(borders, at[-1]) != NULL && strchr(borders, at[bytes]) != NULL;
@@ -88,6 +90,7 @@ static const struct fault_verb *find_fault(const char *line, raft_id id)
         if (ends_step(at) || (at == step && *at == ' ')) {
             step = at + 1;
         }
+
         bool is_named = at > step && (match_node(step, at, id) > 0 || strcmp(at, " leader") == 0);
         for (size_t i = 0; is_named && i < sizeof fault_verbs / sizeof fault_verbs[0]; i++) {
             if (begins_with(step, fault_verbs[i].words)) {
@@ -103,16 +106,19 @@ static void begin_line(struct top_session *session, const char *line, const stru
 {
     const struct fault_verb *fault = view->leader != 0 ? find_fault(line, view->leader) : NULL;
     bool was_elected = session->count > 0 && view->term > session->term && view->leader != 0;
+
     if (was_elected || fault != NULL) {
         raft_text_append(session->text, sizeof session->text, "wait %s\n",
                          was_elected && session->awaits_successor ? "new-leader" : "leader");
         session->awaits_successor = fault != NULL && fault->ends_leader;
     }
+
     if (fault != NULL && session->leaders_count < TOP_SESSION_LEADERS) {
         session->leaders[session->leaders_count++] = view->leader;
         raft_text_append(session->text, sizeof session->text,
                          "let leader%u = status leader -o id\n", session->leaders_count);
     }
+
     session->term = view->term;
 }
 
@@ -126,14 +132,17 @@ static void add_steps(struct top_session *session, const char *line, size_t coun
         while (*at != '\0' && (*at == ' ' || *at == '\t' || ends_step(at))) {
             at++;
         }
+
         raft_text_append(session->text, sizeof session->text, "%s",
                          has_failed && i == count ? "! " : "");
+
         for (const char *step = at; *at != '\0' && (quote != 0 || !ends_step(at)); at++) {
             size_t name_bytes = quote != '\'' ? add_variable(session, step, at) : 0;
             if (name_bytes > 0) {
                 at += name_bytes - 1;
                 continue;
             }
+
             if (quote == 0 && (*at == '\'' || *at == '"')) {
                 quote = *at;
             } else if (*at == quote) {
@@ -142,6 +151,7 @@ static void add_steps(struct top_session *session, const char *line, size_t coun
             raft_text_append(session->text, sizeof session->text, "%s%c",
                              needs_escape(*at, quote) ? "\\" : "", *at);
         }
+
         raft_text_append(session->text, sizeof session->text, "\n");
     }
 }
@@ -157,6 +167,7 @@ static const char *replace_fault_id(const struct top_outcome *outcome,
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         is_newest &= model->view.faults.list[i].id <= model->healed_id;
     }
+
     return is_newest ? "heal --newest" : outcome->command;
 }
 
@@ -171,10 +182,12 @@ static bool add_if_topic_creation(struct top_session *session, const char *line)
     if (strncmp(line, verb, sizeof verb - 1) != 0) {
         return false;
     }
+
     size_t digits = strspn(number, "0123456789");
     if (digits == 0 || number[digits] != '-' || !raft_text_number(number + digits + 1, &commit)) {
         return false;
     }
+
     raft_text_append(session->text, sizeof session->text, "%s%.*s-$run\n", verb, (int)digits,
                      number);
     return true;
@@ -188,6 +201,7 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
         memset(session, 0, sizeof *session);
         session->cluster = model->view.cluster.cluster;
     }
+
     if (strlen(session->text) + ROOM_MIN > sizeof session->text) {
         session->is_full = true;
     } else if (outcome->is_beside && !outcome->is_unfrozen) { /* It would block the steps. */
@@ -203,11 +217,13 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
         if (is_interrupted && count > 0) {
             count--;
         }
+
         if (outcome->exit_code != EXIT_DONE) {
             add_steps(session, line, count, !is_interrupted);
         } else if (!add_if_topic_creation(session, line)) {
             add_steps(session, replace_fault_id(outcome, model), count, false);
         }
+
         if (count > 0) {
             session->count++;
         }
@@ -221,6 +237,7 @@ int top_session_save(const struct top_session *session, const char *cluster, con
         snprintf(message, message_bytes, "save: no command has run yet");
         return EXIT_FALSE;
     }
+
     FILE *file = new_file(path);
     bool is_written = file != NULL;
     if (is_written) {
@@ -228,10 +245,12 @@ int top_session_save(const struct top_session *session, const char *cluster, con
         is_written = fputs(session->text, file) >= 0;
         is_written &= fclose(file) == 0;
     }
+
     if (!is_written) {
         snprintf(message, message_bytes, "save: cannot write %s: %s", path, strerror(errno));
         return EXIT_FALSE;
     }
+
     snprintf(message, message_bytes, "%u command%s%s; raftctl run %s plays them again",
              session->count, session->count == 1 ? "" : "s",
              session->is_full ? ", later ones had no room" : "", raft_quote_word(path).text);

@@ -30,6 +30,7 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
     raft_view_read(shm, &model->view);
     model->is_deleted = false;
     model->gone = model->view.health == RAFT_HEALTH_DOWN && !model->view.supervised;
+
     while (raft_archive_cursor(archive).next <= model->view.seq + NEWER_EVENTS &&
            raft_archive_next(archive, &item)) {
         if (item.is_in_gap) {
@@ -92,22 +93,27 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
     const char *output = outcome->output;
     struct top_prompt prompt_before = model->prompt;
     top_model_ran(model, real, outcome->command);
+
     /* A command with a seq has its own event. One that a freeze held gets a line anyway. */
     bool has_event = outcome->result.has_seq && (!outcome->is_beside || outcome->is_unfrozen);
     top_model_result(model, real, outcome->exit_code, has_event,
                      outcome->was_killed ? "ended by Esc" : output,
                      outcome->was_killed ? "" : outcome->result.error);
+
     if (outcome->is_beside && prompt_before.state == TOP_RUN_RUNNING) {
         model->prompt = prompt_before;
     }
+
     if (is_shown_by_caption(model, outcome)) {
         model->prompt.state = TOP_RUN_NONE;
         return;
     }
+
     bool is_normal_screen = model->mode == TOP_MODE_NODES;
     if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
         return; /* The events show it. */
     }
+
     bool is_one_command = strchr(outcome->command, ';') == NULL;
     if (is_normal_screen && outcome->result.can_force && is_one_command) {
         top_model_ask_force(model, outcome->command, outcome->output);
@@ -122,6 +128,7 @@ void top_results_take(struct top_model *model, uint64_t real, const struct top_o
         snprintf(model->waiting, sizeof model->waiting, "%s",
                  outcome->has_ended ? "" : outcome->command);
     }
+
     if (outcome->has_ended) {
         show_end(model, real, outcome);
     } else if (!outcome->is_beside) {

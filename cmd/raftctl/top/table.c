@@ -26,6 +26,7 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
                  paths->name, paths->name);
         return RAFT_NOT_FOUND;
     }
+
     return raft_shm_open(path, false, &table->shm, message, message_bytes);
 }
 
@@ -56,6 +57,7 @@ void top_table_check(struct top_table *table)
     if (top_table_is_current(table)) {
         return;
     }
+
     top_table_close(table);
     char message[256];
     if (top_table_open(table, table->paths, message, sizeof message) != RAFT_OK) {
@@ -70,6 +72,7 @@ static void read_history(const struct raft_shm *shm, struct top_model *model)
     struct top_rates *rates = &model->rates;
     struct raft_shm_commit_sample past[RAFT_SHM_HISTORY];
     uint32_t count = raft_shm_history_read(shm, past);
+
     for (uint32_t i = 0; i < count; i++) {
         uint64_t ms = top_model_rates_ms(model, past[i].column * RAFT_SHM_HISTORY_MS * 1000000);
         /* A new or a stale leader may have written too low an index. */
@@ -89,9 +92,11 @@ bool top_table_read(struct top_table *table, struct top_model *model)
             table->archive = raft_archive_open(&(struct raft_archive_source){
                 .data = table->paths->data, .shm = table->shm, .skips_routine = true});
         }
+
         top_source_read(table->shm, table->archive, model);
         read_history(table->shm, model);
     }
+
     return table->shm != NULL;
 }
 

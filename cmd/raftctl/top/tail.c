@@ -20,6 +20,7 @@ void top_tail_show(const struct raft_paths *paths, raft_id id, struct top_model 
     char *bytes = raft_malloc(LOG_TAIL_BYTES);
     raft_paths_node_log(paths, id, path, sizeof path);
     snprintf(title, sizeof title, "log of n%u, live at its end", id);
+
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ssize_t got = -1;
     if (fd >= 0) {
@@ -27,11 +28,13 @@ void top_tail_show(const struct raft_paths *paths, raft_id id, struct top_model 
         got = pread(fd, bytes, LOG_TAIL_BYTES, end > LOG_TAIL_BYTES ? end - LOG_TAIL_BYTES : 0);
         close(fd);
     }
+
     if (got < 0) {
         got = snprintf(bytes, LOG_TAIL_BYTES, "cannot read %s: %s\n", path, strerror(errno));
     } else if (got == 0) {
         got = snprintf(bytes, LOG_TAIL_BYTES, "(empty: %s)\n", path);
     }
+
     top_model_show(model, title, bytes, (size_t)got);
     model->text.log_of = id;
     model->text.scroll = TOP_TEXT_BYTES; /* draw() in top.c limits it to the last page */

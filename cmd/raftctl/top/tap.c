@@ -32,10 +32,12 @@ static uint32_t read_newest(const struct raft_shm *shm, const struct raft_view *
     struct raft_shm_messages_cursor cursor = {.lost = 0};
     uint32_t count = 0;
     raft_shm_messages_skip(shm, &cursor); /* to the end; the loop goes back from there */
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_shm_message newest[NEWEST_PER_NODE];
         uint64_t *next = &cursor.next[view->nodes[i].slot];
         *next = *next > NEWEST_PER_NODE ? *next - NEWEST_PER_NODE : 1;
+
         uint32_t got =
             raft_shm_messages_read(shm, view->nodes[i].slot, &cursor, newest, NEWEST_PER_NODE);
         for (uint32_t m = 0; m < got; m++) {
@@ -44,6 +46,7 @@ static uint32_t read_newest(const struct raft_shm *shm, const struct raft_view *
             }
         }
     }
+
     qsort(list, count, sizeof *list, compare_times);
     return count;
 }
@@ -65,14 +68,17 @@ void top_tap_read(struct top_tap *tap, const struct raft_paths *paths, struct to
     struct top_details *details = &model->details;
     char path[PATH_MAX];
     char message[256];
+
     raft_paths_table(paths, path, sizeof path);
     details->held_count = 0;
     details->held_more = 0;
+
     if (tap->shm == NULL &&
         raft_shm_open(path, true, &tap->shm, message, sizeof message) != RAFT_OK) {
         tap->shm = NULL; /* The list stays empty. */
         return;
     }
+
     raft_shm_messages_want(tap->shm); /* The nodes record all messages for the next second. */
     uint32_t count = read_newest(tap->shm, &model->view, list);
     uint32_t first = count > TOP_HELD_MAX ? count - TOP_HELD_MAX : 0;

@@ -71,8 +71,10 @@ int raft_top_run(const struct raft_top_options *options)
     if (!setlocale(LC_CTYPE, "")) {
         setlocale(LC_CTYPE, "C.UTF-8"); /* ssh may pass on a locale that this machine lacks. */
     }
+
     top->options = options;
     top->frame.utf8 = !options->ascii && strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+
     int exit_code = open_source(top);
     if (exit_code == EXIT_DONE) {
         top_model_init(&top->model, top->source.name, options->readonly);
@@ -85,6 +87,7 @@ int raft_top_run(const struct raft_top_options *options)
                               options->frames ? options->frames : 1, choose_interval_ms(top));
         }
     }
+
     top_live_close(&top->live);
     top_frame_finish(&top->frame);
     top_model_forget(&top->model);
@@ -99,12 +102,14 @@ static int open_source(struct top *top)
         top->source = *top->options->source;
         return EXIT_DONE;
     }
+
     enum raft_error error =
         top_live_open(top->options->paths, &top->live, &top->source, message, sizeof message);
     if (error != RAFT_OK) {
         fprintf(stderr, "raftctl: top: %s\n", message);
         return error == RAFT_NOT_FOUND || error == RAFT_FOREIGN ? EXIT_NOT_RUNNING : EXIT_FALSE;
     }
+
     return EXIT_DONE;
 }
 
@@ -144,6 +149,7 @@ static int save_session(struct top *top, const char *line, char message[TOP_TITL
         snprintf(message, TOP_TITLE_BYTES, "save which file? :save demo.raft");
         return EXIT_USAGE;
     }
+
     return top_session_save(&top->session, top->model.name, path, message, TOP_TITLE_BYTES);
 }
 
@@ -151,8 +157,10 @@ static void run_line(struct top *top, const char *line, bool is_beside)
 {
     char message[TOP_TITLE_BYTES] = "";
     char width[16];
+
     snprintf(width, sizeof width, "%d", top->frame.width);
     setenv("RAFTCTL_IN_TOP", width, 1); /* for say_frozen() and the tables of the command */
+
     top_source_run *run =
         is_beside && top->source.run_beside ? top->source.run_beside : top->source.run;
     bool saves = top->live && (strncmp(line, "save ", 5) == 0 || strcmp(line, "save") == 0);
@@ -193,6 +201,7 @@ static uint32_t press_mouse(struct top *top)
     if (!top->model.has_mouse) {
         return 0;
     }
+
     top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
     return top_pointer_press(&top->model, &layout, &top->keyboard.mouse);
 }
@@ -219,24 +228,29 @@ static void press_key(struct top *top, uint32_t key)
 {
     struct top_request request;
     top->needs_redraw = true;
+
     if (key == TOP_KEY_FOCUS_IN || key == TOP_KEY_FOCUS_OUT) {
         top->unfocused = key == TOP_KEY_FOCUS_OUT;
         top->update_ms = 0;
         return;
     }
+
     if (key == TOP_KEY_PASTE) {
         top_input_paste(&top->model, &top->keyboard.paste);
         return;
     }
+
     if (key == TOP_KEY_MOUSE) {
         key = press_mouse(top);
     }
     if (key == 0) {
         return;
     }
+
     if ((key == TOP_KEY_PAGE_UP || key == TOP_KEY_PAGE_DOWN) && !top_model_has_page(&top->model)) {
         scroll_events(top, key == TOP_KEY_PAGE_UP ? 1 : -1);
     }
+
     top_input(&top->model, key, &request);
     switch (request.want) {
     case TOP_WANT_NOTHING:
@@ -290,9 +304,11 @@ static void read_keys(struct top *top)
         top->done = true;
         top->exit_code = EXIT_SIGNAL + SIGHUP;
     }
+
     if (raft_clock_ms() > top->input_ms + DIGIT_GAP_MS) {
         top->model.typed_number = 0;
     }
+
     top->input_ms = raft_clock_ms();
     top_keyboard_feed(&top->keyboard, bytes, count);
     while (!top->done && top_keyboard_next(&top->keyboard, top_input_has_line(&top->model), &key)) {
@@ -315,13 +331,16 @@ static void work_source(struct top *top)
     struct top_outcome outcome;
     while (top->source.work(top->source.context, &outcome)) {
         top_results_take(&top->model, read_clock(top), &outcome);
+
         /* Updates at once after a command, so that the key u (undo) sees what it has changed. */
         if (outcome.has_ended) {
             top->update_ms = 0;
         }
+
         if (outcome.has_ended && top->live) { /* The session records the command with its events. */
             top->source.read(top->source.context, &top->needs, &top->model);
         }
+
         top_session_add(&top->session, &outcome, &top->model);
         top->needs_redraw = true;
     }
@@ -354,11 +373,13 @@ static void draw(struct top *top, uint64_t now_ms)
     if (shows_log && text->scroll >= top->frame.scroll_max) { /* It stays while one scrolls. */
         top_tail_show(top->options->paths, text->log_of, &top->model);
     }
+
     top_screen_size(&width, &height);
     top_view_draw(&top->model, &top->frame, width, height);
     if (top->model.text.scroll > top->frame.scroll_max) {
         top->model.text.scroll = top->frame.scroll_max;
     }
+
     top_screen_draw(top->screen, &top->frame);
     top->drawn_ms = now_ms;
     top->needs_redraw = false;
@@ -372,16 +393,20 @@ static void refresh_screen(struct top *top)
     uint64_t now_ms = raft_clock_ms();
     bool is_due =
         now_ms >= top->drawn_ms + DRAW_GAP_MS && top->source.has_changed(top->source.context);
+
     if (now_ms >= top->update_ms) {
         is_due = true;
         top->update_ms = now_ms + choose_interval_ms(top);
     }
+
     if (is_due) {
         top->source.read(top->source.context, &top->needs, &top->model);
     }
+
     if ((is_due || top->needs_redraw) && update_needs(top)) { /* Reads the new data too. */
         top->source.read(top->source.context, &top->needs, &top->model);
     }
+
     if (is_due || top->needs_redraw) {
         draw(top, now_ms);
     }
@@ -408,11 +433,13 @@ static void wait_for_input(struct top *top)
     if (top->source.fds) {
         count += top->source.fds(top->source.context, fds + SOURCE);
     }
+
     uint32_t key = 0;
     if (poll(fds, count, choose_timeout(top)) < 0) {
         ASSERT(errno == EINTR);
         return;
     }
+
     if (fds[SIGNALS].revents) {
         handle_signals(top);
     }
@@ -431,6 +458,7 @@ static void print_end(const struct top *top)
     if (top->model.simulated) {
         return; /* A simulated cluster ends with the dashboard. */
     }
+
     if (top->model.is_deleted) {
         printf("cluster %s was deleted\n", name);
     } else if (top->model.gone && !raft_view_can(&top->model.view, RAFT_CAN_CONTROL)) {
@@ -461,10 +489,12 @@ static int run_screen(struct top *top)
     bool no_colour = top->options->no_colour || print_refuses_colour();
     char message[256] = "out of descriptors";
     sigset_t former;
+
     top->signals = raft_process_catch(signals, &former);
     if (top->signals >= 0) {
         top->screen = top_screen_open(no_colour, message, sizeof message);
     }
+
     if (top->screen) {
         run_loop(top);
         top_screen_close(&top->screen);
@@ -475,6 +505,7 @@ static int run_screen(struct top *top)
         fprintf(stderr, "raftctl: top: %s\n", message);
         top->exit_code = EXIT_FALSE;
     }
+
     raft_file_close(&top->signals);
     sigprocmask(SIG_SETMASK, &former, NULL);
     return top->exit_code;

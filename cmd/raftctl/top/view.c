@@ -25,6 +25,7 @@ static void draw_panes(const struct top_model *model, struct top_frame *frame,
         [TOP_PANE_VOTES] = top_pane_votes,       [TOP_PANE_CHECKS] = top_pane_checks,
         [TOP_PANE_COMMITS] = top_pane_commits,   [TOP_PANE_FAILOVERS] = top_pane_failovers,
     };
+
     for (uint32_t i = 0; i < TOP_PANE_COUNT; i++) {
         struct top_box box = layout->boxes[i];
         box.y += rows;
@@ -32,6 +33,7 @@ static void draw_panes(const struct top_model *model, struct top_frame *frame,
             panes[i](model, frame, &box);
         }
     }
+
     if (layout->boxes[TOP_PANE_COMMITS].rows == 0 && layout->boxes[TOP_PANE_ROLES].rows > 0) {
         top_pane_commits_line(model, frame, &layout->boxes[TOP_PANE_ROLES]);
     }
@@ -44,11 +46,14 @@ static void draw_tiny(const struct top_model *model, struct top_frame *frame)
     int y = frame->height > nodes ? 1 : 0; /* the row of the first node */
     /* A box whose border lies just outside the rows for the nodes, and is not drawn. */
     struct top_box box = {.y = y - 1, .rows = frame->height - y + TOP_BORDER_ROWS};
+
     if (y > 0) {
         top_line_summary(model, frame);
     }
+
     top_pane_node_lines(model, frame, &box);
     top_line_why(model, frame, y + nodes, frame->height - y - nodes);
+
     if (top_line_prompt(model, frame, -1)) { /* Row -1 only tests whether there is a prompt. */
         top_frame_blank(frame, frame->height - 1);
         (void)top_line_prompt(model, frame, frame->height - 1);
@@ -63,6 +68,7 @@ static void draw_notation(struct top_frame *frame, const struct top_layout *layo
     if (box->rows <= 0) {
         box = &layout->boxes[TOP_PANE_MESSAGES];
     }
+
     struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
     top_pen_text(&pen, TOP_DIM, box->rows > 0 && frame->width >= NOTATION_WIDTH_MIN ? text : "");
 }
@@ -81,10 +87,13 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
         top_line_why(model, frame, 1, layout.why_rows);
         top_line_keys(model, frame, frame->height - 1);
     }
+
     draw_panes(model, frame, &layout, 0);
+
     if (model->has_steps && top_model_is_frozen(model)) {
         draw_notation(frame, &layout);
     }
+
     if (model->mode == TOP_MODE_DIALOG) {
         top_page_dialog(model, frame);
     }
@@ -106,17 +115,20 @@ static void draw_page(const struct top_model *model, struct top_frame *frame, co
     int count = draw(model, frame, 1 - first) - 1 + first; /* all lines of the page */
     int rows = frame->height - 1;
     int scroll_max = count > rows ? count - rows : 0;
+
     if (first > scroll_max) {
         first = scroll_max;
         top_frame_reset(frame, frame->width, frame->height);
         (void)draw(model, frame, 1 - first); /* Its height is the same. */
     }
     frame->scroll_max = scroll_max;
+
     char keys[96] = "";
     if (scroll_max > 0) {
         snprintf(keys, sizeof keys, "  %d-%d of %d  j/k scroll", first + 1, first + rows, count);
     }
     raft_text_append(keys, sizeof keys, "  Esc back ");
+
     struct top_pen pen = top_pen_at(frame, 0, 0);
     top_pen_format(&pen, TOP_BOLD | TOP_REVERSE, " %s%*s", title, frame->width, "");
     pen.x = frame->width - (int)strlen(keys);
@@ -141,6 +153,7 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
     } else {
         draw_main(model, frame);
     }
+
     if (model->notice[0] != '\0') {
         struct top_pen pen = top_pen_at(frame, 1, frame->height - 1);
         top_frame_blank(frame, pen.y);
@@ -154,9 +167,11 @@ void top_view_needs(const struct top_model *model, int width, int height, struct
     top_layout_make(model, width, height, &layout);
     needs->entries = top_pane_logs_entries(model, &layout.boxes[TOP_PANE_LOGS]);
     needs->held = top_model_is_frozen(model);
+
     if (needs->held && needs->entries == 0) {
         needs->entries = EXPLAINED_ENTRIES;
     }
+
     needs->messages = !needs->held && layout.boxes[TOP_PANE_MESSAGES].rows > 0;
 }
 
@@ -167,6 +182,7 @@ static void copy_row(struct top_pen pen, char *text, size_t bytes)
     for (; pen.x < pen.end && length + TOP_CELL_BYTES < bytes; pen.x++) {
         length += top_cell_encode(top_frame_at(pen.frame, pen.x, pen.y), text + length);
     }
+
     while (length > 0 && text[length - 1] == ' ') {
         length--;
     }
@@ -179,10 +195,12 @@ void top_view_copy(const struct top_model *model, struct top_frame *frame, char 
     struct top_layout layout;
     top_layout_make(model, frame->width, frame->height, &layout);
     snprintf(text, bytes, "%s", model->mode == TOP_MODE_TEXT ? model->text.bytes : "");
+
     if (model->mode == TOP_MODE_HELD && held != NULL) {
         snprintf(text, bytes, "n%u.%llu %s", held->node, (unsigned long long)held->message.id,
                  held->message.text);
     }
+
     /* Finds the row of the selected node on the screen: it begins with ">". */
     for (int y = 0; y < frame->height && model->mode == TOP_MODE_NODES; y++) {
         struct top_pen pen = layout.is_tiny ? top_pen_at(frame, 0, y)
@@ -193,6 +211,7 @@ void top_view_copy(const struct top_model *model, struct top_frame *frame, char 
             copy_row(pen, text, bytes);
         }
     }
+
     bool copies_screen = top_model_has_page(model) && model->mode != TOP_MODE_TEXT;
     for (int y = 0; y < frame->height && copies_screen; y++) {
         copy_row(top_pen_at(frame, 0, y), text, bytes);

@@ -34,6 +34,7 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
     scene_node->unknown = node->node.unknown;
     scene_node->term = node->node.term;
     scene_node->commit = node->node.commit;
+
     if (node->process == RAFT_SHM_PROCESS_PAUSED) {
         scene_node->role = RAFT_SCENE_PAUSED;
     } else if (!raft_view_is_up(node)) {
@@ -43,12 +44,14 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
     } else {
         scene_node->role = RAFT_SCENE_FOLLOWER;
     }
+
     for (uint32_t i = 0; i < log->count && model->view.frozen; i++) {
         if (log->terms[i] != 0) {
             raft_scene_append(scene_node, log->first + i, log->terms[i], 1);
         }
         is_known &= log->terms[i] != 0 || log->first + i <= model->view.commit;
     }
+
     raft_scene_forget_terms(scene_node);
     return is_known;
 }
@@ -72,19 +75,23 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     struct raft_scene_sentence sentence = {.text = ""};
     struct raft_sides sides;
     char headline[RAFT_FIELD_TEXT_BYTES];
+
     /* A scene knows the sides of a partition, but no single links. */
     bool has_cut_links =
         raft_sides_of_network(&view->faults, view->now, &sides) && sides.count == 0;
     bool is_scene_complete = !has_cut_links;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         is_scene_complete &= add_node(model, &view->nodes[i], &scene);
     }
+
     if (is_scene_complete && view->frozen) {
         raft_scene_explain(&scene, &sentence);
     }
     if (sentence.text[0] == '\0') {
         raft_scene_explain_majority(&scene, &sentence);
     }
+
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool has_term = raft_view_knows(leader, RAFT_KNOWN_TERM);
     raft_fields_format(has_term ? "{id} leads term {term}." : "{id} leads.", view, leader,
@@ -135,10 +142,12 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     enum raft_live_check failed = top_model_failure(model);
     struct raft_reason reason;
     *why = (struct top_why){.text = ""};
+
     if (model->is_deleted) {
         set_text(why, TOP_RED, "The cluster was deleted.", "raftctl top shows the current one.");
         return;
     }
+
     if (model->gone) {
         bool is_local = raft_view_can(view, RAFT_CAN_CONTROL);
         set_text(why, TOP_RED,
@@ -147,15 +156,18 @@ void top_why_find(const struct top_model *model, struct top_why *why)
                  is_local ? "up starts" : "connect FILE watches");
         return;
     }
+
     if (model->failure[0] != '\0') {
         set_text(why, TOP_RED, "FAILED", model->failure);
         return;
     }
+
     if (failed != RAFT_LIVE_COUNT) { /* A safety check has failed. */
         set_text(why, TOP_RED, "FAILED ", model->checks[failed].text);
         raft_text_append(why->text, sizeof why->text, "%s:", raft_live_name(failed));
         return;
     }
+
     if (raft_reasons_find(view, &model->elections, &reason) && reason.kind != RAFT_REASON_FROZEN) {
         bool is_stuck = reason.kind == RAFT_REASON_DOWN || reason.kind == RAFT_REASON_NODES ||
                         reason.kind == RAFT_REASON_CUT;
@@ -186,9 +198,11 @@ bool top_why_differs(const struct top_model *model, raft_index index, raft_term 
         !raft_view_knows(leader, RAFT_KNOWN_INVARIANTS)) {
         return false;
     }
+
     if (index > leader->node.last) {
         return term < leader->node.term;
     }
+
     raft_term term_at_leader = top_log_term(&model->details.logs[leader->slot], index);
     return term_at_leader != 0 && term_at_leader != term;
 }

@@ -33,12 +33,14 @@ const char *top_words_role(const struct raft_view_node *node)
     if (node->process == RAFT_SHM_PROCESS_STARTING || node->process == RAFT_SHM_PROCESS_STOPPING) {
         return raft_shm_process_name(node->process);
     }
+
     if (state == RAFT_TIMELINE_FOLLOWER && !raft_view_is_voter(node)) {
         if (node->member != 0) {
             return raft_view_member_name(node->member);
         }
         return raft_view_is_polled(node) ? "no vote" : "no member";
     }
+
     return state == RAFT_TIMELINE_PRE_VOTE ? "pre-candidate" : top_roles[state].name;
 }
 
@@ -48,16 +50,19 @@ const char *top_words_substate(const struct top_model *model, const struct raft_
     if (!raft_view_is_up(node) || !raft_view_knows(node, RAFT_KNOWN_SUBSTATE)) {
         return "-";
     }
+
     enum raft_substate substate = (enum raft_substate)node->node.substate;
     uint64_t rose = model->progress[node->slot].rose;
     bool is_busy = rose != 0 && model->real < rose + busy_ns && !model->simulated &&
                    !top_model_is_frozen(model) && raft_view_knows(node, RAFT_KNOWN_INVARIANTS);
+
     if (is_busy && (substate == RAFT_SUBSTATE_SYNCED || substate == RAFT_SUBSTATE_PREPARED)) {
         substate = RAFT_SUBSTATE_COMMITTED;
     } else if (is_busy && (substate == RAFT_SUBSTATE_SENT_HEARTBEAT ||
                            substate == RAFT_SUBSTATE_SENT_COMMIT)) {
         substate = RAFT_SUBSTATE_SENT_ENTRIES;
     }
+
     return raft_substate_name(substate);
 }
 
@@ -95,6 +100,7 @@ static void add_peers(const struct raft_view *view, raft_id id, bool out, bool i
     } else {
         words = COMMA "cut from";
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         raft_id other = view->nodes[i].id;
         if (other != id && raft_faults_is_cut(&view->faults, view->now, id, other) == out &&
@@ -141,9 +147,11 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
                              !raft_fault_is_of_clients(fault, view->faults.ids);
         int own = worsens_links ? count_links(fault, slot) : 0;
         bool has_most = own > 0;
+
         for (uint32_t other = 0; other < view->nodes_count && has_most; other++) {
             has_most = count_links(fault, view->nodes[other].slot) <= own;
         }
+
         if (has_most) {
             char line[RAFT_FAULT_LINE];
             raft_fault_text(fault, line, sizeof line);
@@ -166,8 +174,10 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
     } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
         raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
     }
+
     add_cuts(model, node, note, sizeof note);
     uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW; /* The notes below are less grave. */
+
     add_bad_links(&model->view, node->slot, note, sizeof note);
     if (node->frozen && !model->view.frozen && !raft_view_is_down(node)) {
         raft_text_append(note, sizeof note, COMMA "frozen");
@@ -175,6 +185,7 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
     if (node->overdue && note[0] == '\0') {
         raft_text_append(note, sizeof note, COMMA "hears no leader");
     }
+
     snprintf(text, bytes, "%s", note[0] != '\0' ? note + strlen(COMMA) : "");
     return style;
 }
@@ -195,26 +206,32 @@ const char *top_words_message(const struct raft_gate_message *message, char *tex
     /* Could the result of a reply be read from the message? This field tells, also for a vote. */
     bool is_read = raft->append_reply.hint_term != RAFT_UNREAD;
     snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
+
     if (raft->type == RAFT_MESSAGE_VOTE) {
         snprintf(text, bytes, "for term %" PRIu64, raft->term);
         return raft->vote.pre ? "PreVote" : "RequestVote";
     }
+
     if (raft->type == RAFT_MESSAGE_VOTE_REPLY && is_read && raft->vote_reply.pre) {
         snprintf(text, bytes, "would %svote for it", raft->vote_reply.granted ? "" : "not ");
         return "PreVote reply";
     }
+
     if (raft->type == RAFT_MESSAGE_VOTE_REPLY) {
         const char *answer = raft->vote_reply.granted ? "granted" : "refused";
         raft_text_append(text, bytes, ", vote %s", is_read ? answer : "-");
         return "RequestVote reply";
     }
+
     if (raft->type == RAFT_MESSAGE_APPEND && raft->append.count == 0) {
         return "heartbeat";
     }
+
     if (raft->type == RAFT_MESSAGE_APPEND) {
         add_append(&raft->append, text, bytes);
         return "AppendEntries";
     }
+
     if (raft->type == RAFT_MESSAGE_APPEND_REPLY) {
         const char *answer = raft->append_reply.ok ? "accepted" : "rejected";
         raft_text_append(text, bytes, ", %s", is_read ? answer : "result -");
@@ -223,6 +240,7 @@ const char *top_words_message(const struct raft_gate_message *message, char *tex
         }
         return "AppendEntries reply";
     }
+
     snprintf(text, bytes, "%s", message->text + message->content_at);
     return raft_break_type_name(message->type);
 }
@@ -245,6 +263,7 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes)
         uint64_t ms;
         const char *name;
     } units[] = {{3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
+
     size_t i = 0;
     while (units[i].ms > 1 && ms < 2 * units[i].ms) { /* "90 s" says more than "1 min". */
         i++;
@@ -259,6 +278,7 @@ const char *top_words_failover(const struct top_model *model, uint64_t us, bool 
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         is_approximate |= raft_view_is_polled(&model->view.nodes[i]);
     }
+
     raft_text_format(text, TOP_WORDS_TIME, "%s%s", is_approximate ? "~" : "",
                      print_duration(us, time));
     return text;
@@ -271,6 +291,7 @@ void top_words_clock(const struct top_model *model, uint64_t real, bool has_ms, 
         snprintf(text, bytes, "%.3f s", (double)real / 1e9);
         return;
     }
+
     print_clock(real, text, bytes);
     text[has_ms ? strlen(text) : strcspn(text, ".")] = '\0';
 }
