@@ -160,12 +160,14 @@ static void fill_in(const char *pattern, raft_id peer_id, const struct raft_advi
     char id[16];
     raft_text_format(peer, sizeof peer, "n%u", peer_id);
     raft_text_format(id, sizeof id, "%u", node->id);
+
     const struct raft_quoted folder =
         raft_quote_word(node->folder != NULL ? node->folder : "FOLDER");
     const struct raft_quoted spec = raft_quote_word(node->spec != NULL ? node->spec : "FILE");
     const struct raft_quoted endpoint =
         raft_quote_word(node->endpoint != NULL ? node->endpoint : "HOST:PORT");
     const char *const values[] = {peer, id, folder.text, spec.text, endpoint.text};
+
     text[0] = '\0';
     expand(pattern, "nidse", values, text, RAFT_ADVICE_TEXT);
 }
@@ -175,6 +177,7 @@ void raft_node_advice(const struct raft_node_wait *wait, const struct raft_advic
 {
     char pattern[RAFT_ADVICE_TEXT];
     raft_text_format(pattern, sizeof pattern, "%s", rows[wait->kind].missing);
+
     if (rows[wait->kind].remedy != NULL) {
         const char *const steps[] = {hosts[node->host].restore, hosts[node->host].recover,
                                      hosts[node->host].mark,    hosts[node->host].add,
@@ -182,7 +185,10 @@ void raft_node_advice(const struct raft_node_wait *wait, const struct raft_advic
         raft_text_append(pattern, sizeof pattern, ". ");
         expand(rows[wait->kind].remedy, "RCPALV", steps, pattern, sizeof pattern);
     }
+
     fill_in(pattern, wait->peer, node, text);
+
+    /* The text was cut, which would damage a command. Placeholders are shorter than paths. */
     if (strlen(text) == RAFT_ADVICE_TEXT - 1) {
         fill_in(pattern, wait->peer, &(struct raft_advice_node){.id = node->id}, text);
     }

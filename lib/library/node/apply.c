@@ -41,6 +41,7 @@ void raft_node_apply(struct raft_native *node)
                 node->apply_is_large ? RAFT_NODE_ENTRY_BYTES_MAX : READ_BYTES);
         }
     }
+
     raft_node_snapshot_consider(node);
     NOTIFY(node, commit, node->commit, node->applied);
     raft_node_read_serve(node);
@@ -51,9 +52,11 @@ void raft_node_apply_next_slice(struct raft_native *node)
     if (!node->apply_yielded) {
         return;
     }
+
     raft_node_read_serve(node); /* first, because the entries may take all the time */
     node->apply_yielded = false;
     raft_node_apply(node);
+
     /* The leader does not wait for the app of a follower. Its backlog is read from the log. */
     if (node->clients.pending_count == 0) {
         raft_tail_trim(&node->tail, node->commit, BACKLOG_TAILS * node->options.tail_bytes_max);
@@ -73,8 +76,10 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     if (token == 0 || token != node->apply_token) {
         return false;
     }
+
     node->apply_token = 0;
     node->apply_is_large = count == 0; /* Maybe the entry did not fit: then read with more room. */
+
     for (uint32_t i = 0; i < count && entries[i].index <= raft_node_last_to_apply(node); i++) {
         if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
@@ -85,6 +90,7 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
             }
         }
     }
+
     raft_node_apply(node);
     return true;
 }
@@ -116,6 +122,7 @@ static bool may_apply(struct raft_native *node, const struct raft_entry *entry)
     for (struct raft_node_observer *o = node->base.observers; o != NULL; o = o->next) {
         node->apply_waits = node->apply_waits || (o->apply != NULL && !o->apply(o->context, entry));
     }
+
     return !node->apply_waits;
 }
 
@@ -124,16 +131,20 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     enum raft_reply_status status = RAFT_REPLY_OK;
     ASSERT(entry->index == node->applied + 1);
+
     if (entry->index <= node->app_index) { /* The app's state on disk contains it already. */
         raft_node_durable_app_replay(node, entry);
         return;
     }
+
     if (entry->type == RAFT_ENTRY_COMMAND) {
         status = apply_command(node, entry, &answer);
     }
+
     node->applied = entry->index;
     node->applied_term = entry->term;
     node->taking.bytes += entry->bytes; /* counts towards the next snapshot */
+
     raft_node_state_keep_digest(node);
     NOTIFY(node, applied, entry, raft_node_digest(node));
     raft_node_answer(node, entry, status, &answer);
@@ -149,6 +160,7 @@ static enum raft_reply_status apply_command(struct raft_native *node,
     if (!raft_session_name_take((struct raft_span){entry->data, entry->bytes}, &name)) {
         return RAFT_REPLY_OK;
     }
+
     enum raft_session_verdict verdict = raft_sessions_judge(node->sessions, &name, answer);
     if (verdict == RAFT_SESSION_RUN) {
         answer->result.data = node->result;
@@ -160,6 +172,7 @@ static enum raft_reply_status apply_command(struct raft_native *node,
             raft_sessions_keep_command(node->sessions, raft_node_command(entry));
         }
     }
+
     return verdict == RAFT_SESSION_EXPIRED ? RAFT_REPLY_EXPIRED : RAFT_REPLY_OK;
 }
 

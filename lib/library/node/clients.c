@@ -24,6 +24,7 @@ void raft_clients_init(struct raft_clients *clients, uint32_t pending_max)
     clients->buckets_count = 2 * pending_max;
     clients->buckets = raft_malloc(clients->buckets_count * sizeof *clients->buckets);
     clients->queue = raft_malloc(pending_max * sizeof *clients->queue);
+
     memset(clients->buckets, 0xff, clients->buckets_count * sizeof *clients->buckets); /* no_slot */
     for (uint32_t i = 0; i < pending_max; i++) {
         clients->slots[i].chain = i + 1 < pending_max ? i + 1 : no_slot;
@@ -61,12 +62,15 @@ bool raft_clients_is_full(const struct raft_clients *clients)
 void raft_clients_add(struct raft_clients *clients, const struct raft_pending *command)
 {
     ASSERT(!raft_clients_is_full(clients) && clients->free != no_slot);
+
     uint32_t slot = clients->free;
     clients->free = clients->slots[slot].chain;
     clients->slots[slot] = *command;
+
     if (command->caller.name.seq != 0) {
         add_to_bucket(clients, slot);
     }
+
     uint32_t position = (clients->pending_head + clients->pending_count) % clients->pending_max;
     clients->queue[position] = slot;
     clients->pending_count++;
@@ -87,9 +91,11 @@ struct raft_pending raft_clients_take(struct raft_clients *clients)
     struct raft_pending taken = clients->slots[slot];
     clients->pending_head = (clients->pending_head + 1) % clients->pending_max;
     clients->pending_count--;
+
     if (taken.caller.name.seq != 0) {
         remove_from_bucket(clients, slot);
     }
+
     clients->slots[slot] = (struct raft_pending){.chain = clients->free};
     clients->free = slot;
     return taken;
@@ -119,5 +125,6 @@ static void remove_from_bucket(struct raft_clients *clients, uint32_t slot)
         ASSERT(*link != no_slot);
         link = &clients->slots[*link].chain;
     }
+
     *link = pending->chain;
 }

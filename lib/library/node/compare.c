@@ -52,18 +52,22 @@ uint32_t raft_native_differences(const struct raft_node *base,
 {
     const struct raft_native *node = raft_native_of(base);
     uint32_t count = 0;
+
     if (node->data_loss.node != 0 || node->divergence.node != 0) {
         list[count++] = node->data_loss.node != 0 ? node->data_loss : node->divergence;
     }
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX && count < RAFT_NODES_MAX; i++) {
         const struct raft_peer_info *peer_info = &node->peer_infos[i];
         if ((peer_info->lost == 0 && !peer_info->is_reportable) ||
             !is_member(node, peer_info->peer)) {
             continue;
         }
+
         list[count++] = peer_info->lost != 0 ? describe_loss(node, peer_info)
                                              : describe_difference(node, peer_info);
     }
+
     return count;
 }
 
@@ -98,10 +102,12 @@ void raft_node_compare_take_digests(struct raft_native *node, struct raft_peer_i
         raft_node_compare_update_core(node); /* The packet may contain the leader's verdict. */
         return;
     }
+
     for (uint32_t i = RAFT_STATE_DIGESTS; i > 0; i--) { /* from the oldest entry on */
         peer_info->digests[i - 1] = state->digests[i - 1];
         compare_with_own(node, peer_info, &state->digests[i - 1]);
     }
+
     raft_node_compare_decide(node);
 }
 
@@ -114,6 +120,7 @@ static void compare_with_own(struct raft_native *node, struct raft_peer_info *pe
         !raft_node_state_find_digest(node, digest->index, &own)) {
         return;
     }
+
     peer_info->compared_at = digest->index;
     if (own.digest == digest->digest) {
         peer_info->equal_at = digest->index;
@@ -137,12 +144,14 @@ void raft_node_compare_decide(struct raft_native *node)
             decide_for_peer(node, peer_info, &counts);
         }
     }
+
     if (node->divergence.node != 0) {
         count_states(node, NULL, node->divergence.differs + 1, &counts);
         if (2 * counts.like_leader > counts.members) { /* A majority has this node's state again. */
             node->divergence.node = 0;
         }
     }
+
     raft_node_compare_update_core(node);
 }
 
@@ -158,11 +167,13 @@ void raft_node_compare_update_core(struct raft_native *node)
     struct raft_peer_status peers[RAFT_NODES_MAX];
     struct raft_event event = {.type = RAFT_EVENT_DIFFERS,
                                .differs.self = raft_node_has_diverged(node)};
+
     uint32_t count = node->verdicts.are_ignored ? 0 : raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
         event.differs.peers |= (uint64_t)(peer_info != NULL && peer_info->is_sure) << i;
     }
+
     /* The node has not recovered until the new snapshot is stored: a restart would undo it. */
     bool is_storing_snapshot = node->install.seq != 0;
     if (node->verdicts.had_diverged && node->divergence.node == 0 && !is_storing_snapshot) {
@@ -170,6 +181,7 @@ void raft_node_compare_update_core(struct raft_native *node)
         node->verdicts.had_diverged = false;
         NOTIFY(node, differs, &over);
     }
+
     bool core_knew_of_divergence = node->verdicts.are_in_core;
     node->verdicts.are_in_core = event.differs.self || event.differs.peers != 0;
     if (core_knew_of_divergence || node->verdicts.are_in_core) {
@@ -192,11 +204,13 @@ static void decide_for_peer(struct raft_native *node, struct raft_peer_info *pee
         raft_node_compare_note_diverged(node, &divergence);
         return;
     }
+
     peer_info->is_sure = 2 * counts->like_leader > counts->members;
     peer_info->is_reportable = peer_info->is_reportable || peer_info->is_sure ||
                                counts->heard == counts->members ||
                                node->now >= peer_info->decide_at;
     peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
+
     const struct raft_node_difference found = describe_difference(node, peer_info);
     /* Reports once for each process (state_sender) of the peer, and again if it becomes sure. */
     bool is_new = peer_info->difference_reported != peer_info->state_sender ||
@@ -212,6 +226,7 @@ void raft_node_compare_note_loss(struct raft_native *node, struct raft_peer_info
                                  raft_index last)
 {
     peer_info->lost = node->leading ? last : 0;
+
     if (peer_info->lost != 0 && peer_info->loss_reported != peer_info->state_sender) {
         peer_info->loss_reported = peer_info->state_sender;
         const struct raft_node_difference found = describe_loss(node, peer_info);
@@ -225,6 +240,7 @@ void raft_node_compare_note_diverged(struct raft_native *node,
     if (node->divergence.node == 0) {
         node->divergence = *divergence;
         node->verdicts.is_from_disk = false;
+
         if (!node->verdicts.had_diverged) {
             NOTIFY(node, differs, divergence);
         }
@@ -240,15 +256,18 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
     struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
     *counts = (struct state_counts){.members = 1, .like_leader = 1, .heard = 1}; /* this node */
+
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
         if (peers[i].flags == 0) { /* It is no member. */
             continue;
         }
+
         counts->members++;
         if (peer_info == NULL) {
             continue;
         }
+
         bool is_equal = peer_info->differs_at == 0 && peer_info->equal_at >= since;
         enum match match = other != NULL ? compare_peers(peer_info, other) : UNKNOWN;
         if (is_equal) {
@@ -271,6 +290,7 @@ static enum match compare_peers(const struct raft_peer_info *one,
     if (one == other) {
         return SAME;
     }
+
     for (uint32_t i = 0; i < RAFT_STATE_DIGESTS && one->differs_at != 0; i++) {
         for (uint32_t j = 0; j < RAFT_STATE_DIGESTS; j++) {
             raft_index index = one->digests[i].index;
@@ -280,6 +300,7 @@ static enum match compare_peers(const struct raft_peer_info *one,
             }
         }
     }
+
     return UNKNOWN;
 }
 

@@ -18,12 +18,14 @@ enum raft_error raft_node_configs_load(struct raft_native *node, const struct ra
     uint32_t max = node->options.limits.configs_max;
     raft_index *indexes = raft_calloc(max, sizeof *indexes);
     *configs = raft_calloc(max, sizeof **configs);
+
     raft_metadata_list_truncate(&node->metadata, 0); /* An earlier start may have failed. */
     enum raft_error error =
         raft_log_configs(node->ports.log, state->snapshot.index, indexes, max, count);
     for (uint32_t i = 0; error == RAFT_OK && i < *count; i++) {
         error = read_config(node, indexes[i], &(*configs)[i]);
     }
+
     free(indexes);
     return error;
 }
@@ -39,11 +41,13 @@ static enum raft_error read_config(struct raft_native *node, raft_index index,
     if (error != RAFT_OK && error != RAFT_TOO_LARGE) {
         return error;
     }
+
     config->index = index;
     /* No valid configuration is larger than `bytes`. */
     if (error == RAFT_TOO_LARGE || !raft_config_decode(entry.data, entry.bytes, &config->config)) {
         return RAFT_CORRUPT;
     }
+
     raft_metadata_list_add(&node->metadata, index,
                            raft_config_notes((struct raft_span){entry.data, entry.bytes}));
     return RAFT_OK;
@@ -57,12 +61,14 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
     struct raft_status status;
     uint32_t capable_voters = 0; /* voters that can decode addresses */
     raft_id old = 0;             /* an old member that `target` removes */
+
     /* Without options.compares the features of the members are unknown. A cluster with a founding
      * id (folders.h), or with addresses in its configuration, has no old member. */
     if (!node->options.compares || node->folders.label.founding != 0 ||
         raft_metadata_list_at(&node->metadata, UINT64_MAX).bytes > 0) {
         return 0;
     }
+
     raft_status(node->core, &status);
     for (uint32_t i = 0; i < status.config.count; i++) {
         const struct raft_member *member = &status.config.members[i];
@@ -77,6 +83,7 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
             old = member->id;
         }
     }
+
     return 2 * capable_voters > raft_config_count(&status.config, RAFT_MEMBER_VOTER) ? 0 : old;
 }
 
@@ -93,16 +100,21 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
                                           .base = request->base,
                                           .has_notes = request->places != NULL,
                                           .heard_within_ms = request->heard_within_ms}};
+
     ASSERT(!node->is_in_step);
+
     /* places: the endpoints of the members. An old member could not decode them. */
     if (request->places != NULL && node->leading && !node->founding.is_requested &&
         raft_node_find_old(&node->base, request->target) != 0) {
         return RAFT_REFUSAL_OLD_MEMBER;
     }
+
     raft_node_folders_delay_voters(node, &target);
+
     node->new_endpoints = request->places;
     raft_node_step(node, &event);
     node->new_endpoints = NULL;
+
     if (index != NULL) {
         *index = node->change.index;
     }

@@ -15,12 +15,14 @@ const char *raft_native_edit(struct raft_node *base, const struct raft_edit *edi
     struct raft_native *node = raft_native_of(base);
     struct raft_event event = {.type = RAFT_EVENT_EDIT, .edit = edit};
     ASSERT(!node->is_in_step);
+
     struct raft_entry *entries = make_entries(node, edit);
     node->source = entries; /* effects.c takes the new entries from here. */
     node->source_count = edit->append_count;
     node->source_proposed = false;
     raft_node_step(node, &event);
     free(entries);
+
     if (node->edit_refusal == NULL) {
         drop_stale_state(node, edit);
     }
@@ -43,6 +45,7 @@ static struct raft_entry *make_entries(const struct raft_native *node, const str
 static void drop_stale_state(struct raft_native *node, const struct raft_edit *edit)
 {
     memset(&node->promised, 0, sizeof node->promised);
+
     if (edit->truncate != 0 || edit->append_count > 0) {
         memset(node->batches, 0, sizeof node->batches);
     }

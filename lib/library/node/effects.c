@@ -39,10 +39,13 @@ void raft_node_send_message(void *context, const struct raft_message *message)
     struct raft_native *node = context;
     struct raft_packet packet = {
         .kind = RAFT_PACKET_MESSAGE, .to = message->to, .id = message->id, .message = *message};
+
     note_promise(node, message);
     NOTIFY(node, message, true, message);
     raft_node_rtt_sent(node, message);
+
     raft_node_send(node, &packet, NULL);
+
     if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
         raft_node_state_offer(node, message->to);
     }
@@ -124,25 +127,30 @@ static void execute_persist(struct raft_native *node, const struct raft_effect *
 {
     ASSERT(effect->persist.seq == node->issued + 1);
     node->issued = effect->persist.seq;
+
     if (effect->persist.term != node->term) {
         NOTIFY(node, term, node->term, effect->persist.term);
         node->term = effect->persist.term;
     }
+
     if (effect->persist.truncate > 0) {
         raft_node_answer_unknown(node, effect->persist.truncate);
         raft_tail_truncate(&node->tail, effect->persist.truncate);
         raft_metadata_list_truncate(&node->metadata, effect->persist.truncate);
         NOTIFY(node, truncated, effect->persist.truncate);
     }
+
     if (effect->persist.install > 0) {
         raft_node_answer_unknown(node, 0); /* all pending commands */
         raft_node_fetch_install(node, effect);
         NOTIFY(node, installed, &node->install.snapshot, effect->persist.keep_suffix,
                node->install.is_awaited ? 0 : raft_node_digest(node));
     }
+
     if (effect->persist.append_first > 0) {
         append_entries(node, effect);
     }
+
     node->folders.has_entries |= effect->persist.append_first > 0 || effect->persist.install > 0;
     raft_node_persists_push(&node->persists, &node->tail, effect->persist.seq,
                             effect->persist.append_first, effect->persist.append_last);
@@ -159,24 +167,29 @@ static struct raft_entry make_entry(struct raft_native *node, const struct raft_
     if (effect->persist.noop) {
         return entry;
     }
+
     if (effect->persist.config != NULL) {
         const struct raft_config *config = effect->persist.config;
         size_t bytes = raft_config_encode(config, node->config);
+
         /* Its metadata follows: the members' endpoints, and the ids of the voters' data folders. */
         raft_node_folders_assign(node, config, index);
         bytes += raft_metadata_write(config, raft_metadata_list_at(&node->metadata, index),
                                      node->new_endpoints, &node->folders.voter_folders,
                                      node->config + bytes);
+
         entry.type = RAFT_ENTRY_CONFIG;
         entry.bytes = (uint32_t)bytes;
         entry.data = node->config;
         return entry;
     }
+
     ASSERT(node->source != NULL);
     /* Proposed entries have no index and term yet. Those from a leader bring their own. */
     raft_index first = node->source_proposed ? effect->persist.append_first : node->source[0].index;
     ASSERT(index >= first && index - first < node->source_count);
     const struct raft_entry *source = &node->source[index - first];
+
     entry.type = source->type;
     entry.bytes = source->bytes;
     entry.data = source->data;
@@ -196,6 +209,7 @@ static void append_entries(struct raft_native *node, const struct raft_effect *e
             raft_metadata_list_add(&node->metadata, i,
                                    raft_config_notes((struct raft_span){entry.data, entry.bytes}));
         }
+
         NOTIFY(node, appended, raft_tail_at(&node->tail, i));
     }
 }
@@ -209,6 +223,7 @@ static void submit_write(struct raft_native *node, const struct raft_effect *eff
         .truncate = effect->persist.truncate,
         .edited = effect->persist.edited,
     };
+
     struct raft_entry few[FEW_ENTRIES];
     struct raft_entry *entries = few;
     if (effect->persist.install > 0) {
@@ -216,6 +231,7 @@ static void submit_write(struct raft_native *node, const struct raft_effect *eff
         write.image = node->install.buffer.data;
         write.keep_suffix = effect->persist.keep_suffix;
     }
+
     if (effect->persist.append_first > 0) {
         write.count = (uint32_t)(effect->persist.append_last - effect->persist.append_first + 1);
         if (write.count > FEW_ENTRIES) {
@@ -226,6 +242,7 @@ static void submit_write(struct raft_native *node, const struct raft_effect *eff
         }
         write.entries = entries;
     }
+
     node->ports.writer->ops->submit(node->ports.writer, effect->persist.seq, &write);
     if (entries != few) {
         free(entries);
@@ -237,9 +254,11 @@ static void execute_apply(struct raft_native *node, const struct raft_effect *ef
     ASSERT(effect->apply.last >= node->commit);
     NOTIFY(node, committed, node->commit, effect->apply.last);
     node->commit = effect->apply.last;
+
     if (node->removed_at != 0) {
         raft_node_removal_check(node, 0);
     }
+
     raft_node_fetch_drop_obsolete(node);
     raft_node_apply(node);
 }
@@ -249,6 +268,7 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
     node->leading = effect->role.to == RAFT_ROLE_LEADER;
     NOTIFY(node, role, effect->role.from, effect->role.to, effect->role.term);
     raft_node_compare_reset(node);
+
     if (effect->role.from == RAFT_ROLE_LEADER) {
         memset(node->batches, 0, sizeof node->batches); /* Drops unsent batches and their reads. */
         /* Answers the pending commands. With forwarding, those with a callback wait a while. */
@@ -262,18 +282,22 @@ static void execute_leader(struct raft_native *node, const struct raft_effect *e
     if (app->ops->leadership != NULL) {
         app->ops->leadership(app, effect->leader.leader, effect->leader.term);
     }
+
     raft_node_forward_soon(node);
     raft_node_watch_leader(node, effect->leader.leader);
+
     if (effect->leader.leader != 0) {
         raft_node_read_again(node);
         raft_node_removal_check(node, 0);
     }
+
     NOTIFY(node, leader, effect->leader.leader, effect->leader.term);
 }
 
 static void execute_trace(struct raft_native *node, const struct raft_effect *effect)
 {
     NOTIFY(node, trace, effect->trace.code, effect->trace.peer, effect->trace.a, effect->trace.b);
+
     /* In this trace, b is the index of a committed entry that the leader lacks; 0 = none. */
     if (effect->trace.code == RAFT_TRACE_MALFORMED_DROPPED && effect->trace.b != 0) {
         raft_node_folders_contradicted(node, effect->trace.peer, effect->trace.b);
@@ -290,16 +314,19 @@ static void note_promise(struct raft_native *node, const struct raft_message *me
     if ((!vote && !ack) || message->term < node->promised.term) {
         return;
     }
+
     if (message->term > node->promised.term) {
         node->promised.term = message->term;
         node->promised.vote = 0;
         node->promised.acked = 0;
     }
+
     if (vote) {
         node->promised.vote = message->to;
     }
     if (ack && message->append_reply.index > node->promised.acked) {
         node->promised.acked = message->append_reply.index;
     }
+
     NOTIFY(node, promise, node->promised.term, node->promised.vote, node->promised.acked);
 }

@@ -51,10 +51,12 @@ bool raft_node_forward(struct raft_native *node, const struct raft_caller *calle
         command.bytes > QUEUE_BYTES - forwards->bytes) {
         return false;
     }
+
     struct raft_forward *forward = raft_malloc(sizeof *forward + command.bytes);
     *forward = (struct raft_forward){
         .done = caller->done, .context = caller->context, .bytes = command.bytes};
     (void)raft_bytes_put_span(forward->command, command);
+
     forwards->bytes += command.bytes;
     if (forwards->count++ == 0) {
         forwards->first = forward;
@@ -71,6 +73,7 @@ raft_index raft_node_forward_keep_pending(struct raft_native *node)
     if (!node->options.forwards) {
         return 0;
     }
+
     node->forwards.pending_end = node->now + raft_node_forward_timeout(node);
     return UINT64_MAX; /* All of them wait. */
 }
@@ -79,13 +82,16 @@ raft_time raft_node_forward_due(const struct raft_native *node)
 {
     const struct raft_forwards *forwards = &node->forwards;
     raft_time due = forwards->count > 0 ? forwards->due : UINT64_MAX;
+
     /* Reads whose index is requested need no timer here: the core answers or refuses them. */
     if (forwards->reads_end != 0 && forwards->reads_end < due && node->reads.asked == 0) {
         due = forwards->reads_end;
     }
+
     if (forwards->stall_check != 0 && forwards->stall_check < due) {
         due = forwards->stall_check;
     }
+
     return forwards->pending_end != 0 && forwards->pending_end < due ? forwards->pending_end : due;
 }
 
@@ -106,9 +112,11 @@ static void run_other_timers(struct raft_native *node)
     if (forwards->reads_end != 0 && node->now >= forwards->reads_end) {
         raft_node_read_again(node);
     }
+
     if (forwards->stall_check != 0 && node->now >= forwards->stall_check) {
         raft_node_read_check_stall(node);
     }
+
     if (forwards->pending_end != 0 && node->now >= forwards->pending_end) {
         forwards->pending_end = 0;
         if (!node->leading) {
@@ -122,12 +130,15 @@ void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     run_other_timers(node);
+
     if (forwards->count == 0 || node->now < forwards->due) {
         return;
     }
+
     if (forwards->batch == 0) {
         begin_batch(node);
     }
+
     raft_time deadline = forwards->begun + raft_node_forward_timeout(node);
     if (node->now >= deadline) {
         raft_node_forward_stop(node, RAFT_REPLY_NO_LEADER);
@@ -148,12 +159,15 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *next = forwards->first;
+
     /* The number of commands at the front that a leader may have got. */
     uint32_t sent = forwards->copies != RAFT_FORWARD_NONE ? forwards->batch : 0;
+
     forwards->first = NULL;
     forwards->count = 0;
     forwards->bytes = 0;
     forwards->batch = 0;
+
     while (next != NULL) {
         struct raft_forward *forward = next;
         next = forward->next;
@@ -162,6 +176,7 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
             forward->done(forward->context, may_have_run ? RAFT_REPLY_UNKNOWN : status, 0,
                           (struct raft_span){0});
         }
+
         if (sent > 0) {
             sent--;
         }
@@ -182,15 +197,19 @@ static void begin_batch(struct raft_native *node)
         forwards->batch++;
         bytes += forward->bytes;
     }
+
     /* The client id: node id (4 bytes), incarnation (8), the command's index (POSITION_BYTE). */
     memcpy(forwards->client, &node->options.core.id, sizeof node->options.core.id);
     memcpy(forwards->client + 4, &node->options.incarnation, sizeof node->options.incarnation);
+
     forwards->missing = forwards->batch;
     forwards->expired = 0;
     forwards->has_large = false;
     forwards->seq++;
+
     /* The highest index that is known to be committed; the sessions need it (sessions.h). */
     forwards->known = node->commit > forwards->learned ? node->commit : forwards->learned;
+
     forwards->begun = node->now;
     forwards->wait = WAIT_US;
     forwards->copies = RAFT_FORWARD_NONE;
@@ -202,9 +221,11 @@ static void close_batch_if_done(struct raft_native *node)
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward **link = &forwards->first;
     struct raft_forward *kept = NULL; /* the last command that stays */
+
     if (forwards->missing > forwards->expired) {
         return;
     }
+
     for (; forwards->batch > 0; forwards->batch--) {
         struct raft_forward *forward = *link;
         ASSERT(forward != NULL);
@@ -222,6 +243,7 @@ static void close_batch_if_done(struct raft_native *node)
             link = &forward->next;
         }
     }
+
     raft_node_forward_soon(node);
 }
 
@@ -231,11 +253,13 @@ static bool update_leader(struct raft_native *node)
     struct raft_forwards *forwards = &node->forwards;
     struct raft_status status;
     raft_status(node->core, &status);
+
     if (forwards->leader != status.leader || forwards->term != status.term) {
         forwards->leader = status.leader;
         forwards->term = status.term;
         forwards->since = node->now;
     }
+
     return status.leader != 0;
 }
 
@@ -245,6 +269,7 @@ static void send_batch(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward *forward = forwards->first;
+
     size_t parts_bytes = 0;
     for (uint32_t i = 0; i < forwards->batch; i++, forward = forward->next) {
         bool is_open = !forward->is_answered && !forward->is_expired;
@@ -253,6 +278,7 @@ static void send_batch(struct raft_native *node)
         }
     }
     ASSERT(parts_bytes > 0);
+
     uint8_t *parts = raft_malloc(parts_bytes);
     uint8_t *end = parts;
     forward = forwards->first;
@@ -263,9 +289,11 @@ static void send_batch(struct raft_native *node)
             end = raft_bytes_put_span(end, (struct raft_span){forward->command, forward->bytes});
         }
     }
+
     forwards->due = node->now + forwards->wait + parts_bytes; /* 1 us per byte, for slow links */
     forwards->wait = forwards->wait < WAIT_US_MAX ? 2 * forwards->wait : WAIT_US_MAX;
     forwards->copies = forwards->copies == RAFT_FORWARD_NONE ? RAFT_FORWARD_ONE : RAFT_FORWARD_SOME;
+
     struct raft_packet packet = {.kind = RAFT_PACKET_REQUEST,
                                  .from = node->options.core.id,
                                  .to = forwards->leader,
@@ -275,6 +303,7 @@ static void send_batch(struct raft_native *node)
                                              .command = {parts, parts_bytes}}};
     forwards->only_packet = forwards->copies == RAFT_FORWARD_ONE ? packet.id : 0;
     memcpy(packet.request.client, forwards->client, sizeof forwards->client);
+
     if (packet.to == packet.from) {
         raft_node_take_forwarded(node, &packet);
     } else {
@@ -289,20 +318,25 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
     struct raft_forwards *forwards = &node->forwards;
     const struct raft_reply *reply = &packet->reply;
     uint32_t position = reply->client[POSITION_BYTE];
+
     if (memcmp(reply->client, forwards->client, POSITION_BYTE) != 0 ||
         reply->seq != forwards->seq || position >= forwards->batch) {
         return;
     }
+
     forwards->learned = MAX(forwards->learned, reply->index);
+
     struct raft_forward *forward = forwards->first;
     bool is_first = true; /* no earlier command is unanswered */
     for (uint32_t i = 0; i < position; i++) {
         is_first = is_first && forward->is_answered;
         forward = forward->next;
     }
+
     if (forward->is_answered || forward->is_expired) {
         return;
     }
+
     if (reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_TOO_LARGE) {
         forwards->has_large =
             forwards->has_large || reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
@@ -324,9 +358,11 @@ static void answer_command(struct raft_native *node, struct raft_forward *forwar
     struct raft_forwards *forwards = &node->forwards;
     raft_node_done done = forward->done;
     void *context = forward->context;
+
     forward->is_answered = true;
     forwards->missing--;
     forwards->copies = RAFT_FORWARD_SOME; /* The rest of the batch may have run too. */
+
     close_batch_if_done(node);
     done(context, status, reply->index, reply->result);
 }
@@ -343,6 +379,7 @@ static void handle_refusal(struct raft_native *node, const struct raft_packet *p
     } else if (is_first && packet->id == forwards->packet && forwards->copies == RAFT_FORWARD_ONE) {
         forwards->copies = RAFT_FORWARD_NONE;
     }
+
     if (status == RAFT_REPLY_DISK_FULL && forwards->copies == RAFT_FORWARD_NONE) {
         raft_node_forward_stop(node, status);
     } else {
@@ -360,10 +397,12 @@ static bool is_duplicate(struct raft_native *node, const struct raft_packet *pac
     if (packet->from == node->options.core.id) {
         return false;
     }
+
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
     if (peer_info->forwarder == packet->incarnation && packet->id <= peer_info->forwarded) {
         return true;
     }
+
     peer_info->forwarder = packet->incarnation;
     peer_info->forwarded = packet->id;
     return false;
@@ -377,17 +416,21 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
     struct raft_packet single = *packet;
     struct raft_span parts = packet->request.command;
     uint8_t *position = &single.request.client[POSITION_BYTE];
+
     if (packet->request.read != RAFT_READ_NOT || packet->request.seq == 0) {
         return;
     }
+
     while (parts.bytes > 0) { /* The first pass only checks the form. */
         if (!pop_part(&parts, position, &single.request.command)) {
             return;
         }
     }
+
     if (is_duplicate(node, packet)) {
         return;
     }
+
     parts = packet->request.command;
     while (parts.bytes > 0 && pop_part(&parts, position, &single.request.command)) {
         if (!raft_node_request(node, &single, &no_address)) {
@@ -403,11 +446,13 @@ static bool pop_part(struct raft_span *parts, uint8_t *position, struct raft_spa
     if (parts->bytes < PART_HEAD_BYTES || at[0] >= BATCH_MAX) {
         return false;
     }
+
     *position = at[0];
     *command = (struct raft_span){at + PART_HEAD_BYTES, raft_bytes_get(at + 1, 4)};
     if (command->bytes > parts->bytes - PART_HEAD_BYTES) {
         return false;
     }
+
     parts->data = at + PART_HEAD_BYTES + command->bytes;
     parts->bytes -= PART_HEAD_BYTES + command->bytes;
     return true;

@@ -46,6 +46,7 @@ void raft_node_observe(struct raft_node *node, struct raft_node_observer *observ
     while (*link != NULL) {
         link = &(*link)->next;
     }
+
     observer->next = NULL;
     *link = observer;
 }
@@ -56,6 +57,7 @@ void raft_node_unobserve(struct raft_node *node, struct raft_node_observer *obse
     while (*link != NULL && *link != observer) {
         link = &(*link)->next;
     }
+
     if (*link != NULL) {
         *link = observer->next;
     }
@@ -187,6 +189,7 @@ uint32_t raft_node_peers(const struct raft_node *node,
     if (node->kind->peers != NULL) {
         return node->kind->peers(node, peers);
     }
+
     raft_node_status(node, &status);
     memcpy(peers, status.core.peers, sizeof status.core.peers);
     return status.core.peers_count;

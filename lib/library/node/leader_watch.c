@@ -52,6 +52,7 @@ void raft_node_watch_hint(struct raft_native *node, const struct raft_packet *pa
     if (node->watch.leader == 0 || packet->from != node->watch.leader) {
         return;
     }
+
     switch (packet->hint) {
     case RAFT_HINT_REFUSED:
         raft_node_step(node, &(struct raft_event){.type = RAFT_EVENT_UNREACHABLE,
@@ -81,6 +82,7 @@ raft_time raft_node_watch_due(const struct raft_native *node)
     if (node->watch.leader == 0) {
         return UINT64_MAX;
     }
+
     return MIN(find_due(&node->watch.late), find_due(&node->watch.disconnected));
 }
 

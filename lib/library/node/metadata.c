@@ -40,10 +40,12 @@ void raft_metadata_list_add(struct raft_metadata_list *metadata, raft_index inde
 {
     metadata->list = raft_array_reserve(metadata->list, &metadata->room, metadata->count + 1,
                                         sizeof *metadata->list);
+
     uint32_t at = metadata->count++;
     for (; at > 0 && metadata->list[at - 1].index > index; at--) {
         metadata->list[at] = metadata->list[at - 1];
     }
+
     struct raft_metadata *item = &metadata->list[at];
     *item = (struct raft_metadata){.index = index, .bytes = bytes.bytes};
     if (bytes.bytes > 0) {
@@ -65,6 +67,7 @@ void raft_metadata_list_drop(struct raft_metadata_list *metadata, raft_index las
     while (count < metadata->count && metadata->list[count].index <= last) {
         free(metadata->list[count++].data);
     }
+
     metadata->count -= count;
     for (uint32_t i = 0; count > 0 && i < metadata->count; i++) {
         metadata->list[i] = metadata->list[i + count];
@@ -77,6 +80,7 @@ void raft_metadata_list_trim(struct raft_metadata_list *metadata, raft_index app
     while (count > 0 && metadata->list[count - 1].index > applied) {
         count--;
     }
+
     if (count > 1) { /* list[count - 1] applies at `applied`, and stays. */
         raft_metadata_list_drop(metadata, metadata->list[count - 2].index);
     }
@@ -88,6 +92,7 @@ struct raft_span raft_metadata_list_at(const struct raft_metadata_list *metadata
     while (count > 0 && metadata->list[count - 1].index > index) {
         count--;
     }
+
     return count == 0 ? (struct raft_span){NULL, 0}
                       : (struct raft_span){metadata->list[count - 1].data,
                                            metadata->list[count - 1].bytes};
@@ -112,9 +117,11 @@ uint32_t raft_metadata_read_endpoints(struct raft_span metadata,
             raft_endpoint_read_name(text, &endpoint) != RAFT_OK) {
             continue;
         }
+
         struct raft_member_place *member = find_or_add_member(places, &count, note.id);
         *(note.kind == HTTP ? &member->http : &member->endpoint) = endpoint;
     }
+
     return count;
 }
 
@@ -122,6 +129,7 @@ void raft_metadata_read_folders(struct raft_span metadata, struct raft_voter_fol
 {
     voter_folders->founding = 0;
     voter_folders->count = 0;
+
     for (struct config_note note; pop_note(&metadata, &note);) {
         uint64_t number = note.content.bytes == 8 ? raft_bytes_get(note.content.data, 8) : 0;
         if (note.kind == FOUNDING) {
@@ -141,6 +149,7 @@ raft_metadata_find_voter(const struct raft_voter_folders *voter_folders, raft_id
             return &voter_folders->voters[i];
         }
     }
+
     return NULL;
 }
 
@@ -151,11 +160,13 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
     struct raft_member_place places[2 * RAFT_NODES_MAX]; /* the former and the new members */
     uint32_t count = raft_metadata_read_endpoints(former, places);
     uint8_t *to = metadata;
+
     for (uint32_t i = 0; given != NULL && i < given->count; i++) {
         const struct raft_member_place *from = &given->list[i];
         if (raft_config_flags(config, from->id) == 0) { /* It is no member. */
             continue;
         }
+
         struct raft_member_place *member = find_or_add_member(places, &count, from->id);
         if (from->endpoint.port != 0) {
             member->endpoint = from->endpoint;
@@ -164,10 +175,12 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
             member->http = from->http;
         }
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;
         const struct raft_member_place *member = find_or_add_member(places, &count, id);
         const struct raft_voter_folder *voter = raft_metadata_find_voter(voter_folders, id);
+
         to = write_endpoint(to, id, ENDPOINT, &member->endpoint);
         to = write_endpoint(to, id, HTTP, &member->http);
         if (voter != NULL) {
@@ -177,6 +190,7 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
             to = write_number(to, id, FOUNDING, voter_folders->founding);
         }
     }
+
     return (size_t)(to - metadata);
 }
 
@@ -189,6 +203,7 @@ static struct raft_member_place *find_or_add_member(struct raft_member_place *pl
             return &places[i];
         }
     }
+
     places[*count] = (struct raft_member_place){.id = id};
     return &places[(*count)++];
 }
@@ -200,11 +215,13 @@ static bool pop_note(struct raft_span *metadata, struct config_note *note)
     if (metadata->bytes == 0) {
         return false;
     }
+
     size_t bytes = (size_t)RAFT_CONFIG_NOTE_HEAD + from[5];
     note->id =
         (raft_id)from[0] | (raft_id)from[1] << 8 | (raft_id)from[2] << 16 | (raft_id)from[3] << 24;
     note->kind = from[4];
     note->content = (struct raft_span){from + RAFT_CONFIG_NOTE_HEAD, from[5]};
+
     *metadata = (struct raft_span){from + bytes, metadata->bytes - bytes};
     return true;
 }
@@ -216,6 +233,7 @@ static uint8_t *write_endpoint(uint8_t *to, raft_id id, uint8_t kind,
     if (endpoint->port == 0) { /* The member has no such address. */
         return to;
     }
+
     raft_endpoint_text(endpoint, text, sizeof text);
     return write_note(to, &(struct config_note){id, kind, {text, strlen(text)}});
 }
@@ -232,6 +250,7 @@ static uint8_t *write_note(uint8_t *to, const struct config_note *note)
     for (unsigned shift = 0; shift < 32; shift += 8) {
         *to++ = (uint8_t)(note->id >> shift);
     }
+
     *to++ = note->kind;
     *to++ = (uint8_t)note->content.bytes;
     return raft_bytes_put_span(to, note->content);

@@ -54,10 +54,12 @@ static void run(struct raft_node *base)
     if (node->started && node->now >= node->deadline) {
         raft_node_step(node, &(struct raft_event){.type = RAFT_EVENT_TIME});
     }
+
     raft_node_chunks_run(node);
     raft_node_forward_run(node);
     raft_node_founding_run(node);
     raft_node_watch_run(node);
+
     work(base);
 }
 
@@ -84,6 +86,7 @@ static enum raft_refusal transfer(struct raft_node *base, raft_id to, raft_id *c
     struct raft_native *node = raft_native_of(base);
     struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .transfer = {.to = to}};
     ASSERT(!node->is_in_step);
+
     raft_node_step(node, &event);
     if (chosen != NULL) {
         *chosen = node->transfer.to;
@@ -102,14 +105,17 @@ static void handle_read_entries(struct raft_node *base, uint64_t token, enum raf
 {
     struct raft_native *node = raft_native_of(base);
     ASSERT(!node->is_in_step);
+
     /* An error here means that the entries were removed. Other errors end the process earlier. */
     if (error != RAFT_OK) {
         count = 0;
     }
+
     /* The entries were read to apply or to send them. If the token fits neither, they are old. */
     if (!raft_node_apply_entries(node, token, entries, count)) {
         (void)raft_node_replicate_entries(node, token, entries, count);
     }
+
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
 }
 
@@ -121,6 +127,7 @@ static void step_space(struct raft_node *base, enum raft_space space)
     struct raft_native *node = raft_native_of(base);
     node->space = space;
     raft_node_step(node, &(struct raft_event){.type = types[space]});
+
     if (space == RAFT_SPACE_LOW) {
         node->taking.is_due_for_space = true;
         raft_node_snapshot_consider(node);
@@ -175,6 +182,7 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     const struct raft_native *node = raft_native_of(base);
     *status = (struct raft_node_status){0};
     raft_status(node->core, &status->core);
+
     status->core.disk_full = status->core.disk_full || node->fetch.is_full;
     status->first = status->core.last > 0 ? node->first : 0;
     status->applied = node->applied;
@@ -187,6 +195,7 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     status->persists_pending = node->persists.count;
     status->taking_snapshot = node->taking.collecting || node->taking.storing;
     status->fetched_bytes = node->fetch.buffer.bytes;
+
     for (uint32_t i = 0; i < status->core.peers_count; i++) {
         status->rtt_us[i] = raft_node_rtt_of(node, status->core.peers[i].id);
     }
@@ -208,6 +217,7 @@ static uint32_t copy_tail(const struct raft_node *base, raft_index first, raft_i
         }
         entries[count++] = *entry;
     }
+
     return count;
 }
 
@@ -249,11 +259,13 @@ static const char *name_timer(const struct raft_node *base, raft_time due)
     const struct raft_native *node = raft_native_of(base);
     struct raft_timers timers;
     raft_timers(node->core, &timers);
+
     for (int i = 0; i < RAFT_TIMER_COUNT; i++) {
         if (timers.at[i] <= due) {
             return i == RAFT_TIMER_VOTE ? "resend timer" : names[i];
         }
     }
+
     if (raft_node_watch_due(node) <= due) {
         return "probe timer";
     }
@@ -263,6 +275,7 @@ static const char *name_timer(const struct raft_node *base, raft_time due)
     if (raft_node_forward_due(node) <= due) {
         return "forward timer";
     }
+
     return "fetch timer";
 }
 

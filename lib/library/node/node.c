@@ -40,6 +40,7 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     node->ports = *ports;
     node->deadline = UINT64_MAX;
     node->first = 1;
+
     struct raft_node_options *set = &node->options; /* Replaces each 0 by its default. */
     if (set->tail_bytes_max == 0) {
         set->tail_bytes_max = TAIL_BYTES_DEFAULT;
@@ -56,9 +57,11 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     if (set->snapshot_trailing == 0) {
         set->snapshot_trailing = SNAPSHOT_TRAILING_DEFAULT;
     }
+
     size_t bytes = raft_layout(&options->limits);
     void *memory = raft_malloc(bytes);
     node->core = raft_init(memory, bytes, &options->limits, &options->core);
+
     raft_tail_init(&node->tail, 1);
     raft_outbox_init(&node->outbox, OUTBOX_MAX);
     raft_clients_init(&node->clients, node->options.clients_max);
@@ -73,14 +76,17 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
     if (node->started) {
         return RAFT_EXISTS;
     }
+
     node->now = now;
     struct raft_event start = {.type = RAFT_EVENT_START};
     struct raft_run *runs = raft_calloc(node->options.limits.trail_runs_max, sizeof *runs);
     struct raft_config_at *configs = NULL;
+
     enum raft_error error = load_log(node, &start, runs, &configs);
     if (error == RAFT_OK) {
         error = raft_comms_start(node->ports.comms, raft_native_receive, node);
     }
+
     if (error == RAFT_OK) {
         node->started = true;
         raft_node_step(node, &start);
@@ -91,6 +97,7 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
             NOTIFY(node, waits, &wait);
         }
     }
+
     free(configs);
     free(runs);
     return error;
@@ -105,6 +112,7 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
     if (!node->started) {
         return;
     }
+
     read_clock(node);
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
@@ -152,10 +160,12 @@ void raft_native_destroy(struct raft_node *base)
 {
     struct raft_native *node = raft_native_of(base);
     ASSERT(!node->is_in_step);
+
     if (node->started) {
         raft_node_abandon(base);
         raft_comms_stop(node->ports.comms);
     }
+
     raft_sessions_thaw(&node->taking.sessions);
     raft_node_load_end(node, &node->fetch.load);
     raft_node_load_end(node, &node->recovery.load);
@@ -167,6 +177,7 @@ void raft_native_destroy(struct raft_node *base)
     raft_image_buffer_finish(&node->install.buffer);
     while (raft_node_image_free_part(node)) { /* Each call frees only a part. */
     }
+
     raft_clients_finish(&node->clients);
     raft_proposals_finish(&node->gathered);
     raft_reads_finish(&node->reads);
@@ -183,6 +194,7 @@ void raft_native_destroy(struct raft_node *base)
 void raft_node_step(struct raft_native *node, struct raft_event *event)
 {
     ASSERT(node->started);
+
     if (node->is_in_step) { /* An effect has caused this event: it waits in a ring for the loop
                                below. */
         ASSERT(event->type == RAFT_EVENT_SENT || event->type == RAFT_EVENT_PERSISTED ||
@@ -197,6 +209,7 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
         node->queue[slot & (node->queue_room - 1)] = *event;
         return;
     }
+
     node->is_in_step = true;
     run_event(node, event);
     while (node->queue_count > 0) {
@@ -205,8 +218,10 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
         node->queue_count--;
         run_event(node, &next);
     }
+
     node->queue_head = 0; /* Reuses the same memory. */
     node->is_in_step = false;
+
     raft_tail_trim(&node->tail, node->applied, node->options.tail_bytes_max);
     /* No peer gets entries that a snapshot has replaced. Reusing their memory saves page faults. */
     raft_tail_trim(&node->tail, MIN(node->applied, node->first - 1), COMPACTED_TAIL_BYTES);
@@ -217,6 +232,7 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
                                 struct raft_run *runs, struct raft_config_at **configs)
 {
     struct raft_log_state state = {.term = 0}; /* Older adapters do not set all fields. */
+
     enum raft_error error = raft_node_folders_open(node);
     if (error == RAFT_OK) {
         error = raft_log_load(node->ports.log, &state);
@@ -227,6 +243,7 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     if (error != RAFT_OK) {
         return error;
     }
+
     raft_index from = state.commit > 0 ? state.commit : 1;
     error = raft_log_runs(node->ports.log, from, runs, node->options.limits.trail_runs_max,
                           &start->start.runs_count);
@@ -236,6 +253,7 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     if (error != RAFT_OK) {
         return error;
     }
+
     node->boots = state.boots;
     node->began_empty = state.term == 0 && state.last == 0;
     node->term = state.term;
@@ -243,8 +261,10 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     node->promised.vote = state.vote;
     node->first = state.first;
     node->tail.first = state.last + 1;
+
     uint64_t seed = raft_hash_u64(node->options.seed, state.boots);
     raft_random_seed(&node->random, raft_hash_u64(seed, node->options.core.id));
+
     start->start.term = state.term;
     start->start.vote = state.vote;
     start->start.commit = state.commit;
@@ -256,6 +276,7 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     start->start.configs = *configs;
     start->start.nonce = raft_random_next(&node->random);
     start->start.fresh = node->options.fresh && state.term == 0 && state.last == 0;
+
     node->commit = state.commit;
     error = raft_node_snapshot_load(node, &state, start);
     raft_node_removal_load(node, start);
@@ -274,15 +295,18 @@ static enum raft_error force_role(const struct raft_native *node, struct raft_ev
                     start->start.vote == self && start->start.configs_count == 0 &&
                     (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
                     start->start.runs_count < options->limits.trail_runs_max;
+
     if (options->role == RAFT_ROLE_FOLLOWER) {
         return RAFT_OK;
     }
+
     for (uint32_t i = 0; i < options->peers_count; i++) {
         const struct raft_known_peer *peer = &options->peers[i];
         is_valid = is_valid && peer->id != self &&
                    raft_config_flags(&options->config, peer->id) != 0 && peer->match <= last &&
                    peer->next > peer->match && peer->next <= last + 1;
     }
+
     start->start.role = options->role;
     start->start.peers = options->peers;
     start->start.peers_count = options->peers_count;
@@ -306,29 +330,35 @@ static void run_event(struct raft_native *node, struct raft_event *event)
     if (event->type != RAFT_EVENT_TIME) {
         read_clock(node);
     }
+
     event->now = node->now;
     event->entropy = draw_entropy(node);
     event->standing = find_standing(node, event->type);
     remember_source(node, event);
+
     if (event->type == RAFT_EVENT_PERSISTED) {
         complete_persists(node, event->persisted.seq);
     }
     if (event->type == RAFT_EVENT_SNAPSHOT_RECEIVED && !raft_node_fetch_accept(node, event)) {
         return;
     }
+
     raft_step(node->core, event, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
         raft_node_execute(node, &effects.list[i]);
     }
+
     node->source = NULL;
     node->source_count = 0;
     raft_node_folders_update(node);
+
     if (event->type == RAFT_EVENT_PERSISTED && !node->gathers) {
         raft_node_replicate_retry(node);
     }
     if (event->type == RAFT_EVENT_PERSISTED && node->is_app_durable) {
         raft_node_apply(node); /* A durable app gets only entries that are written. */
     }
+
     const char *broken = node->options.check ? raft_check(node->core) : NULL;
     if (broken != NULL) {
         raft_assert_fail(__FILE__, __LINE__, broken);
@@ -344,6 +374,7 @@ static uint64_t draw_entropy(struct raft_native *node)
     if (options->entropy != NULL) {
         return options->entropy(options->entropy_context);
     }
+
     return options->core.pre_vote
                ? raft_random_below(&node->random, options->core.election_timeout / 2)
                : raft_random_next(&node->random);
@@ -382,6 +413,7 @@ static void complete_persists(struct raft_native *node, uint64_t seq)
     if (seq <= node->durable) {
         return;
     }
+
     node->durable = seq;
     raft_outbox_release(&node->outbox, seq, raft_node_send_message, node);
     raft_node_persists_complete(&node->persists, &node->tail, seq);

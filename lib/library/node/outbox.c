@@ -24,6 +24,7 @@ bool raft_outbox_put(struct raft_outbox *outbox, const struct raft_message *mess
     if (outbox->count == outbox->capacity) {
         return false;
     }
+
     outbox->items =
         raft_array_reserve(outbox->items, &outbox->room, outbox->count + 1, sizeof *outbox->items);
     outbox->items[outbox->count] = (struct raft_outbox_item){*message, after};
@@ -42,5 +43,6 @@ void raft_outbox_release(struct raft_outbox *outbox, uint64_t durable, raft_outb
             outbox->items[kept++] = outbox->items[i];
         }
     }
+
     outbox->count = kept;
 }

@@ -23,10 +23,12 @@ void raft_node_persists_push(struct raft_node_persists *persists, struct raft_ta
                              uint64_t seq, raft_index first, raft_index last)
 {
     struct raft_node_persist persist = {.seq = seq};
+
     if (persists->count == persists->capacity) {
         persists->ring = raft_array_grow_ring(persists->ring, &persists->capacity, persists->head,
                                               sizeof *persists->ring);
     }
+
     if (first > 0) {
         persist.count = (uint32_t)(last - first + 1);
     }
@@ -38,6 +40,7 @@ void raft_node_persists_push(struct raft_node_persists *persists, struct raft_ta
             persist.blocks[i] = raft_tail_acquire(tail, first + i);
         }
     }
+
     persists->ring[(persists->head + persists->count) & (persists->capacity - 1)] = persist;
     persists->count++;
 }
@@ -60,6 +63,7 @@ static void release_blocks(struct raft_node_persist *persist, struct raft_tail *
     for (uint32_t i = 0; persist->count > 1 && i < persist->count; i++) {
         raft_tail_release(tail, persist->blocks[i]);
     }
+
     free(persist->blocks);
     persist->blocks = NULL;
 }

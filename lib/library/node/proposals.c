@@ -22,9 +22,11 @@ void raft_proposals_add(struct raft_proposals *proposals, const struct raft_pend
         proposals->entries = raft_calloc(RAFT_PROPOSALS_MAX, sizeof *proposals->entries);
         proposals->payloads = raft_malloc(RAFT_PROPOSALS_BYTES_MAX);
     }
+
     uint8_t *payload = proposals->payloads + proposals->bytes;
     raft_session_name_put(&pending->caller.name, payload);
     raft_bytes_put_span(payload + RAFT_SESSION_NAME_BYTES, command);
+
     proposals->entries[proposals->count] =
         (struct raft_entry){.type = RAFT_ENTRY_COMMAND,
                             .bytes = (uint32_t)(RAFT_SESSION_NAME_BYTES + command.bytes),

@@ -36,6 +36,7 @@ void raft_node_read_request(struct raft_native *node, const struct raft_packet *
     struct raft_waiting_read read = {
         .caller = {.name = {.seq = request->seq}, .address = *from, .packet_id = packet->id}};
     memcpy(read.caller.name.client, request->client, sizeof request->client);
+
     if (request->read == RAFT_READ_LOCAL && !raft_node_has_state(node)) {
         raft_node_reply(node, &read.caller, &(struct raft_reply){.status = RAFT_REPLY_BUSY});
     } else if (request->read == RAFT_READ_LOCAL) {
@@ -77,6 +78,7 @@ void raft_node_read_got_index(struct raft_native *node, const struct raft_effect
 {
     raft_id leader = effect->read.leader;
     ASSERT(node->reads.asked > 0 && effect->read.id == node->reads.id);
+
     if (effect->read.refusal == RAFT_REFUSAL_NONE && is_contradicted(node, effect->read.index)) {
         node->forwards.reads_end = 0;
         refuse_reads(node, &(struct raft_reply){.status = RAFT_REPLY_NO_LEADER}, true);
@@ -99,6 +101,7 @@ void raft_node_read_got_index(struct raft_native *node, const struct raft_effect
         };
         refuse_reads(node, &reply, false);
     }
+
     raft_node_read_serve(node);
     request_index(node);
 }
@@ -112,6 +115,7 @@ static bool waits_for_leader(struct raft_native *node, enum raft_refusal refusal
         (refusal != RAFT_REFUSAL_NO_LEADER && refusal != RAFT_REFUSAL_NOT_LEADER)) {
         return false;
     }
+
     if (*end == 0) {
         *end = node->now + raft_node_forward_timeout(node);
     }
@@ -134,10 +138,12 @@ void raft_node_read_check_stall(struct raft_native *node)
     struct raft_status status;
     raft_status(node->core, &status);
     bool is_full = status.disk_full || node->fetch.is_full;
+
     const struct raft_reply reply = {.status =
                                          is_full ? RAFT_REPLY_DISK_FULL : RAFT_REPLY_NO_LEADER,
                                      .leader = status.leader,
                                      .index = node->commit};
+
     raft_index reachable = is_full ? raft_node_last_to_apply(node) : node->commit;
     while ((is_full || status.leader == 0) && reads->known > 0 &&
            reads->list[reads->head].index > reachable &&
@@ -145,6 +151,7 @@ void raft_node_read_check_stall(struct raft_native *node)
         raft_node_reply(node, &read.caller, &reply);
         free(read.command);
     }
+
     node->forwards.stall_check = reads->known > 0 ? node->now + raft_node_forward_timeout(node) : 0;
 }
 
@@ -156,11 +163,13 @@ void raft_node_read_serve(struct raft_native *node)
         answer_read(node, &read, (struct raft_span){read.command, read.command_bytes});
         free(read.command);
         node->forwards.stall_check = 0;
+
         if (node->reads.known > 0 && raft_node_must_yield(node)) {
             node->apply_yielded = true; /* The next slice serves the others. */
             break;
         }
     }
+
     if (node->options.forwards && node->reads.known > 0 && node->forwards.stall_check == 0) {
         node->forwards.stall_check = node->now + raft_node_forward_timeout(node);
     }
@@ -180,14 +189,17 @@ static void add_read(struct raft_native *node, const struct raft_waiting_read *r
 {
     struct raft_reply busy = {.status = RAFT_REPLY_BUSY};
     struct raft_reply too_large = {.status = RAFT_REPLY_TOO_LARGE};
+
     if (command.bytes > RAFT_COMMAND_BYTES_MAX) {
         raft_node_reply(node, &read->caller, &too_large);
         return;
     }
+
     if (!raft_reads_add(&node->reads, read, command)) {
         raft_node_reply(node, &read->caller, &busy);
         return;
     }
+
     request_index(node);
 }
 
@@ -236,10 +248,14 @@ static void answer_read(struct raft_native *node, const struct raft_waiting_read
         .index = node->applied,
         .term = node->applied_term,
     };
+
+    /* A node that may have a wrong state, or the data of another history, must not answer from
+     * it. */
     if (raft_node_has_diverged(node) || raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
         redirect_read(node, read);
         return;
     }
+
     reply.result.data = node->result;
     reply.result.bytes = read->is_probe ? 0 : app->ops->query(app, command, node->result);
     ASSERT(reply.result.bytes <= sizeof node->result);

@@ -35,6 +35,7 @@ bool raft_reads_add(struct raft_waiting_reads *reads, const struct raft_waiting_
     if (reads->count == reads->max) {
         return false;
     }
+
     struct raft_waiting_read *added = at(reads, reads->count++);
     *added = *read;
     added->index = 0;
@@ -49,6 +50,7 @@ bool raft_reads_ask(struct raft_waiting_reads *reads, uint64_t *id)
     if (reads->asked > 0 || reads->count == reads->known) {
         return false;
     }
+
     reads->asked = reads->count - reads->known;
     *id = ++reads->id;
     return true;
@@ -59,6 +61,7 @@ void raft_reads_know(struct raft_waiting_reads *reads, raft_index index)
     for (uint32_t i = reads->known; i < reads->known + reads->asked; i++) {
         at(reads, i)->index = index;
     }
+
     reads->known += reads->asked;
     reads->asked = 0;
 }
@@ -69,6 +72,7 @@ bool raft_reads_take(struct raft_waiting_reads *reads, raft_index applied,
     if (reads->known == 0 || at(reads, 0)->index > applied) {
         return false;
     }
+
     *read = *at(reads, 0);
     reads->head = (reads->head + 1) % reads->max;
     reads->count--;
@@ -82,11 +86,13 @@ bool raft_reads_refuse(struct raft_waiting_reads *reads, struct raft_waiting_rea
     if (reads->asked == 0) {
         return false;
     }
+
     uint32_t position = reads->known + reads->asked - 1;
     *read = *at(reads, position);
     for (uint32_t i = position; i + 1 < reads->count; i++) {
         *at(reads, i) = *at(reads, i + 1);
     }
+
     reads->asked--;
     reads->count--;
     return true;

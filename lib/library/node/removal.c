@@ -24,6 +24,7 @@ void raft_node_removal_load(struct raft_native *node, const struct raft_event *s
     raft_id self = node->options.core.id;
     node->was_member = raft_config_flags(&node->options.config, self) != 0 ||
                        raft_config_flags(start->start.config, self) != 0;
+
     note_config(node, start->start.commit, start->start.config);
     for (uint32_t i = 0; i < start->start.configs_count; i++) {
         const struct raft_config_at *found = &start->start.configs[i];
@@ -52,13 +53,16 @@ void raft_node_removal_check(struct raft_native *node, raft_index reported)
 {
     struct raft_status status;
     raft_status(node->core, &status);
+
     bool is_member = raft_config_flags(&status.config, node->options.core.id) != 0;
     bool was_removed = node->is_removed;
     node->was_member = node->was_member || (is_member && status.config_committed);
+
     bool is_in_log = !is_member && node->removed_at != 0 && node->removed_at <= node->commit;
     /* A peer's report counts if no leader is known and this log has no newer configuration. */
     bool is_reported = reported != 0 && status.leader == 0 && reported >= status.config_index;
     node->is_removed = node->was_member && (is_in_log || is_reported);
+
     if (node->is_removed && !was_removed) {
         NOTIFY(node, removed, reported != 0 ? reported : status.config_index);
     }

@@ -49,18 +49,22 @@ void raft_node_replicate(struct raft_native *node, const struct raft_effect *eff
 {
     struct raft_node_batch *batch = find_batch(node, effect->replicate.peer);
     bool heartbeat = is_heartbeat(effect);
+
     /* A heartbeat must not replace waiting entries, so it overtakes them even during a
      * gathering. */
     bool overtakes =
         heartbeat && batch->waiting && (batch->reading || !is_heartbeat(&batch->effect));
     bool is_held_back = node->gathers && !overtakes;
     bool may_send = !is_held_back && effect->replicate.after <= node->durable;
+
     if (may_send && send_batch(node, effect, &tail)) {
         return;
     }
+
     if (batch->waiting && heartbeat && !is_held_back) {
         return; /* The waiting entries serve as a heartbeat too. */
     }
+
     batch->waiting = true;
     batch->effect = *effect;
     if (may_send && !batch->reading) {
@@ -74,6 +78,7 @@ void raft_native_release(struct raft_node *base)
     struct raft_native *node = raft_native_of(base);
     raft_node_propose(node);
     node->gathers = false;
+
     raft_index last = raft_tail_next(&node->tail) - 1;
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX && node->batches[i].peer != 0; i++) {
         struct raft_effect *batch = &node->batches[i].effect;
@@ -83,6 +88,7 @@ void raft_native_release(struct raft_node *base)
             batch->replicate.commit = node->commit;
         }
     }
+
     raft_node_replicate_retry(node);
 }
 
@@ -110,17 +116,21 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
     if (i == RAFT_NODE_BATCHES_MAX) {
         return false;
     }
+
     struct raft_node_batch *batch = &node->batches[i];
     bool was_large = batch->is_large;
     batch->reading = false;
     batch->is_large = false;
+
     if (!batch->waiting) {
         return true;
     }
+
     /* A newer batch may have replaced the one that was read. It needs the tail, or another read. */
     if (send_waiting(node, batch, &read) || send_waiting(node, batch, &tail)) {
         return true;
     }
+
     if (count > 0 || !was_large) { /* After an empty result the next read has more room. */
         save_prev_term(batch, &read);
         batch->is_large = count == 0;
@@ -130,6 +140,7 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
         struct raft_effect effect = batch->effect;
         report_sent(node, &effect, 0);
     }
+
     return true;
 }
 
@@ -149,6 +160,7 @@ static bool send_waiting(struct raft_native *node, struct raft_node_batch *batch
 {
     struct raft_effect effect = batch->effect;
     batch->waiting = false;
+
     if (send_batch(node, &effect, source)) {
         return true;
     }
@@ -169,10 +181,12 @@ static bool send_batch(struct raft_native *node, const struct raft_effect *batch
         }
         prev_term = entry->term;
     }
+
     uint32_t count = gather_entries(node, batch, source);
     if (count == 0 && batch->replicate.last_max > prev) {
         return false;
     }
+
     send_append(node, batch, prev_term, count);
     report_sent(node, batch, count);
     return true;
@@ -203,6 +217,7 @@ static uint32_t gather_entries(struct raft_native *node, const struct raft_effec
     if (max > RAFT_PACKET_ENTRIES_MAX) {
         max = RAFT_PACKET_ENTRIES_MAX;
     }
+
     uint32_t count = 0;
     raft_index index = batch->replicate.prev_index + 1;
     while (count < max && index <= batch->replicate.last_max) {
@@ -210,14 +225,17 @@ static uint32_t gather_entries(struct raft_native *node, const struct raft_effec
         if (entry == NULL) {
             break;
         }
+
         size_t bytes = serializer->ops->entry_bytes(serializer, entry->bytes);
         if (bytes > room && count > 0) {
             break;
         }
+
         room -= bytes < room ? bytes : room;
         node->outgoing[count++] = *entry;
         index++;
     }
+
     return count;
 }
 
@@ -249,6 +267,7 @@ static void report_sent(struct raft_native *node, const struct raft_effect *batc
         .type = RAFT_EVENT_SENT,
         .sent = {.peer = batch->replicate.peer, .id = batch->replicate.id, .last = last},
     };
+
     for (uint32_t i = 0; i < count; i++) {
         event.sent.bytes += node->outgoing[i].bytes;
     }
@@ -267,6 +286,7 @@ static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer
             unused = &node->batches[i];
         }
     }
+
     ASSERT(unused != NULL);
     *unused = (struct raft_node_batch){.peer = peer};
     return unused;
@@ -280,6 +300,7 @@ static void start_read(struct raft_native *node, struct raft_node_batch *batch)
     if (first == 0 || effect->replicate.prev_term != 0) {
         first++;
     }
+
     raft_index last = effect->replicate.last_max > first ? effect->replicate.last_max : first;
     batch->reading = true;
     batch->token = ++node->token;

@@ -51,13 +51,16 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
                    .packet_id = packet->id}};
     memcpy(pending.caller.name.client, request->client, sizeof request->client);
     struct raft_pending *waiting = raft_clients_find(&node->clients, request->client, request->seq);
+
     if (request->seq == 0) {
         answer_hello(node, &pending.caller);
         return true;
     }
+
     if (answer_duplicate(node, &pending.caller)) {
         return true;
     }
+
     if (waiting != NULL) { /* The answer goes to the sender of the newest duplicate. */
         waiting->caller.node = packet->from;
         waiting->caller.address = *from;
@@ -65,6 +68,7 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
     } else {
         propose_command(node, &pending, request->command);
     }
+
     bool is_from_client = packet->from == 0; /* else another node has forwarded it */
     return is_from_client || is_pending_or_decided(node, &pending.caller.name);
 }
@@ -75,6 +79,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
     struct raft_native *node = raft_native_of(base);
     struct raft_pending pending = {.caller = {.done = done, .context = context}};
     ASSERT(!node->is_in_step && done != NULL && (name == NULL || name->seq != 0));
+
     if (name == NULL) {
         /* The client is this process: its node id and incarnation. */
         memcpy(pending.caller.name.client, &node->options.core.id, sizeof node->options.core.id);
@@ -83,10 +88,12 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
         propose_command(node, &pending, command);
         return;
     }
+
     pending.caller.name = *name;
     if (answer_duplicate(node, &pending.caller)) {
         return;
     }
+
     if (raft_clients_find(&node->clients, name->client, name->seq) != NULL) {
         reply_status(node, &pending.caller, RAFT_REPLY_BUSY, 0);
     } else {
@@ -100,6 +107,7 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
 {
     struct raft_pending *pending = node->proposed;
     ASSERT(pending != NULL);
+
     if (effect->proposed.refusal == RAFT_REFUSAL_NONE) {
         for (uint32_t i = 0; i < node->source_count; i++) {
             pending[i].index = effect->proposed.first + i;
@@ -115,6 +123,7 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
             }
             refusal = RAFT_REFUSAL_BUSY;
         }
+
         node->last_refusal = refusal;
         reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, leader), leader);
     } else {
@@ -130,6 +139,7 @@ void raft_node_propose(struct raft_native *node)
     if (gathered->count == 0) {
         return;
     }
+
     node->is_batch_refused = false;
     node->last_refusal = RAFT_REFUSAL_NONE;
     propose_entries(node, gathered->pending, gathered->entries, gathered->count);
@@ -140,6 +150,7 @@ void raft_node_propose(struct raft_native *node)
             propose_entries(node, &gathered->pending[i], &gathered->entries[i], 1);
         }
     }
+
     gathered->count = 0;
     gathered->bytes = 0;
 }
@@ -160,13 +171,16 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
     if (first == NULL || first->index > entry->index) {
         return;
     }
+
     ASSERT(first->index == entry->index);
     const struct raft_pending pending = raft_clients_take(&node->clients);
     const struct raft_session_answer nothing = {.index = 0};
+
     if (raft_node_has_diverged(node)) { /* The command has run, but its result here may be wrong. */
         answer_pending(node, &pending, RAFT_REPLY_UNKNOWN, &nothing);
         return;
     }
+
     bool was_overwritten = pending.term != entry->term; /* by an entry of another leader */
     answer_pending(node, &pending, was_overwritten ? RAFT_REPLY_UNKNOWN : status, answer);
 }
@@ -174,6 +188,7 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
 void raft_node_answer_unknown(struct raft_native *node, raft_index first)
 {
     const struct raft_session_answer nothing = {.index = 0};
+
     /* Takes each command from the front of the queue; one that stays is added at its end. */
     for (uint32_t left = node->clients.pending_count; left > 0; left--) {
         const struct raft_pending pending = raft_clients_take(&node->clients);
@@ -208,6 +223,7 @@ static bool answer_duplicate(struct raft_native *node, const struct raft_caller 
     if (raft_node_has_diverged(node)) {
         return false; /* The core refuses it, and another node has the right result. */
     }
+
     switch (raft_sessions_judge(node->sessions, &caller->name, &answer)) {
     case RAFT_SESSION_RUN:
         return false;
@@ -252,6 +268,7 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
             node->leading && raft_node_has_state(node) &&
             raft_app_shrinks(node->ports.app, raft_node_command(&entries[i]));
     }
+
     node->proposed = pending;
     raft_node_step(node, &event);
     node->proposed = NULL;
@@ -267,10 +284,12 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         reply_status(node, &pending->caller, RAFT_REPLY_TOO_LARGE, 0);
         return;
     }
+
     if (node->clients.pending_count + node->gathered.count >= node->clients.pending_max) {
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, node->options.core.id);
         return;
     }
+
     /* Commands keep their order. So if this one does not fit, the gathered ones are proposed first.
      * If they get "busy", an own command gets "busy" too. After another refusal of them, it is
      * forwarded or proposed alone. */
@@ -280,21 +299,25 @@ static void propose_command(struct raft_native *node, struct raft_pending *pendi
         raft_node_propose(node);
         batch_refusal = node->last_refusal;
     }
+
     if (batch_refusal == RAFT_REFUSAL_BUSY && is_own) {
         reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         return;
     }
+
     if (node->forwards.count > 0 && is_own) { /* It queues behind the forwarded ones. */
         if (!raft_node_forward(node, &pending->caller, command)) {
             reply_status(node, &pending->caller, RAFT_REPLY_BUSY, 0);
         }
         return;
     }
+
     if (node->gathers && is_own && batch_refusal == RAFT_REFUSAL_NONE &&
         raft_proposals_has_room(&node->gathered, command.bytes)) {
         raft_proposals_add(&node->gathered, pending, command);
         return;
     }
+
     raft_session_name_put(&pending->caller.name, node->payload);
     raft_bytes_put_span(node->payload + RAFT_SESSION_NAME_BYTES, command);
     entry.bytes = (uint32_t)(RAFT_SESSION_NAME_BYTES + command.bytes);
@@ -312,6 +335,7 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
         .term = answer->term,
         .result = answer->result,
     };
+
     if (status == RAFT_REPLY_OK) {
         raft_node_reply(node, caller, &reply);
     } else if (caller->done != NULL) { /* A callback gets the index of the command's entry. */
@@ -329,6 +353,7 @@ static void reply_status(struct raft_native *node, const struct raft_caller *cal
     if (status == RAFT_REPLY_NOT_LEADER) {
         raft_node_watch_doubt(node);
     }
+
     struct raft_reply reply = {.status = status, .leader = leader};
     reply.index = caller->done == NULL ? node->commit : 0;
     raft_node_reply(node, caller, &reply);
@@ -341,6 +366,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
         caller->done(caller->context, reply->status, reply->index, reply->result);
         return;
     }
+
     struct raft_packet packet = {.kind = RAFT_PACKET_REPLY,
                                  .from = node->options.core.id,
                                  .to = caller->node,
@@ -348,6 +374,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                                  .reply = *reply};
     memcpy(packet.reply.client, caller->name.client, sizeof packet.reply.client);
     packet.reply.seq = caller->name.seq;
+
     if (packet.to == packet.from) { /* This node has forwarded the command to itself. */
         raft_node_forward_reply(node, &packet);
     } else {
@@ -366,9 +393,11 @@ enum raft_reply_status raft_node_status_of_refusal(enum raft_refusal refusal, ra
         {RAFT_REFUSAL_TRANSFERRING, RAFT_REPLY_TRANSFERRING},
         {RAFT_REFUSAL_TOO_LARGE, RAFT_REPLY_TOO_LARGE},
     };
+
     if (refusal == RAFT_REFUSAL_NOT_LEADER) {
         return leader != 0 ? RAFT_REPLY_NOT_LEADER : RAFT_REPLY_NO_LEADER;
     }
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].refusal == refusal) {
             return rows[i].status;

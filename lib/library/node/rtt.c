@@ -17,9 +17,11 @@ void raft_node_rtt_sent(struct raft_native *node, const struct raft_message *mes
     if (!request) {
         return;
     }
+
     if (rtt->request != 0 && node->now - rtt->sent < GIVE_UP_US) {
         return;
     }
+
     rtt->request = message->id;
     rtt->sent = node->now;
 }
@@ -33,9 +35,11 @@ void raft_node_rtt_received(struct raft_native *node, const struct raft_message 
     if (!reply || rtt->request == 0 || id_distance < 0) {
         return;
     }
+
     if (id_distance == 0) {
         rtt->newest_us = (uint32_t)(node->now - rtt->sent);
     }
+
     rtt->request = 0;
 }
 
@@ -57,10 +61,12 @@ static struct raft_node_rtt *find_slot(struct raft_native *node, raft_id peer)
         if (node->rtts[i].peer == peer) {
             return &node->rtts[i];
         }
+
         if (node->rtts[i].sent < oldest->sent) {
             oldest = &node->rtts[i];
         }
     }
+
     *oldest = (struct raft_node_rtt){.peer = peer}; /* Free, or of a removed node. */
     return oldest;
 }

@@ -44,6 +44,7 @@ bool raft_session_name_take(struct raft_span payload, struct raft_session_name *
     if (payload.bytes < RAFT_SESSION_NAME_BYTES) {
         return false;
     }
+
     memcpy(name->client, bytes, sizeof name->client);
     name->seq = raft_bytes_get(bytes + 16, 8);
     name->known = raft_bytes_get(bytes + 24, 8);
@@ -57,6 +58,7 @@ struct raft_sessions *raft_sessions_create(uint32_t count_max, size_t bytes_max)
     sessions->count_max = count_max;
     sessions->bytes_max = bytes_max;
     sessions->oldest = sessions->newest = none;
+
     sessions->slots = raft_calloc(count_max, sizeof *sessions->slots);
     sessions->buckets = raft_malloc(2 * (size_t)count_max * sizeof *sessions->buckets);
     memset(sessions->buckets, 0xff, 2 * (size_t)count_max * sizeof *sessions->buckets); /* none */
@@ -71,9 +73,11 @@ void raft_sessions_destroy(struct raft_sessions **sessions)
     if (old == NULL) {
         return;
     }
+
     for (uint32_t i = 0; i < old->touched; i++) {
         raft_sessions_release(old->slots[i].result);
     }
+
     free(old->slots);
     free(old->buckets);
     free(old);
@@ -86,14 +90,17 @@ enum raft_session_verdict raft_sessions_judge(const struct raft_sessions *sessio
     if (name->seq == 0) { /* A node's own command has no session. */
         return RAFT_SESSION_RUN;
     }
+
     uint32_t slot = find_session(sessions, name->client);
     if (slot == none) {
         return name->known >= sessions->watermark ? RAFT_SESSION_RUN : RAFT_SESSION_EXPIRED;
     }
+
     const struct raft_session *session = &sessions->slots[slot];
     if (name->seq != session->seq) {
         return name->seq > session->seq ? RAFT_SESSION_RUN : RAFT_SESSION_EXPIRED;
     }
+
     *answer = (struct raft_session_answer){
         .index = session->index,
         .term = session->term,
@@ -125,6 +132,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     if (name->seq == 0) {
         return;
     }
+
     ASSERT(sessions->newest == none || answer->index > sessions->slots[sessions->newest].index);
     uint32_t slot = find_session(sessions, name->client);
     if (slot == none) {
@@ -132,14 +140,17 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     } else {
         unlink_from_lru(sessions, slot);
     }
+
     struct raft_session *session = &sessions->slots[slot];
     sessions->sum -= session->hash;
     uncount_result(sessions, session);
+
     session->seq = name->seq;
     session->index = answer->index;
     session->term = answer->term;
     session->command_bytes = 0;
     store_result(session, answer->result);
+
     session->hash = hash_session(session);
     sessions->sum += session->hash;
     sessions->bytes += session->bytes;
@@ -149,7 +160,9 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     if (is_large(session)) {
         sessions->large_count++;
     }
+
     link_newest(sessions, slot);
+
     while (sessions->count > 1 && (sessions->small_bytes > sessions->bytes_max ||
                                    sessions->large_count > RAFT_SESSIONS_LARGE_MAX)) {
         evict_oldest(sessions);
@@ -215,12 +228,14 @@ static uint32_t add_session(struct raft_sessions *sessions, const uint8_t client
     if (sessions->count == sessions->count_max) {
         evict_oldest(sessions);
     }
+
     uint32_t slot = sessions->free != none ? sessions->free : sessions->touched++;
     uint32_t *bucket = find_bucket(sessions, client);
     struct raft_session *session = &sessions->slots[slot];
     if (slot == sessions->free) {
         sessions->free = session->chain;
     }
+
     memcpy(session->client, client, sizeof session->client);
     session->chain = *bucket;
     *bucket = slot;
@@ -232,16 +247,19 @@ static void evict_oldest(struct raft_sessions *sessions)
 {
     uint32_t slot = sessions->oldest;
     struct raft_session *session = &sessions->slots[slot];
+
     uint32_t *link = find_bucket(sessions, session->client);
     while (*link != slot) {
         link = &sessions->slots[*link].chain;
     }
     *link = session->chain;
+
     unlink_from_lru(sessions, slot);
     sessions->watermark = session->index;
     sessions->sum -= session->hash;
     uncount_result(sessions, session);
     sessions->count--;
+
     raft_sessions_release(session->result);
     *session = (struct raft_session){.chain = sessions->free};
     sessions->free = slot;
@@ -255,6 +273,7 @@ static void unlink_from_lru(struct raft_sessions *sessions, uint32_t slot)
     } else {
         sessions->oldest = session->newer;
     }
+
     if (session->newer != none) {
         sessions->slots[session->newer].older = session->older;
     } else {
@@ -267,11 +286,13 @@ static void link_newest(struct raft_sessions *sessions, uint32_t slot)
     struct raft_session *session = &sessions->slots[slot];
     session->older = sessions->newest;
     session->newer = none;
+
     if (sessions->newest != none) {
         sessions->slots[sessions->newest].newer = slot;
     } else {
         sessions->oldest = slot;
     }
+
     sessions->newest = slot;
 }
 
@@ -280,6 +301,7 @@ static void store_result(struct raft_session *session, struct raft_span result)
 {
     struct raft_session_result *kept = session->result;
     ASSERT(result.bytes <= RAFT_APP_RESULT_BYTES_MAX);
+
     if (kept == NULL || kept->references > 1 || result.bytes > kept->room ||
         kept->room > ROOM_KEPT_MAX) {
         raft_sessions_release(kept);
@@ -289,6 +311,7 @@ static void store_result(struct raft_session *session, struct raft_span result)
         }
         session->result = kept;
     }
+
     if (kept != NULL) {
         raft_bytes_put_span(kept->bytes, result);
     }

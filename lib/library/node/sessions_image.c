@@ -78,9 +78,11 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
     struct raft_sessions_frozen *frozen =
         raft_malloc(sizeof *frozen + sessions->count * sizeof frozen->list[0]);
     *frozen = (struct raft_sessions_frozen){.count = sessions->count};
+
     uint8_t *to = raft_bytes_put(frozen->head, IMAGE_FORMAT, 4);
     to = raft_bytes_put(to, sessions->count, 4);
     (void)raft_bytes_put(to, sessions->watermark, 8);
+
     struct frozen_session *copy = frozen->list;
     for (uint32_t slot = sessions->oldest; slot != RAFT_SESSIONS_NONE;
          slot = sessions->slots[slot].newer) {
@@ -90,6 +92,7 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
         to = raft_bytes_put(to, session->index, 8);
         to = raft_bytes_put(to, session->term, 8);
         (void)raft_bytes_put(to, session->bytes, 4);
+
         copy->bytes = session->bytes;
         copy->result = session->bytes > 0 ? session->result : NULL;
         if (copy->result != NULL) {
@@ -97,6 +100,7 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
         }
         copy++;
     }
+
     return frozen;
 }
 
@@ -108,6 +112,7 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
         raft_app_put_span(sink, (struct raft_span){frozen->head, sizeof frozen->head});
         frozen->has_written_head = true;
     }
+
     while (frozen->next < frozen->count && bytes < bytes_max) {
         const struct frozen_session *session = &frozen->list[frozen->next++];
         raft_app_put_span(sink, (struct raft_span){session->head, sizeof session->head});
@@ -117,6 +122,7 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
         raft_sessions_release(session->result);
         bytes += sizeof session->head + session->bytes;
     }
+
     return frozen->next < frozen->count;
 }
 
@@ -126,6 +132,7 @@ void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
     while (old != NULL && old->next < old->count) {
         raft_sessions_release(old->list[old->next++].result);
     }
+
     free(old);
     *frozen = NULL;
 }
@@ -139,6 +146,7 @@ bool raft_sessions_decode(struct raft_sessions *sessions, struct raft_span image
     if (is_good) {
         raft_sessions_load_take(load, sessions);
     }
+
     raft_sessions_load_end(&load);
     return is_good;
 }
@@ -151,11 +159,13 @@ struct raft_sessions_load *raft_sessions_load_begin(const struct raft_sessions *
         .sessions = raft_sessions_create(sessions->count_max, sessions->bytes_max),
         .applied = applied,
     };
+
     struct raft_reader *reader = &load->reader;
     raft_reader_init(reader, image);
     raft_reader_require(reader, raft_reader_number(reader, 4) == IMAGE_FORMAT);
     load->left = raft_reader_number(reader, 4);
     load->sessions->watermark = raft_reader_number(reader, 8);
+
     raft_reader_require(reader, load->left <= sessions->count_max && applied <= NUMBER_MAX &&
                                     load->sessions->watermark <= applied);
     return load;
@@ -172,6 +182,7 @@ bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max)
         raft_reader_require(reader, is_good && load->sessions->count == count + 1);
         load->left--;
     }
+
     return load->left > 0 && !reader->bad && reader->left > 0;
 }
 
@@ -210,16 +221,19 @@ static bool read_session(struct raft_sessions *sessions, struct raft_reader *rea
         index_min = sessions->slots[sessions->newest].index + 1;
         term_min = sessions->slots[sessions->newest].term;
     }
+
     const uint8_t *client = raft_reader_take(reader, sizeof name.client);
     name.seq = raft_reader_number(reader, 8);
     answer.index = raft_reader_number(reader, 8);
     answer.term = raft_reader_number(reader, 8);
     uint64_t bytes = raft_reader_number(reader, 4);
     answer.result = raft_reader_span(reader, bytes);
+
     if (reader->bad || name.seq == 0 || answer.index < index_min || answer.index > applied ||
         answer.term < term_min || answer.term > NUMBER_MAX || bytes > RAFT_APP_RESULT_BYTES_MAX) {
         return false;
     }
+
     memcpy(name.client, client, sizeof name.client);
     raft_sessions_note(sessions, &name, &answer);
     return true;

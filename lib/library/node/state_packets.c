@@ -56,6 +56,7 @@ static bool find_own_digest(const struct raft_native *node, struct raft_digest *
         app->ops->digest(app) == 0) {
         return false;
     }
+
     *digest = (struct raft_digest){node->applied, raft_node_digest(node)};
     return true;
 }
@@ -65,6 +66,7 @@ static void delay_next_packet(struct raft_native *node, struct raft_peer_info *p
 {
     raft_time wait = PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
     peer_info->send_at = node->now + (wait << peer_info->tries);
+
     if (!has_sent_state(peer_info) && peer_info->tries < DOUBLINGS_MAX) {
         peer_info->tries++;
     }
@@ -91,11 +93,13 @@ const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *
 void raft_node_state_begin(struct raft_native *node)
 {
     (void)ask_members(node);
+
     if (node->began_empty) {
         node->data_loss = (struct raft_node_difference){.node = 0};
     } else if (node->data_loss.node != 0) {
         NOTIFY(node, differs, &node->data_loss);
     }
+
     if (node->verdicts.is_from_disk && node->began_empty) {
         node->divergence.node = 0;
     } else if (node->verdicts.is_from_disk) {
@@ -110,15 +114,18 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
     if (!node->options.compares) {
         return true;
     }
+
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
     peer_info->incarnation = packet->incarnation;
     peer_info->heard = node->now;
     record_proof(peer_info, packet);
+
     bool has_undecided_difference = peer_info->differs_at != 0 && !peer_info->is_reportable;
     if (has_undecided_difference && node->now >= peer_info->decide_at) {
         raft_node_compare_decide(node);
         peer_info->decide_at = node->now + node->options.core.election_timeout;
     }
+
     /* Repeats a packet to this peer, in case it was lost. node->resends_left, further down, counts
      * the repetitions to the leader. */
     if (peer_info->resends_left > 0 && node->now >= peer_info->send_at) {
@@ -126,9 +133,11 @@ bool raft_node_state_note_message(struct raft_native *node, const struct raft_pa
         peer_info->resends_left--;
         send_state(node, peer_info, false);
     }
+
     if (packet->message.type == RAFT_MESSAGE_VOTE && node->now >= peer_info->send_at) {
         send_removal_notice(node, peer_info);
     }
+
     return !must_ignore(node, &packet->message);
 }
 
@@ -152,10 +161,12 @@ static void record_proof(struct raft_peer_info *peer_info, const struct raft_pac
     } else if (message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok) {
         last = message->append_reply.index;
     }
+
     if (last > 0 && peer_info->proofs[0].incarnation != packet->incarnation) {
         peer_info->proofs[1] = peer_info->proofs[0];
         peer_info->proofs[0] = (struct raft_node_proof){.incarnation = packet->incarnation};
     }
+
     if (last > peer_info->proofs[0].last) {
         peer_info->proofs[0].last = last;
     }
@@ -180,10 +191,12 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
     if ((!is_request && message->type != RAFT_MESSAGE_VOTE_REPLY) || has_folder_ids(node)) {
         return false;
     }
+
     raft_index lost = node->data_loss.lost;
     if (lost != 0 && raft_durable(node->core) < lost) {
         return !is_request || message->vote.last_index < lost;
     }
+
     return awaits_reports(node);
 }
 
@@ -195,10 +208,12 @@ static bool awaits_reports(struct raft_native *node)
         raft_durable(node->core) != 0) {
         return false;
     }
+
     if (node->reports_deadline == 0) {
         node->reports_deadline =
             node->now + PAUSE_HEARTBEATS * node->options.core.heartbeat_interval;
     }
+
     return node->now < node->reports_deadline && ask_members(node) > 0;
 }
 
@@ -209,6 +224,7 @@ static uint32_t ask_members(struct raft_native *node)
     struct raft_status status;
     uint32_t count = 0;
     raft_status(node->core, &status);
+
     for (uint32_t i = 0; node->options.compares && i < status.config.count; i++) {
         raft_id peer = status.config.members[i].id;
         const struct raft_peer_info *peer_info =
@@ -218,6 +234,7 @@ static uint32_t ask_members(struct raft_native *node)
             count++;
         }
     }
+
     return count;
 }
 
@@ -228,6 +245,7 @@ void raft_node_state_keep_digest(struct raft_native *node)
         !find_own_digest(node, &digest)) {
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_NODE_INTERVALS && node->applied % digest_intervals[i] == 0; i++) {
         node->digests[i][node->applied / digest_intervals[i] % RAFT_NODE_DIGESTS] = digest;
     }
@@ -239,12 +257,14 @@ bool raft_node_state_find_digest(const struct raft_native *node, raft_index inde
     if (index == 0 || index == node->applied) {
         return index != 0 && find_own_digest(node, digest);
     }
+
     for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
         *digest = node->digests[i][index / digest_intervals[i] % RAFT_NODE_DIGESTS];
         if (digest->index == index) {
             return true;
         }
     }
+
     return false;
 }
 
@@ -253,16 +273,19 @@ void raft_node_state_offer(struct raft_native *node, raft_id leader)
     if (!node->options.compares) {
         return;
     }
+
     struct raft_peer_info *peer_info = raft_node_peer_info(node, leader);
     if (node->reported_applied != node->applied) {
         node->reported_applied = node->applied;
         node->resends_left = RAFT_NODE_STATE_REPEATS;
     }
+
     bool asks = raft_node_has_diverged(node); /* A new leader may not know that it must compare. */
     bool has_news = !has_sent_state(peer_info) || node->resends_left != 0 || asks;
     if (node->now < peer_info->send_at || !has_news) {
         return;
     }
+
     delay_next_packet(node, peer_info);
     if (node->resends_left > 0) {
         node->resends_left--;
@@ -280,6 +303,7 @@ bool raft_node_state_has_regained(const struct raft_native *node, raft_index los
 static void handle_report(struct raft_native *node, raft_id from, const struct raft_state *state)
 {
     const raft_id self = node->options.core.id;
+
     if (state->former > node->data_loss.lost && node->began_empty && !has_folder_ids(node) &&
         !raft_node_state_has_regained(node, state->former)) {
         node->data_loss = (struct raft_node_difference){
@@ -306,12 +330,14 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     if (!node->options.compares || packet->from == 0 || packet->from == node->options.core.id) {
         return;
     }
+
     if (!raft_node_folders_admit(node, packet)) {
         if (state->asks && node->founding.foreign_node == packet->from) { /* for recovered.c */
             send_state(node, raft_node_peer_info(node, packet->from), false);
         }
         return;
     }
+
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
     bool is_new_process = peer_info->state_sender != packet->incarnation;
     if (is_new_process) {
@@ -320,6 +346,7 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
             raft_node_forward_soon(node);
         }
     }
+
     peer_info->incarnation = packet->incarnation;
     peer_info->state_sender = packet->incarnation;
     peer_info->features = state->features;
@@ -327,18 +354,22 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     peer_info->tries = 0;
     peer_info->commit = state->commit;
     peer_info->commit_of_others = state->commit_of_others;
+
     bool knows_this_process = state->known == node->options.incarnation;
     /* A restarted peer must learn which entries it had, even if it has not asked. */
     if (is_new_process || state->asks || !knows_this_process) {
         send_state(node, peer_info, false);
     }
+
     if (knows_this_process) {
         peer_info->has_reported = true;
         handle_report(node, packet->from, state);
     }
+
     if (state->removed != 0) {
         raft_node_removal_check(node, state->removed);
     }
+
     raft_node_compare_note_loss(node, peer_info, state->lost);
     raft_node_compare_take_digests(node, peer_info, state);
 }
@@ -350,11 +381,13 @@ struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id pee
         if (node->peer_infos[i].peer == peer) {
             return &node->peer_infos[i];
         }
+
         if (oldest->peer != 0 &&
             (node->peer_infos[i].peer == 0 || node->peer_infos[i].heard < oldest->heard)) {
             oldest = &node->peer_infos[i];
         }
     }
+
     /* Reuses a free slot, else the least recently heard one, which is that of a removed node. */
     *oldest = (struct raft_peer_info){.peer = peer, .heard = node->now};
     return oldest;
@@ -383,8 +416,10 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
     state->lost = node->data_loss.lost;
     state->removed = raft_node_removal_find(node, peer_info->peer);
     state->asks = asks;
+
     raft_node_later_describe(node, state);
     raft_node_founding_describe(node, state);
+
     if (find_own_digest(node, &state->digests[0])) {
         for (uint32_t i = 0; i < RAFT_NODE_INTERVALS; i++) {
             raft_index index = node->applied - node->applied % digest_intervals[i];
@@ -393,5 +428,6 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
             }
         }
     }
+
     raft_node_send(node, &packet, NULL);
 }

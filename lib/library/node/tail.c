@@ -61,6 +61,7 @@ void raft_tail_append(struct raft_tail *tail, const struct raft_entry *entry)
         tail->ring =
             raft_array_grow_ring(tail->ring, &tail->capacity, tail->head, sizeof *tail->ring);
     }
+
     struct raft_tail_block *block = copy_entry(tail, entry);
     tail->count++;
     *find_slot(tail, tail->count - 1) = block;
@@ -74,6 +75,7 @@ void raft_tail_truncate(struct raft_tail *tail, raft_index first)
         tail->count--;
         raft_tail_release(tail, block);
     }
+
     if (first < tail->first) {
         tail->first = first;
     }
@@ -92,6 +94,7 @@ void raft_tail_trim(struct raft_tail *tail, raft_index applied, size_t bytes_max
         if (block->references > 1) { /* An open write still uses it. */
             return;
         }
+
         tail->head = (tail->head + 1) & (tail->capacity - 1);
         tail->first++;
         tail->count--;
@@ -114,6 +117,7 @@ void raft_tail_release(struct raft_tail *tail, struct raft_tail_block *block)
     if (block->references > 0) {
         return;
     }
+
     tail->bytes -= sizeof *block + block->entry.bytes;
     release_chunk((void *)((char *)block - block->offset));
 }
@@ -145,6 +149,7 @@ static struct raft_tail_chunk *find_room(struct raft_tail *tail, size_t bytes)
     if (bytes > SHARED_BYTES_MAX) {
         return make_chunk(sizeof(struct raft_tail_chunk) + bytes);
     }
+
     if (tail->chunk == NULL || tail->chunk->used + bytes > CHUNK_BYTES) {
         release_chunk(tail->chunk);
         tail->chunk = make_chunk(CHUNK_BYTES);
@@ -158,11 +163,13 @@ static struct raft_tail_block *copy_entry(struct raft_tail *tail, const struct r
     const size_t alignment = _Alignof(struct raft_tail_block);
     size_t bytes =
         (sizeof(struct raft_tail_block) + entry->bytes + alignment - 1) / alignment * alignment;
+
     struct raft_tail_chunk *chunk = find_room(tail, bytes);
     struct raft_tail_block *block = (void *)((char *)chunk + chunk->used);
     block->offset = chunk->used;
     chunk->used += (uint32_t)bytes;
     chunk->references++;
+
     block->references = 1;
     block->entry = *entry;
     block->entry.data = block + 1; /* The payload follows the block. */

@@ -72,6 +72,7 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
                    code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
     bool is_pre_vote = is_vote && b != 0; /* raft/effect.h says what a and b mean for each code. */
     const char *ending = code < sizeof endings / sizeof endings[0] ? endings[code] : "";
+
     if (code == RAFT_TRACE_TIMEOUT && (a == 0 || b != 0)) { /* b: 1 = by a command */
         ending = b != 0 ? ": forced by a command" : ": no leader was heard";
     } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* peer marks an unseen election */
@@ -91,6 +92,7 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     } else if (code == RAFT_TRACE_TRUNCATED && a == b) {
         ending = ": entry $a removed";
     }
+
     size_t used =
         (size_t)snprintf(text, bytes, "%s%s", is_pre_vote ? "pre-" : "", raft_trace_text(code));
     if (used < bytes) {
@@ -138,6 +140,7 @@ static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], cha
     default: /* 'a' or 'b' */
         return (size_t)snprintf(text, bytes, "%" PRIu64, numbers[key == 'b' ? 1 : 0]);
     }
+
     return (size_t)snprintf(text, bytes, "%s", name);
 }
 
@@ -153,6 +156,7 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                        difference->node);
         return;
     }
+
     if (difference->lost != 0) {
         (void)snprintf(text, bytes,
                        "n%u came back without its data, which went up to entry %llu. It could vote "
@@ -160,6 +164,7 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                        difference->node, (unsigned long long)difference->lost);
         return;
     }
+
     if (difference->other == 0) { /* the difference has ended, or a former process found it */
         (void)snprintf(text, bytes,
                        difference->is_over
@@ -169,15 +174,18 @@ void raft_node_difference_text(const struct raft_node_difference *difference, ch
                        difference->node);
         return;
     }
+
     if (difference->equal != 0) {
         (void)snprintf(equal, sizeof equal, " (equal after entry %llu)",
                        (unsigned long long)difference->equal);
     }
+
     int used = snprintf(text, bytes,
                         "n%u's state differs from n%u's after entry %llu%s: the app is not "
                         "deterministic, or data was damaged",
                         difference->node, difference->other,
                         (unsigned long long)difference->differs, equal);
+
     if (difference->is_sure && used > 0 && (size_t)used < bytes) {
         (void)snprintf(text + used, bytes - (size_t)used,
                        ". Replace n%u, but keep its data: the others may be wrong",

@@ -51,10 +51,12 @@ void raft_node_copies_load(struct raft_native *node)
     const struct raft_voter_folder *self =
         raft_metadata_find_voter(&folders->voter_folders, node->options.core.id);
     node->copies.leader_heard_at = node->now;
+
     if (node->options.copies == RAFT_COPIES_ASSUME && node->boots > 1 &&
         folders->label.folder != 0) {
         folders->label.folder = raft_folder_of_copy(folders->label.folder, node->options.folder);
     }
+
     raft_node_copies_trust(node, self != NULL ? self->folder : 0);
 }
 
@@ -100,14 +102,17 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
 {
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     struct raft_node_copies *copies = &node->copies;
+
     /* Both sets begin with all members; the second loop removes voters from them. */
     struct raft_config registered = *newest; /* heard with the folder that is registered */
     struct raft_config not_lost = *newest;   /* may have data: registered, a copy, or not heard */
+
     copies->copied_voter = 0;
     copies->are_all_heard = true;
     for (uint32_t i = 0; i < newest->count; i++) {
         copies->are_all_heard &= find_folder_id(node, newest->members[i].id) != 0;
     }
+
     remember_members(node, newest);
     for (uint32_t i = 0; i < voter_folders->count; i++) {
         const struct raft_voter_folder *voter = &voter_folders->voters[i];
@@ -115,6 +120,7 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
         if (folder == voter->folder) {
             continue;
         }
+
         (void)raft_config_set(&registered, voter->id, 0); /* A removal cannot fail. */
         if (raft_folder_is_related(folder, voter->folder)) {
             copies->copied_voter = voter->id;
@@ -122,6 +128,7 @@ void raft_node_copies_update(struct raft_native *node, const struct raft_config 
             (void)raft_config_set(&not_lost, voter->id, 0);
         }
     }
+
     copies->has_majority = is_majority(&registered, newest); /* of registered folders */
     copies->are_most_lost = !is_majority(&not_lost, newest);
 }
@@ -136,6 +143,7 @@ static bool is_survivor_of_two(const struct raft_native *node)
     struct raft_config_at committed;
     bool is_survivor = named->count == 2 && !node->folders.is_unregistered && !node->leading &&
                        raft_config_at(node->core, node->commit, &committed);
+
     for (uint32_t i = 0; is_survivor && i < committed.config.count; i++) {
         const struct raft_member *member = &committed.config.members[i];
         is_survivor =
@@ -151,6 +159,7 @@ static bool may_restore(const struct raft_native *node)
     const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
     bool may =
         node->copies.are_most_lost && (node->options.founds_late || is_survivor_of_two(node));
+
     for (uint32_t i = 0; may && i < voter_folders->count; i++) {
         raft_id id = voter_folders->voters[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
@@ -170,13 +179,16 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     const struct raft_node_copies *copies = &node->copies;
     bool has_copy = copies->copied_voter != 0 || folders->is_copy;
     bool is_possible = (has_copy && !copies->are_most_lost) || may_restore(node);
+
     if (!is_possible || !copies->are_all_heard || folders->has_failed) {
         return false;
     }
+
     bool may_lack_members = !node->leading && !raft_node_later_may_be_newest(node);
     if (may_lack_members) { /* See 4 at the top. */
         return false;
     }
+
     raft_time wait = LEADERLESS_TIMEOUTS * node->options.core.election_timeout;
     bool has_waited = !node->leading && node->now - copies->leader_heard_at >= wait;
     bool is_emptied = folders->abstains && !folders->is_copy;
@@ -197,6 +209,7 @@ void raft_node_copies_register(struct raft_native *node)
             voter->folder = folder;
         }
     }
+
     /* Warns that copies have elected this node. The callback `waits` carries such warnings too. */
     NOTIFY(node, waits, &(struct raft_node_wait){.kind = RAFT_WAIT_ELECTED});
 }

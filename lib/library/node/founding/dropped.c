@@ -29,6 +29,7 @@ static bool is_on_majority(const struct raft_native *node, const struct raft_con
             raft_ids_add(&holders, peer->peer);
         }
     }
+
     return raft_quorum_has(&change->config, &holders);
 }
 
@@ -38,6 +39,7 @@ static bool may_be_newer(const struct raft_native *node, raft_id id)
     if (peer == NULL || !peer->has_log_end) {
         return id != node->options.core.id;
     }
+
     return raft_last_is_older(position_of(node, raft_tail_next(&node->tail) - 1), peer->log_end);
 }
 
@@ -48,6 +50,7 @@ raft_id raft_node_dropped_find(const struct raft_native *node)
     if (!raft_config_at(node->core, UINT64_MAX, &change)) {
         return 0;
     }
+
     while (change.index > node->commit && !is_on_majority(node, &change) &&
            raft_config_at(node->core, change.index - 1, &before)) {
         for (uint32_t i = 0; i < before.config.count; i++) {
@@ -59,8 +62,10 @@ raft_id raft_node_dropped_find(const struct raft_native *node)
                 return member->id;
             }
         }
+
         change = before;
     }
+
     return 0;
 }
 
@@ -101,6 +106,7 @@ struct raft_message raft_node_dropped_filter(const struct raft_native *node,
                                              const struct raft_packet *packet)
 {
     struct raft_message message = packet->message;
+
     if (message.type == RAFT_MESSAGE_VOTE_REPLY && message.vote_reply.granted &&
         !may_count_vote(node, packet)) {
         message.vote_reply.granted = false;
@@ -108,5 +114,6 @@ struct raft_message raft_node_dropped_filter(const struct raft_native *node,
             message.term = node->term; /* not the proposed one */
         }
     }
+
     return message;
 }

@@ -36,6 +36,7 @@ static bool carries_stamps(const struct raft_serializer *serializer)
     struct raft_packet got = {.message.type = RAFT_MESSAGE_TIMEOUT_NOW};
     struct raft_entry none;
     uint8_t body[1024];
+
     size_t bytes = serializer->ops->encode(serializer, &sent, body, sizeof body);
     return bytes > 0 &&
            serializer->ops->decode(serializer, (struct raft_span){body, bytes}, &got, &none, 1) ==
@@ -52,12 +53,15 @@ static void find_voter_folders(const struct raft_native *node, const struct raft
     uint64_t stored_founding = node->folders.label.founding;
     raft_metadata_read_folders(raft_metadata_list_at(&node->metadata, at->index), voter_folders);
     bool names_folders = voter_folders->founding != 0;
+
     if (stored_founding != 0) {
         voter_folders->founding = stored_founding;
     }
+
     if (names_folders || stored_founding == 0) {
         return;
     }
+
     voter_folders->count = 0;
     for (uint32_t i = 0; i < at->config.count; i++) {
         const struct raft_member *member = &at->config.members[i];
@@ -101,6 +105,7 @@ enum raft_error raft_node_folders_open(struct raft_native *node)
     if (options->folder == 0 || !options->compares || !carries_stamps(node->ports.serializer)) {
         return RAFT_OK;
     }
+
     label->founding = options->founded;
     if (options->founded != 0) {
         label->folder = raft_folder_derive(options->founded, options->core.id);
@@ -109,6 +114,7 @@ enum raft_error raft_node_folders_open(struct raft_native *node)
     } else {
         label->folder = options->folder;
     }
+
     return raft_log_label(node->ports.log, label);
 }
 
@@ -117,6 +123,7 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
     const struct raft_config_at first = {start->start.config_index, *start->start.config};
     const struct raft_config_at *committed = &first;
     const struct raft_config_at *newest = &first;
+
     node->folders.has_entries = start->start.last > 0 || start->start.lost.index > 0;
     for (uint32_t i = 0; i < start->start.configs_count; i++) {
         newest = &start->start.configs[i];
@@ -124,6 +131,7 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
             committed = newest;
         }
     }
+
     find_voter_folders(node, newest, &node->folders.voter_folders);
     raft_node_copies_load(node);
     update_from_configs(node, committed, newest);
@@ -137,6 +145,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
 {
     struct raft_node_folders *folders = &node->folders;
     enum raft_standing standing = RAFT_STANDING_NORMAL;
+
     folders->needs_all = !node->founding.is_requested && raft_node_copies_need_all(node);
     if (raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
         folders->needs_all = false; /* Only UNANIMOUS makes a leader step down. */
@@ -151,6 +160,7 @@ enum raft_standing raft_node_folders_begin_step(struct raft_native *node)
                folders->voter_folders.founding == 0) {
         standing = raft_node_founding_standing(node);
     }
+
     folders->is_founding = standing == RAFT_STANDING_FOUNDS;
     return standing;
 }
@@ -161,12 +171,14 @@ void raft_node_folders_update(struct raft_native *node)
     struct raft_node_folders *folders = &node->folders;
     struct raft_config_at committed;
     struct raft_config_at newest;
+
     bool is_up_to_date = !folders->is_stale &&
                          folders->voter_folders.founding == folders->label.founding &&
                          node->data_loss.node == 0;
     if ((folders->label.folder == 0 && node->data_loss.node == 0) || is_up_to_date) {
         return;
     }
+
     folders->is_stale = false;
     if (raft_config_at(node->core, node->commit, &committed) &&
         raft_config_at(node->core, UINT64_MAX, &newest)) {
@@ -182,12 +194,14 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
     if (folders->needs_all) {
         raft_node_copies_register(node);
     }
+
     const struct raft_voter_folders former = folders->voter_folders;
     if (folders->is_founding && former.founding == 0) {
         uint64_t random = raft_hash_u64(node->options.folder, node->term);
         /* The id holds the term only if the founding is the first entry of the log. */
         folders->voter_folders.founding = raft_founding_make(random, index == 1 ? node->term : 0);
     }
+
     record_folders(node, config, folders->is_founding ? NULL : &former);
     node->founding.is_requested = false;
 }
@@ -201,17 +215,20 @@ void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config
     if (!raft_node_uses_folders(node) || !raft_config_at(node->core, UINT64_MAX, &present)) {
         return;
     }
+
     for (uint32_t i = 0; i < target->count && i < RAFT_NODES_MAX; i++) {
         struct raft_member *member = &target->members[i];
         if (member->id == node->options.core.id ||
             raft_metadata_find_voter(voter_folders, member->id) != NULL) {
             continue;
         }
+
         struct raft_peer_info *peer_info = raft_node_peer_info(node, member->id);
         bool is_new = raft_config_flags(&present.config, member->id) == 0;
         if (is_new) {
             peer_info->counted_folder = 0; /* of an earlier membership */
         }
+
         bool must_join = voter_folders->founding != 0 ? peer_info->folder == 0 : is_new;
         must_join |= is_new && voter_folders->count == 2; /* See is_survivor_of_two(), copies.c. */
         if (member->flags == RAFT_MEMBER_VOTER && must_join) {
@@ -226,6 +243,7 @@ bool raft_node_store_founding(struct raft_native *node, uint64_t founding)
     if (node->folders.has_failed || node->now < node->folders.retry) {
         return false;
     }
+
     enum raft_error error = raft_log_label(node->ports.log, &label);
     if (error == RAFT_OK) {
         node->folders.label.founding = label.founding;
@@ -236,6 +254,7 @@ bool raft_node_store_founding(struct raft_native *node, uint64_t founding)
         node->folders.has_failed = true;
         NOTIFY(node, failed, RAFT_IO, "the log cannot store the id of the founding");
     }
+
     return error == RAFT_OK;
 }
 
@@ -246,6 +265,7 @@ void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, ra
                    "the leader n%u lacks entry %llu, which is committed here: writes are lost. "
                    "Keep the data; see raftctl-hosts(7)",
                    leader, (unsigned long long)index);
+
     if (raft_node_uses_folders(node)) {
         NOTIFY(node, failed, RAFT_CORRUPT, why);
     }
@@ -262,15 +282,18 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
     if (folders->label.folder == 0) {
         return;
     }
+
     find_voter_folders(node, committed, &committed_folders);
     if (folders->label.founding == 0 && committed_folders.founding != 0) {
         /* After an error the next step retries. */
         (void)raft_node_store_founding(node, committed_folders.founding);
     }
+
     find_voter_folders(node, newest, &folders->voter_folders);
     if (node->founding.is_requested) {
         record_folders(node, &newest->config, NULL);
     }
+
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
     /* The folder that has this node's vote: in the newest configuration, else the committed one. */
@@ -280,6 +303,7 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
     folders->is_unregistered = voter == NULL || folders->abstains;
     folders->is_copy =
         folders->abstains && raft_folder_is_related(registered->folder, folders->label.folder);
+
     raft_node_copies_update(node, &newest->config);
     raft_node_recovered_update(node, newest);
 }
@@ -298,6 +322,7 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
         if ((config->members[i].flags & ANY_VOTER) == 0) {
             continue;
         }
+
         const struct raft_voter_folder *existing =
             former != NULL ? raft_metadata_find_voter(former, id) : NULL;
         uint64_t folder = existing != NULL ? existing->folder : node->folders.label.folder;
@@ -306,6 +331,7 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
             bool is_counted = former != NULL && peer_info->counted_folder != 0;
             folder = is_counted ? peer_info->counted_folder : peer_info->folder;
         }
+
         voter_folders->voters[voter_folders->count++] = (struct raft_voter_folder){id, folder};
     }
 }
@@ -318,10 +344,12 @@ static void end_loss_if_healed(struct raft_native *node, const struct raft_confi
 {
     struct raft_node_difference *loss = &node->data_loss;
     uint32_t flags = raft_config_flags(&newest->config, node->options.core.id);
+
     loss->heals = node->folders.label.founding != 0;
     bool has_vote = !node->folders.is_unregistered || flags == RAFT_MEMBER_LEARNER;
     bool is_healed = loss->heals ? node->commit >= loss->lost && has_vote
                                  : raft_node_state_has_regained(node, loss->lost);
+
     if (loss->node != 0 && is_healed) {
         loss->heals = true;
         loss->is_over = true;

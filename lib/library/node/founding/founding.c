@@ -28,7 +28,9 @@ struct raft_founder_answers raft_founding_count_answers(struct raft_native *node
         raft_id id = founders->members[i].id;
         const struct raft_peer_info *peer_info =
             id != node->options.core.id ? raft_node_peer_info(node, id) : NULL;
+
         answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
+
         if (peer_info != NULL && !peer_info->is_empty) {
             if (answers.missing == 0) {
                 answers.missing = id;
@@ -40,6 +42,7 @@ struct raft_founder_answers raft_founding_count_answers(struct raft_native *node
             answers.empty++;
         }
     }
+
     /* If the cluster has grown, the nodes that were added may have the only data. */
     const struct raft_config *others = &node->options.others;
     for (uint32_t i = 0; answers.missing == 0 && i < others->count; i++) {
@@ -48,6 +51,7 @@ struct raft_founder_answers raft_founding_count_answers(struct raft_native *node
             answers.missing = id;
         }
     }
+
     return answers;
 }
 
@@ -69,6 +73,7 @@ void raft_founding_extend_listening(struct raft_native *node)
         !raft_founding_is_empty_founder(node)) {
         return;
     }
+
     const struct raft_founder_answers answers = raft_founding_count_answers(node);
     if (answers.missing != 0 && answers.empty == options->config.count / 2 + 1) {
         node->founding.awaits_until = node->now + raft_founding_listen_time(node);
@@ -86,6 +91,7 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
         raft_founding_awaits_missing(node)) {
         return false;
     }
+
     const struct raft_founder_answers answers = raft_founding_count_answers(node);
     return options->founding == RAFT_FOUNDING_ALL ? answers.empty > 0 && answers.missing == 0
                                                   : 2 * answers.empty > options->config.count;
@@ -97,6 +103,7 @@ enum raft_standing raft_node_founding_standing(struct raft_native *node)
     if (!raft_node_founding_is_allowed(node)) {
         return RAFT_STANDING_ABSTAINS;
     }
+
     return raft_founding_count_answers(node).has_older ? RAFT_STANDING_NORMAL
                                                        : RAFT_STANDING_FOUNDS;
 }

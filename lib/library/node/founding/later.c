@@ -45,6 +45,7 @@ raft_id raft_node_later_find_silent(const struct raft_native *node)
             return id;
         }
     }
+
     return 0;
 }
 
@@ -55,6 +56,7 @@ void raft_node_later_describe(const struct raft_native *node, struct raft_state 
     const struct raft_config *others = &node->options.others;
     state->commit = node->commit;
     state->commit_of_others = raft_node_later_find_silent(node) != 0 ? RAFT_INDEX_MAX : 0;
+
     for (uint32_t i = 0; i < others->count; i++) {
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, others->members[i].id);
@@ -86,6 +88,7 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
         raft_node_later_find_ahead(node) != 0 || !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return false;
     }
+
     for (uint32_t i = 0; i < newest.config.count; i++) {
         raft_id id = newest.config.members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
@@ -94,6 +97,7 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
             return false;
         }
     }
+
     /* A sole member has no other member to ask. It must give unknown nodes the time to answer, and
      * with RAFT_COPIES_ASSUME even that is not enough. */
     return newest.config.count > 1 ||
@@ -109,6 +113,7 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
     if (node->leading || !is_restarted_sole_voter) {
         return false;
     }
+
     for (uint32_t i = 0; i < others->count; i++) {
         raft_id id = others->members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
@@ -117,6 +122,7 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
             return true;
         }
     }
+
     return false;
 }
 
@@ -130,6 +136,7 @@ void raft_node_later_check_leader(struct raft_native *node, const struct raft_pe
         packet->message.term != node->term || !packet->stamp.is_settled || peer_info->was_member) {
         return;
     }
+
     (void)snprintf(why, sizeof why,
                    "another node leads the same term: n%u, in term %llu. Some data is old. "
                    "Keep all data; see raftctl-hosts(7)",

@@ -32,6 +32,7 @@ bool raft_node_founding_listens(const struct raft_native *node)
             return true;
         }
     }
+
     return node->founding.has_seen_commit || node->now < node->founding.listens_until;
 }
 
@@ -43,12 +44,15 @@ static enum raft_extent find_extent(const struct raft_packet *packet)
     if (packet->kind == RAFT_PACKET_STATE) {
         return packet->state.digests[0].index > 0 ? RAFT_EXTENT_COMMITTED : packet->state.extent;
     }
+
     if (message->type == RAFT_MESSAGE_APPEND) {
         return message->append.commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
     }
+
     if (message->type == RAFT_MESSAGE_VOTE && message->vote.last_index > 0) {
         return RAFT_EXTENT_ENTRIES;
     }
+
     return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
 }
 
@@ -58,9 +62,11 @@ static void note_packet_when_empty(struct raft_native *node, struct raft_peer_in
                                    const struct raft_packet *packet, bool is_answer)
 {
     struct raft_node_founding *founding = &node->founding;
+
     /* A committed founding counts like committed entries, except during a restore. */
     bool is_founded = packet->stamp.is_settled && node->options.founder == 0;
     enum raft_extent extent = is_founded ? RAFT_EXTENT_COMMITTED : find_extent(packet);
+
     if (extent == RAFT_EXTENT_NONE) { /* Older versions show an empty log only by a vote request. */
         bool is_vote =
             packet->kind != RAFT_PACKET_STATE && packet->message.type == RAFT_MESSAGE_VOTE;
@@ -93,23 +99,28 @@ void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_i
         is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
     bool from_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
                                      packet->message.type == RAFT_MESSAGE_SNAPSHOT);
+
     if (from_leader) {
         node->copies.leader_heard_at = node->now;
     }
+
     if (founding->recovered.is_open) {
         bool has_commits = find_extent(packet) == RAFT_EXTENT_COMMITTED;
         raft_node_recovered_note_packet(node, peer_info, packet, has_commits);
     } else if (from_leader && !raft_founding_is_empty_founder(node)) {
         founding->due = node->now + raft_founding_silence_time(node);
     }
+
     if (!node->folders.has_entries) {
         note_packet_when_empty(node, peer_info, packet, is_answer);
         return;
     }
+
     bool peer_has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : from_leader;
     if (peer_has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
         founding->witness = packet->from;
     }
+
     if (is_state) {
         peer_info->awaits = is_answer ? packet->state.awaits : 0;
         raft_founding_consider_restore(node);
@@ -125,6 +136,7 @@ void raft_node_founding_describe(const struct raft_native *node, struct raft_sta
     } else if (node->folders.has_entries) {
         state->extent = node->commit > 0 ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_ENTRIES;
     }
+
     state->awaits = raft_node_founding_awaits(node);
 }
 

@@ -19,6 +19,7 @@ void raft_node_founding_begin(struct raft_native *node)
     /* With options.fresh, the caller knows that the cluster is new. */
     node->founding.listens_until =
         node->now + (node->options.fresh ? 0 : raft_founding_listen_time(node));
+
     bool asks_at_once = raft_founding_is_empty_founder(node) || node->founding.recovered.is_open;
     node->founding.due = node->now + (asks_at_once ? 0 : raft_founding_silence_time(node));
 }
@@ -27,6 +28,7 @@ void raft_node_founding_begin(struct raft_native *node)
 raft_time raft_node_founding_due(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
+
     /* No queries are needed if the configuration names this node's folder, no voter runs on a copy,
      * and neither this node nor another one may found a cluster by itself. */
     bool is_plain_voter = options->founding == RAFT_FOUNDING_NEVER &&
@@ -62,21 +64,25 @@ static void query_founders(struct raft_native *node)
 {
     struct raft_node_founding *founding = &node->founding;
     const struct raft_node_options *options = &node->options;
+
     founding->due = node->now + QUERY_HEARTBEATS * options->core.heartbeat_interval;
     if (!founding->has_seen_commit && node->now < founding->listens_until &&
         founding->listens_until < founding->due) {
         founding->due = founding->listens_until;
     }
+
     query_all(node, &options->config);
     query_all(node, &options->others);
     if (options->founder != 0) {
         raft_node_state_query(node, options->founder);
     }
+
     const struct raft_node_wait wait = raft_node_wait(&node->base);
     if (wait.kind != founding->reported.kind || wait.peer != founding->reported.peer) {
         founding->reported = wait;
         NOTIFY(node, waits, &wait);
     }
+
     bool is_allowed = raft_node_founding_is_allowed(node);
     bool is_newly_allowed = is_allowed && !founding->was_allowed;
     founding->was_allowed = is_allowed;
@@ -91,12 +97,14 @@ void raft_node_founding_run(struct raft_native *node)
     if (!node->started || node->now < raft_node_founding_due(node)) {
         return;
     }
+
     if (raft_founding_is_empty_founder(node)) {
         query_founders(node);
     } else {
         query_members(node);
         raft_node_recovered_run(node);
     }
+
     struct raft_status status;
     raft_status(node->core, &status);
     bool has_election_timer = status.election_deadline != UINT64_MAX;

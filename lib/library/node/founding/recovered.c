@@ -28,10 +28,12 @@ void raft_node_recovered_update(struct raft_native *node, const struct raft_conf
     uint32_t joining = raft_config_count(&newest->config, RAFT_MEMBER_JOINING);
     bool is_minority = named->count == 1 || named->count <= joining;
     bool is_voter = raft_metadata_find_voter(named, node->options.core.id) != NULL;
+
     recovered->is_open = false;
     for (uint32_t i = 0; is_voter && is_minority && i < named->count; i++) {
         recovered->is_open |= is_recovered(named->voters[i].folder, named->founding);
     }
+
     recovered->members = *newest;
     recovered->size = named->count + joining;
 }
@@ -48,6 +50,7 @@ static uint32_t count_foreign(const struct raft_native *node, uint64_t founding)
             count++;
         }
     }
+
     return count;
 }
 
@@ -61,6 +64,7 @@ static bool can_serve(const struct raft_native *node, uint64_t founding)
             return true;
         }
     }
+
     return 2 * count_foreign(node, founding) > node->founding.recovered.size;
 }
 
@@ -70,6 +74,7 @@ void raft_node_recovered_note_packet(struct raft_native *node, struct raft_peer_
     bool is_state = packet->kind == RAFT_PACKET_STATE;
     bool is_ours = packet->stamp.founding == node->folders.label.founding;
     peer_info->can_join = is_ours || (is_state && packet->state.extent == RAFT_EXTENT_NONE);
+
     if (is_ours || (is_state && !has_commits)) {
         peer_info->foreign_until = 0;
         peer_info->serves_until = 0;
@@ -87,6 +92,7 @@ static bool is_rival(const struct raft_native *node, const struct raft_peer_info
     if (node->now >= peer->foreign_until) {
         return false;
     }
+
     uint32_t size = node->founding.recovered.size;
     uint32_t count = count_foreign(node, peer->founding);
     /* Another recovered node could lead alone, and one of two voters has all writes. Neither can
@@ -106,6 +112,7 @@ static bool can_majority_join(const struct raft_native *node)
             count++;
         }
     }
+
     return 2 * count > node->founding.recovered.size;
 }
 
@@ -115,14 +122,17 @@ struct raft_node_wait raft_node_recovered_wait(const struct raft_native *node)
     if (!recovered->is_open) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (is_rival(node, &node->peer_infos[i])) {
             return (struct raft_node_wait){RAFT_WAIT_RIVAL, node->peer_infos[i].peer};
         }
     }
+
     if (recovered->yielded == node->folders.voter_folders.founding && !can_majority_join(node)) {
         return (struct raft_node_wait){RAFT_WAIT_YIELDED, 0};
     }
+
     /* A cluster of one voter stays open for ever, so it listens only until it has led once. */
     bool has_led = raft_tail_next(&node->tail) > recovered->members.index + 1;
     bool listens = !node->leading && !node->began_empty && (recovered->size > 1 || !has_led) &&
@@ -136,8 +146,10 @@ void raft_node_recovered_run(struct raft_native *node)
     if (wait.kind == node->founding.recovered.reported) {
         return;
     }
+
     node->founding.recovered.reported = wait.kind;
     NOTIFY(node, waits, &wait);
+
     if (wait.kind == RAFT_WAIT_RIVAL) {
         node->founding.recovered.yielded = node->folders.voter_folders.founding;
     } else if (wait.kind == RAFT_WAIT_NOTHING) {

@@ -27,6 +27,7 @@ void raft_founding_consider_restore(struct raft_native *node)
         !raft_config_at(node->core, UINT64_MAX, &newest)) {
         return;
     }
+
     for (uint32_t i = 0; i < newest.config.count; i++) {
         raft_id id = newest.config.members[i].id;
         const struct raft_voter_folder *voter = raft_metadata_find_voter(voter_folders, id);
@@ -36,6 +37,7 @@ void raft_founding_consider_restore(struct raft_native *node)
             return;
         }
     }
+
     uint64_t random = raft_hash_u64(node->options.folder, voter_folders->founding);
     if (!node->leading && raft_node_store_founding(node, raft_founding_make(random, 1))) {
         node->founding.is_requested = true;

@@ -60,11 +60,13 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
     if (stamp->founding == 0 || stamp->founding == folders->voter_folders.founding) {
         return false;
     }
+
     if (folders->label.founding != 0) { /* Only an empty node may change a settled founding. */
         bool is_empty = !folders->has_entries && node->fetch.from == 0; /* fetches no snapshot */
         bool may_adopt = is_empty && stamp->is_settled && packet->kind != RAFT_PACKET_STATE;
         return !may_adopt;
     }
+
     raft_term term = raft_founding_term(stamp->founding);
     return term != 0 &&
            (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
@@ -81,6 +83,7 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
     if (folders->label.folder == 0 || (!is_message && packet->kind != RAFT_PACKET_STATE)) {
         return;
     }
+
     if (is_message && folders->voter_folders.founding == 0) {
         const struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->to);
         bool can_read_stamp = folders->has_entries || node->options.founds_late
@@ -90,6 +93,7 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
             return;
         }
     }
+
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&folders->voter_folders, packet->to);
     bool has_expects =
@@ -98,6 +102,7 @@ void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packe
                                         .founding = folders->voter_folders.founding,
                                         .is_settled = folders->label.founding != 0,
                                         .expects = has_expects ? voter->folder : 0};
+
     /* In a unanimous election (copies.c) each member votes with the folder that it has. */
     if (folders->needs_all && is_message && packet->message.type == RAFT_MESSAGE_VOTE) {
         packet->stamp.expects = raft_node_peer_info(node, packet->to)->folder;
@@ -133,15 +138,18 @@ static bool is_other_history(const struct raft_native *node, const struct raft_p
     const struct raft_message *message = &packet->message;
     const struct raft_stamp *stamp = &packet->stamp;
     bool is_append = message->type == RAFT_MESSAGE_APPEND;
+
     if (folders->label.founding != 0) {
         const struct raft_voter_folder *voter =
             raft_metadata_find_voter(&folders->voter_folders, packet->from);
         return stamp->founding == 0 && is_append && message->append.commit > 0 &&
                (voter == NULL || !raft_folder_is_related(voter->folder, stamp->folder));
     }
+
     if (!stamp->is_settled || folders->voter_folders.founding != 0 || !folders->has_entries) {
         return false;
     }
+
     struct raft_status status;
     raft_status(node->core, &status);
     if (raft_folder_is_related(stamp->expects, folders->label.folder)) {
@@ -150,6 +158,7 @@ static bool is_other_history(const struct raft_native *node, const struct raft_p
                (vote->last_term != status.last_term ? vote->last_term < status.last_term
                                                     : vote->last_index < status.last);
     }
+
     bool is_from_leader = is_append || message->type == RAFT_MESSAGE_SNAPSHOT;
     return !is_from_leader || (node->commit > 0 && status.leader != 0);
 }
@@ -167,9 +176,11 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     const struct raft_stamp *stamp = &packet->stamp;
     bool is_state = packet->kind == RAFT_PACKET_STATE;
     take_deferred_folder(node, stamp);
+
     if (node->folders.label.folder == 0) { /* This node acts as an older version. */
         return is_state || stamp->folder == 0;
     }
+
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
     peer_info->incarnation = packet->incarnation;
     if (stamp->folder != 0) {
@@ -179,26 +190,33 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     } else if (is_state && node->folders.label.founding != 0 && !may_take_folder(node, packet)) {
         report_refused(node, peer_info, RAFT_WAIT_OLDER);
     }
+
     raft_node_founding_note_packet(node, peer_info, packet);
+
     if (node->options.founds_late && !is_state && is_other_history(node, packet)) {
         note_foreign(node, peer_info);
         return false;
     }
+
     if (is_foreign(node, packet)) {
         report_foreign(node, peer_info, packet);
         return is_state && may_share_founding(node, packet);
     }
+
     if (node->founding.foreign_node == packet->from &&
         stamp->founding == node->folders.voter_folders.founding) {
         node->founding.foreign_node = 0; /* It has joined this cluster. */
     }
+
     if (node->folders.has_failed || !adopt_founding(node, packet)) {
         return false;
     }
+
     raft_node_dropped_note_packet(peer_info, packet);
     if (is_state) {
         return true;
     }
+
     raft_node_later_check_leader(node, peer_info, packet);
     switch (packet->message.type) {
     case RAFT_MESSAGE_VOTE:
@@ -264,9 +282,11 @@ static bool may_share_founding(const struct raft_native *node, const struct raft
     if (node->folders.label.founding == 0 || state->removed != 0) {
         return false;
     }
+
     if (!node->folders.has_entries) {
         return node->fetch.from == 0;
     }
+
     return state->commit == 0 && (!packet->stamp.is_settled || state->extent == RAFT_EXTENT_NONE);
 }
 
@@ -282,6 +302,7 @@ static bool adopt_founding(struct raft_native *node, const struct raft_packet *p
         (node->folders.has_entries && packet->kind == RAFT_PACKET_STATE)) {
         return true;
     }
+
     bool is_stored = raft_node_store_founding(node, stamp->founding);
     raft_node_folders_update(node);
     return is_stored || stamp->founding == node->folders.voter_folders.founding;
@@ -300,10 +321,12 @@ static bool admit_request(struct raft_native *node, const struct raft_packet *pa
                 raft_node_founding_is_allowed(node) ||
                 raft_node_founding_awaits(node) == packet->from);
     }
+
     raft_node_copies_trust(node, packet->stamp.expects); /* It may change label.folder. */
     if (packet->stamp.expects == folders->label.folder) {
         return true;
     }
+
     if (!raft_folder_is_related(packet->stamp.expects, folders->label.folder)) { /* no copy */
         report_own_loss(node, packet);
     }
@@ -323,6 +346,7 @@ static void report_own_loss(struct raft_native *node, const struct raft_packet *
         node->data_loss.node != 0 || !node->folders.is_unregistered) {
         return;
     }
+
     node->data_loss =
         (struct raft_node_difference){.node = node->options.core.id,
                                       .other = packet->from,
@@ -341,17 +365,21 @@ static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_in
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer);
     struct raft_event replaced = {.type = RAFT_EVENT_REPLACED, .replaced.peer = peer_info->peer};
+
     if (folder == 0) { /* A reply without a stamp counts only in a cluster without a founding. */
         return node->folders.voter_folders.founding == 0;
     }
+
     if (voter != NULL && folder != voter->folder) {
         raft_node_step(node, &replaced);
         return false;
     }
+
     if (voter == NULL && node->folders.voter_folders.founding != 0 &&
         peer_info->counted_folder != 0 && peer_info->counted_folder != folder) {
         raft_node_step(node, &replaced);
     }
+
     peer_info->counted_folder = folder;
     return true;
 }

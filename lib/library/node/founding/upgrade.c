@@ -40,15 +40,18 @@ void raft_node_upgrade_run(struct raft_native *node)
     struct raft_status status;
     raft_id reported = founding->silent_voter;
     bool are_ready = true;
+
     founding->silent_voter = 0;
     bool is_upgraded = node->folders.voter_folders.founding != 0;
     if (!node->leading || node->folders.label.folder == 0 || is_upgraded) {
         return;
     }
+
     if (founding->led_term != node->term) {
         founding->led_term = node->term;
         founding->leads_since = node->now;
     }
+
     raft_status(node->core, &status);
     for (uint32_t i = 0; i < status.peers_count; i++) {
         const struct raft_peer_status *peer = &status.peers[i];
@@ -61,10 +64,12 @@ void raft_node_upgrade_run(struct raft_native *node)
             }
         }
     }
+
     if (founding->silent_voter != 0 && founding->silent_voter != reported) {
         const struct raft_node_wait wait = {RAFT_WAIT_UPGRADE, founding->silent_voter};
         NOTIFY(node, waits, &wait);
     }
+
     if (are_ready) {
         const struct raft_member_places none = {NULL, 0};
         const struct raft_change_request request = {.target = &status.config, .places = &none};

@@ -36,6 +36,7 @@ void raft_download_init(struct raft_download *download, uint64_t bytes)
         .bytes = bytes,
         .count = (uint32_t)((bytes + RAFT_DOWNLOAD_UNIT - 1) / RAFT_DOWNLOAD_UNIT),
     };
+
     download->wanted = raft_calloc((download->count + 7) / 8, 1);
     download->received = raft_calloc((download->count + 7) / 8, 1);
     download->requests = raft_calloc(RAFT_DOWNLOAD_REQUESTS_MAX, sizeof *download->requests);
@@ -59,9 +60,11 @@ uint32_t raft_download_request(struct raft_download *download, uint32_t bytes_ma
                                uint64_t *offset)
 {
     uint32_t units = 0;
+
     while (download->next < download->count && has_bit(download->wanted, download->next)) {
         download->next++;
     }
+
     while (download->requests_count < RAFT_DOWNLOAD_REQUESTS_MAX &&
            download->next < download->count && (units + 1) * RAFT_DOWNLOAD_UNIT <= bytes_max &&
            !has_bit(download->wanted, download->next)) {
@@ -71,11 +74,13 @@ uint32_t raft_download_request(struct raft_download *download, uint32_t bytes_ma
     if (units == 0) {
         return 0;
     }
+
     uint32_t first = download->next - units;
     *find_request(download, download->requests_count++) =
         (struct raft_download_request){.sent = now, .first = first, .count = units};
     download->in_flight += units;
     download->end = MAX(download->end, download->next);
+
     *offset = (uint64_t)first * RAFT_DOWNLOAD_UNIT;
     uint64_t rest = download->bytes - *offset;
     return rest < units * RAFT_DOWNLOAD_UNIT ? (uint32_t)rest : units * RAFT_DOWNLOAD_UNIT;
@@ -104,6 +109,7 @@ uint32_t raft_download_unit(const struct raft_download *download, uint64_t offse
     if (offset % RAFT_DOWNLOAD_UNIT != 0) {
         return 0;
     }
+
     return rest < RAFT_DOWNLOAD_UNIT ? (uint32_t)rest : RAFT_DOWNLOAD_UNIT;
 }
 
@@ -114,14 +120,18 @@ bool raft_download_take(struct raft_download *download, uint64_t offset)
     if (unit >= download->end || has_bit(download->received, unit)) {
         return false;
     }
+
     if (has_bit(download->wanted, unit)) {
         download->in_flight--; /* unless its request has expired */
     }
+
     set_bit(download->wanted, unit);
     set_bit(download->received, unit);
+
     while (download->done < download->count && has_bit(download->received, download->done)) {
         download->done++;
     }
+
     while (download->requests_count > 0 && is_answered(download, find_request(download, 0))) {
         drop_oldest(download);
     }
@@ -140,11 +150,13 @@ uint32_t raft_download_expire(struct raft_download *download, raft_time sent, ra
                 download->next = MIN(download->next, unit);
             }
         }
+
         if (request->sent > answered) {
             lost++;
         }
         drop_oldest(download);
     }
+
     return lost;
 }
 

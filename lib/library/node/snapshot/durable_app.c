@@ -27,13 +27,16 @@ enum raft_error raft_node_durable_app_find(struct raft_native *node, struct raft
     raft_index index = 0;
     node->is_app_durable = raft_app_applied(node->ports.app, &index);
     node->app_index = node->is_app_durable ? index : 0;
+
     /* RAFT_NOT_FOUND: the app has applied entries beyond the known end of the log. */
     if (state->lost.index != 0) { /* The disk has lost entries, so the commit index stays. */
         return node->app_index <= state->lost.index ? RAFT_OK : RAFT_NOT_FOUND;
     }
+
     if (node->app_index > state->last) {
         return RAFT_NOT_FOUND;
     }
+
     if (node->app_index > state->commit) { /* The stored commit index may lag. */
         state->commit = node->app_index;
     }
@@ -51,6 +54,7 @@ enum raft_error raft_node_durable_app_load(struct raft_native *node,
     if (error == RAFT_OK) {
         error = replay_entries(node);
     }
+
     node->is_ahead = node->applied < node->app_index;
     return error;
 }
@@ -73,6 +77,7 @@ static enum raft_error load_sessions(struct raft_native *node, const struct raft
     if (error != RAFT_OK) {
         return error;
     }
+
     raft_image_buffer_init(&buffer);
     uint8_t *head = raft_image_buffer_fill(&buffer, bytes);
     error = raft_log_read_image(node->ports.log, snapshot->index, 0, bytes, head);
@@ -82,11 +87,13 @@ static enum raft_error load_sessions(struct raft_native *node, const struct raft
          !raft_sessions_decode(node->sessions, image.sessions, snapshot->index))) {
         error = RAFT_CORRUPT;
     }
+
     if (error == RAFT_OK) {
         raft_node_snapshot_found(node, snapshot, &image, start);
         node->applied = snapshot->index;
         node->applied_term = snapshot->term;
     }
+
     raft_image_buffer_finish(&buffer);
     return error;
 }
@@ -105,11 +112,13 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
         if (error != RAFT_OK) {
             return error;
         }
+
         checksum = raft_hash_bytes(checksum, node->payload, bytes);
         if (done == 0) {
             *head_bytes = raft_image_head_bytes((struct raft_span){node->payload, bytes});
         }
     }
+
     bool is_valid =
         checksum == snapshot->checksum && *head_bytes > 0 && *head_bytes <= snapshot->bytes;
     return is_valid ? RAFT_OK : RAFT_CORRUPT;
@@ -127,6 +136,7 @@ static enum raft_error replay_entries(struct raft_native *node)
         if (error != RAFT_OK) {
             return error;
         }
+
         for (uint32_t i = 0; i < count; i++) {
             raft_node_durable_app_replay(node, &node->outgoing[i]);
         }
@@ -141,6 +151,7 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
     struct raft_session_answer answer = {.index = entry->index, .term = entry->term};
     struct raft_session_name name;
     ASSERT(entry->index == node->applied + 1);
+
     bool has_session =
         entry->type == RAFT_ENTRY_COMMAND &&
         raft_session_name_take((struct raft_span){entry->data, entry->bytes}, &name) &&
@@ -151,6 +162,7 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
         ASSERT(answer.result.bytes <= sizeof node->result);
         raft_sessions_note(node->sessions, &name, &answer);
     }
+
     node->applied = entry->index;
     node->applied_term = entry->term;
     node->taking.bytes += entry->bytes; /* counts towards the next snapshot */

@@ -42,18 +42,22 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
 {
     struct raft_node_fetch *fetch = &node->fetch;
     const struct raft_snapshot *offer = &effect->fetch.snapshot;
+
     if (offer->bytes > IMAGE_BYTES_MAX) {
         report_unusable(node, RAFT_WAIT_OVERSIZE, effect->fetch.from, offer->index);
         return;
     }
+
     if (fetch->refused && offer->bytes < fetch->snapshot.bytes) {
         drop_fetch(node); /* The smaller one may fit on the disk. */
     }
+
     if (fetch->whole && !is_ready(fetch)) {
         fetch->refused = false; /* If the writer had no room, it tries again. */
         raft_node_fetch_run(node);
         return;
     }
+
     if (fetch->from == 0 || !raft_log_is_same_snapshot(&fetch->snapshot, offer)) {
         if (must_keep_fetching(node, effect)) {
             return;
@@ -61,6 +65,7 @@ void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect 
         drop_fetch(node);
         raft_node_chunks_begin(node, offer);
     }
+
     if (fetch->whole) {
         give_to_core(node);
     } else {
@@ -76,6 +81,7 @@ void raft_node_fetch_receive_chunk(struct raft_native *node, const struct raft_p
         chunk->index != fetch->snapshot.index || chunk->checksum != fetch->snapshot.checksum) {
         return;
     }
+
     if (chunk->data.bytes == 0) { /* The peer no longer has this image. */
         drop_fetch(node);
     } else if (raft_node_chunks_receive(node, packet->id, chunk)) {
@@ -90,12 +96,15 @@ void raft_node_fetch_run(struct raft_native *node)
     if (raft_node_chunks_can_join(node) && raft_node_chunks_join(node)) {
         verify_image(node);
     }
+
     if (!fetch->whole || is_ready(fetch)) {
         return;
     }
+
     if (raft_node_has_state(node)) { /* The app reads one image at a time. */
         raft_node_load_run(node, &fetch->load, &fetch->image);
     }
+
     /* The writer stores one image at a time. */
     bool is_writer_free = !fetch->storing && !node->taking.collecting && !node->taking.storing;
     if (!fetch->stored && !fetch->refused && is_writer_free) {
@@ -103,6 +112,7 @@ void raft_node_fetch_run(struct raft_native *node)
         /* The 0 says: only store the image, and leave the log as it is. */
         node->ports.writer->ops->store(node->ports.writer, &fetch->snapshot, fetch->buffer.data, 0);
     }
+
     if (is_ready(fetch)) {
         give_to_core(node);
     }
@@ -115,6 +125,7 @@ void raft_node_fetch_stored(struct raft_native *node, enum raft_error error)
     fetch->stored = error == RAFT_OK;
     fetch->refused = error != RAFT_OK;
     fetch->is_full = error == RAFT_FULL;
+
     raft_node_fetch_drop_obsolete(node);
     if (is_ready(fetch)) {
         give_to_core(node);
@@ -137,6 +148,7 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
         node->install.seq != 0 || !raft_can_install(node->core, &fetch->snapshot)) {
         return false;
     }
+
     /* An app with its state on disk gets the snapshot later, in restore_durable_app(). */
     bool is_usable = node->is_app_durable ? raft_sessions_load_is_good(fetch->load.sessions)
                                           : raft_node_load_take(node, &fetch->load, &fetch->image);
@@ -145,10 +157,12 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
         drop_fetch(node); /* The checksum is right but the content is not usable. */
         return false;
     }
+
     if (!node->is_app_durable) {
         node->is_ahead = true; /* The app has the snapshot's state, but `applied` is still old. */
         raft_node_load_end(node, &fetch->load);
     }
+
     raft_node_snapshot_stop(node);
     return true;
 }
@@ -157,6 +171,7 @@ void raft_node_fetch_install(struct raft_native *node, const struct raft_effect 
 {
     struct raft_node_fetch *fetch = &node->fetch;
     ASSERT(fetch->whole && fetch->snapshot.index == effect->persist.install);
+
     node->install = (struct raft_node_install){
         .seq = effect->persist.seq,
         .snapshot = fetch->snapshot,
@@ -167,10 +182,12 @@ void raft_node_fetch_install(struct raft_native *node, const struct raft_effect 
     };
     node->first = fetch->snapshot.index + 1;
     *fetch = (struct raft_node_fetch){.from = 0};
+
     if (!effect->persist.keep_suffix) {
         raft_tail_restart(&node->tail, node->first);
         raft_metadata_list_truncate(&node->metadata, 0);
     }
+
     raft_metadata_list_drop(&node->metadata, node->install.snapshot.index);
     raft_metadata_list_add(&node->metadata, node->install.image.config.index,
                            node->install.image.metadata);
@@ -180,9 +197,11 @@ void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect
 {
     node->commit = effect->restore.index;
     node->apply_token = 0; /* Ignores an open read of entries to apply: they are older. */
+
     if (!node->install.is_awaited) {
         advance_to_snapshot(node);
     }
+
     raft_node_answer_unknown(node, 0); /* The snapshot may or may not include pending commands. */
     raft_node_apply(node);
 }
@@ -192,11 +211,13 @@ void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq)
     if (node->install.seq == 0 || node->install.seq > seq) {
         return;
     }
+
     node->stored = node->install.snapshot;
     node->install.seq = 0;
     if (node->install.is_awaited) {
         restore_durable_app(node);
     }
+
     raft_node_image_discard(node, &node->install.buffer);
     raft_node_compare_update_core(node);
 }
@@ -220,6 +241,7 @@ static void restore_durable_app(struct raft_native *node)
         raft_assert_fail(__FILE__, __LINE__,
                          "the app has refused a leader's snapshot in its restore function");
     }
+
     raft_node_load_end(node, &install->load);
     install->is_awaited = false;
     advance_to_snapshot(node);
@@ -258,6 +280,7 @@ static void verify_image(struct raft_native *node)
                    raft_image_read(bytes, &fetch->image) &&
                    fetch->image.index == fetch->snapshot.index &&
                    fetch->image.term == fetch->snapshot.term;
+
     if (fetch->whole) {
         raft_download_finish(&fetch->download);
         raft_node_load_begin(node, &fetch->load, &fetch->image);

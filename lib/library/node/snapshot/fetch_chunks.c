@@ -57,10 +57,12 @@ void raft_node_chunks_request_from(struct raft_native *node, raft_id from)
         /* Gives up the requests that were sent to the former node. */
         (void)raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
+
     /* The node has just offered its snapshot, so it is reachable: a grown timeout ends early. */
     if (fetch->losses >= LOSS_LIMIT && node->now - fetch->asked_at >= RAFT_RTO_FIRST_US) {
         fetch->losses += raft_download_expire(&fetch->download, node->now, fetch->answered_at);
     }
+
     raft_node_chunks_run(node);
 }
 
@@ -82,9 +84,11 @@ void raft_node_chunks_run(struct raft_native *node)
     if (node->fetch.from == 0 || node->fetch.whole) {
         return;
     }
+
     if (node->now >= raft_node_chunks_due(node)) {
         expire_requests(node);
     }
+
     request_more(node);
 }
 
@@ -95,6 +99,7 @@ bool raft_node_chunks_receive(struct raft_native *node, uint64_t id, const struc
         raft_hash_bytes(RAFT_HASH_SEED, chunk->data.data, chunk->data.bytes)) {
         return false;
     }
+
     uint32_t bytes = store_units(fetch, chunk);
     if (bytes > 0) {
         fetch->progress_at = node->now;
@@ -130,18 +135,22 @@ static void note_answer(struct raft_native *node, uint64_t id, uint32_t bytes)
 {
     struct raft_node_fetch *fetch = &node->fetch;
     raft_time sent = id & ~TIMESTAMP_FLAG;
+
     if ((id & TIMESTAMP_FLAG) == 0) {
         note_old_answer(node);
         return;
     }
+
     if (sent < fetch->began || sent > node->now) {
         return; /* No request to this node has such an id. */
     }
+
     raft_rto_add_sample(&fetch->rto, node->now - sent);
     if (sent > fetch->answered_at) {
         fetch->answered_at = sent;
         fetch->losses = 0;
     }
+
     raft_flow_note(&fetch->flow, bytes, sent, node->now);
 }
 
@@ -153,6 +162,7 @@ static void note_old_answer(struct raft_native *node)
     if (fetch->is_older_version && fetch->losses == 0) {
         raft_rto_add_sample(&fetch->rto, node->now - fetch->asked_at);
     }
+
     fetch->is_older_version = true;
     fetch->answered_at = fetch->asked_at;
     fetch->losses = 0;
@@ -164,6 +174,7 @@ static void expire_requests(struct raft_native *node)
     struct raft_node_fetch *fetch = &node->fetch;
     fetch->losses += raft_download_expire(&fetch->download, node->now - request_timeout(fetch),
                                           fetch->answered_at);
+
     if (fetch->is_older_version) {
         raft_rto_back_off(&fetch->rto);
     } else if (fetch->losses >= LOSS_LIMIT) {
@@ -178,11 +189,13 @@ static void request_more(struct raft_native *node)
     uint32_t chunk_bytes = raft_flow_piece(&fetch->flow);
     uint32_t window =
         fetch->losses < LOSS_LIMIT ? fetch->flow.size.window : CHUNKS_AFTER_LOSS * chunk_bytes;
+
     if (fetch->is_older_version) {
         chunk_bytes = (uint32_t)RAFT_FLOW_PIECE_MAX >>
                       (fetch->losses < HALVINGS_MAX ? fetch->losses : HALVINGS_MAX);
         window = chunk_bytes;
     }
+
     while (fetch->download.in_flight * RAFT_DOWNLOAD_UNIT + chunk_bytes <= window) {
         uint64_t offset;
         uint32_t bytes = raft_download_request(&fetch->download, chunk_bytes, node->now, &offset);
@@ -218,17 +231,21 @@ static uint32_t store_units(struct raft_node_fetch *fetch, const struct raft_chu
     const uint8_t *data = chunk->data.data;
     size_t left = chunk->data.bytes;
     uint32_t stored = 0;
+
     for (uint64_t offset = chunk->offset; left > 0; offset += RAFT_DOWNLOAD_UNIT) {
         uint32_t unit = raft_download_unit(&fetch->download, offset);
         if (unit == 0 || unit > left) {
             break; /* a bad offset, or only a part of a unit */
         }
+
         if (raft_download_take(&fetch->download, offset)) {
             raft_image_buffer_write_at(&fetch->buffer, offset, (struct raft_span){data, unit});
             stored += unit;
         }
+
         data += unit;
         left -= unit;
     }
+
     return stored;
 }

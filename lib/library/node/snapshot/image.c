@@ -47,6 +47,7 @@ bool raft_image_buffer_shrink(struct raft_image_buffer *buffer)
         raft_image_buffer_finish(buffer);
         return false;
     }
+
     buffer->room -= SHRINK_BYTES;
     int failed = munmap(buffer->data + buffer->room, SHRINK_BYTES);
     ASSERT(failed == 0);
@@ -100,6 +101,7 @@ void raft_image_put_head(struct raft_image_buffer *buffer, const struct raft_ima
 {
     uint8_t config[RAFT_CONFIG_BYTES_MAX];
     size_t config_bytes = raft_config_encode(&image->config.config, config);
+
     raft_app_put_number(&buffer->sink, MAGIC, 4);
     raft_app_put_number(&buffer->sink, FORMAT, 4);
     raft_app_put_number(&buffer->sink, image->index, 8);
@@ -115,9 +117,11 @@ uint64_t raft_image_head_bytes(struct raft_span begin)
 {
     struct raft_reader reader;
     raft_reader_init(&reader, begin);
+
     /* Skips magic, format, index, term, config_index and config. raft_image_read() checks them. */
     (void)raft_reader_take(&reader, 4 + 4 + 8 + 8 + 8);
     (void)raft_reader_span(&reader, raft_reader_number(&reader, 4));
+
     uint64_t sessions = raft_reader_number(&reader, 8);
     size_t sessions_offset = begin.bytes - reader.left;
     bool is_malformed = reader.bad || sessions > UINT64_MAX - sessions_offset;
@@ -128,21 +132,25 @@ bool raft_image_read(struct raft_span bytes, struct raft_image *image)
 {
     struct raft_reader reader;
     raft_reader_init(&reader, bytes);
+
     uint64_t magic = raft_reader_number(&reader, 4);
     uint64_t format = raft_reader_number(&reader, 4);
     if (magic != MAGIC || format != FORMAT) {
         return false;
     }
+
     image->index = raft_reader_number(&reader, 8);
     image->term = raft_reader_number(&reader, 8);
     image->config.index = raft_reader_number(&reader, 8);
     struct raft_span config = raft_reader_span(&reader, raft_reader_number(&reader, 4));
     image->sessions = raft_reader_span(&reader, raft_reader_number(&reader, 8));
     image->app = raft_reader_span(&reader, reader.left);
+
     if (reader.bad || image->index == 0 || image->config.index > image->index ||
         !raft_config_decode(config.data, config.bytes, &image->config.config)) {
         return false;
     }
+
     image->metadata = raft_config_notes(config); /* the bytes after the members */
     return true;
 }
@@ -159,6 +167,7 @@ static void reserve(struct raft_image_buffer *buffer, size_t bytes)
     while (bytes > room - buffer->bytes) {
         room *= 2;
     }
+
     if (room > buffer->room) {
         resize(buffer, room);
     }
@@ -181,5 +190,6 @@ static void resize(struct raft_image_buffer *buffer, size_t room)
         free(buffer->data);
         buffer->data = data;
     }
+
     buffer->room = room;
 }

@@ -22,6 +22,7 @@ void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
     if (!load->is_active) {
         return;
     }
+
     if (!load->has_sessions) {
         load->has_sessions = !raft_sessions_load_next(load->sessions, RAFT_NODE_SLICE_BYTES);
         /* After large sessions the app's part begins with the next call. */
@@ -29,6 +30,7 @@ void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
             return;
         }
     }
+
     load->is_in_app = true;
     load->is_active =
         raft_app_load(node->ports.app, image->app, &load->cursor, RAFT_NODE_SLICE_BYTES);
@@ -42,12 +44,14 @@ bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
     if (!raft_sessions_load_is_good(load->sessions)) {
         return false;
     }
+
     if (image->index > node->app_index) { /* Else the app's state on disk contains it. */
         load->is_in_app = false;
         if (!app->ops->restore(app, image->app)) {
             return false;
         }
     }
+
     raft_sessions_load_take(load->sessions, node->sessions);
     return true;
 }
@@ -60,6 +64,7 @@ void raft_node_load_end(struct raft_native *node, struct raft_node_load *load)
         /* An empty image makes the app drop what it has loaded (app.h). */
         (void)raft_app_load(node->ports.app, nothing, &cursor, 1);
     }
+
     raft_sessions_load_end(&load->sessions);
     *load = (struct raft_node_load){.is_active = false};
 }

@@ -24,16 +24,19 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
     const struct raft_fetch *fetch = &packet->fetch;
     const struct raft_node_serve serve = {
         .peer = packet->from, .id = packet->id, .token = ++node->token, .fetch = *fetch};
+
     bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
     if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
         return;
     }
+
     node->served_at = node->now;
     struct raft_node_serve *slot = find_slot(node, packet->from, fetch);
     if (slot == NULL) {
         return;
     }
+
     uint64_t rest = stored->bytes - fetch->offset;
     uint32_t bytes = rest < fetch->bytes ? (uint32_t)rest : fetch->bytes;
     *slot = serve;
@@ -49,16 +52,20 @@ static void check_image(struct raft_native *node, const struct raft_fetch *fetch
     if (fetch->index != node->stored.index) {
         return;
     }
+
     if (check->index != fetch->index) {
         *check = (struct raft_node_image_check){.index = fetch->index, .checksum = RAFT_HASH_SEED};
     }
+
     if (fetch->offset > check->bytes || fetch->offset + data.bytes <= check->bytes) {
         return;
     }
+
     size_t checked_bytes = (size_t)(check->bytes - fetch->offset);
     check->checksum = raft_hash_bytes(check->checksum, (const uint8_t *)data.data + checked_bytes,
                                       data.bytes - checked_bytes);
     check->bytes += data.bytes - checked_bytes;
+
     check->has_failed =
         check->bytes == node->stored.bytes && check->checksum != node->stored.checksum;
     if (check->has_failed) {
@@ -77,10 +84,12 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
         if (serve.peer == 0 || serve.token != token) {
             continue;
         }
+
         node->serves[i].peer = 0;                               /* frees the slot */
         if (error != RAFT_OK || raft_node_has_diverged(node)) { /* maybe since the request */
             data.bytes = 0;
         }
+
         check_image(node, &serve.fetch, data);
         send_chunk(node, &serve, data);
         return;
@@ -104,6 +113,7 @@ static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
             unused = slot;
         }
     }
+
     return unused;
 }
 

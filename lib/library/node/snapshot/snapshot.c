@@ -57,10 +57,12 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
 {
     struct raft_native *node = raft_native_of(base);
     ASSERT(node->started && !node->is_in_step);
+
     *index = find_newest(node);
     if (!raft_node_has_state(node)) {
         return RAFT_BUSY;
     }
+
     if (!node->taking.collecting && !node->taking.storing) {
         if (node->applied == *index) {
             return RAFT_EXISTS;
@@ -69,6 +71,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
             return RAFT_BUSY;
         }
     }
+
     *index = node->taking.snapshot.index;
     return RAFT_OK;
 }
@@ -85,6 +88,7 @@ void raft_node_snapshot_consider(struct raft_native *node)
 void raft_node_snapshot_run(struct raft_native *node)
 {
     (void)raft_node_image_free_part(node);
+
     if (raft_node_is_recovering(node)) {
         raft_node_load_run(node, &node->recovery.load, &node->recovery.image);
         bool is_loaded = !raft_node_is_recovering(node);
@@ -94,12 +98,15 @@ void raft_node_snapshot_run(struct raft_native *node)
             NOTIFY(node, failed, RAFT_VERSION, "the stored snapshot cannot be loaded");
         }
     }
+
     raft_node_fetch_run(node);
+
     if (!node->taking.collecting) {
         consider_full_peers(node);
         raft_node_snapshot_consider(node); /* It may have waited for a peer. */
         return;
     }
+
     collect_slice(node);
     if (!node->taking.collecting) {
         raft_node_apply(node);
@@ -113,17 +120,21 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_TAKEN,
                                .taken = {.snapshot = taking->snapshot, .first = taking->first}};
     ASSERT((taking->storing || node->fetch.storing) && !node->is_in_step);
+
     if (node->fetch.storing) {
         raft_node_fetch_stored(node, error);
         return;
     }
+
     taking->storing = false;
     raft_node_image_discard(node, &taking->buffer);
+
     /* There was no room, or a leader's newer snapshot came meanwhile. */
     if (error != RAFT_OK || node->first > taking->first) {
         raft_node_snapshot_consider(node);
         return;
     }
+
     node->stored = taking->snapshot;
     raft_node_durable_app_stored(node);
     node->first = taking->first;
@@ -140,24 +151,29 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
     if (node->app_index >= snapshot.index) { /* There is no snapshot, or the app has its state. */
         return raft_node_durable_app_load(node, state, start);
     }
+
     raft_node_load_end(node, &recovery->load); /* A former start may have failed. */
     raft_image_buffer_finish(&recovery->buffer);
+
     uint8_t *bytes = raft_image_buffer_fill(&recovery->buffer, snapshot.bytes);
     enum raft_error error =
         raft_log_read_image(node->ports.log, snapshot.index, 0, snapshot.bytes, bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     if (raft_hash_bytes(RAFT_HASH_SEED, bytes, snapshot.bytes) != snapshot.checksum ||
         !raft_image_read((struct raft_span){bytes, snapshot.bytes}, &recovery->image) ||
         recovery->image.index != snapshot.index) {
         return RAFT_CORRUPT;
     }
+
     raft_node_snapshot_found(node, &snapshot, &recovery->image, start);
     raft_node_load_begin(node, &recovery->load, &recovery->image);
     for (int i = 0; i < START_SLICES && raft_node_is_recovering(node); i++) {
         raft_node_load_run(node, &recovery->load, &recovery->image);
     }
+
     return raft_node_is_recovering(node) || finish_recovery(node) ? RAFT_OK : RAFT_CORRUPT;
 }
 
@@ -167,6 +183,7 @@ void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapsh
     node->stored = *snapshot;
     node->loaded = image->config;
     raft_metadata_list_add(&node->metadata, image->config.index, image->metadata);
+
     start->start.snapshot = *snapshot;
     start->start.config = &node->loaded.config;
     start->start.config_index = node->loaded.index;
@@ -210,6 +227,7 @@ bool raft_node_image_free_part(struct raft_native *node)
     if (node->discarded.room == 0) {
         return false;
     }
+
     memcpy(&next, node->discarded.data, sizeof next);
     if (!raft_image_buffer_shrink(&node->discarded)) {
         node->discarded = next;
@@ -233,21 +251,26 @@ static bool is_due(const struct raft_native *node)
     raft_index newest = find_newest(node);
     newest = MAX(newest, node->taking.abandoned);
     uint64_t entries = node->applied - newest;
+
     if (!raft_node_has_state(node) || node->taking.collecting || node->taking.storing ||
         entries == 0 || node->applied == node->taking.snapshot.index) {
         return false;
     }
+
     if (node->image_check.has_failed && node->image_check.index == newest) {
         return true;
     }
+
     if (node->space == RAFT_SPACE_LOW && may_free_space(node)) {
         return true;
     }
+
     bool has_long_log = (entries >= every || node->taking.bytes >= BYTES_EVERY) &&
                         node->taking.bytes >= find_bytes_min(node);
     if (!has_long_log && !has_shrunk(node)) {
         return false;
     }
+
     bool is_catching_up = node->apply_token != 0; /* It reads entries from disk to apply them. */
     bool must_wait = is_catching_up || is_stored_in_use(node);
     return !must_wait || node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
@@ -294,6 +317,7 @@ static void consider_full_peers(struct raft_native *node)
     struct raft_node_taking *taking = &node->taking;
     bool is_behind = false;
     bool lacks_offer = false; /* The log still has the entries that it needs. */
+
     uint32_t count = raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
         if (peers[i].full && peers[i].match < node->applied &&
@@ -302,10 +326,12 @@ static void consider_full_peers(struct raft_native *node)
             lacks_offer |= peers[i].next >= node->first;
         }
     }
+
     if (!is_behind || !raft_node_has_state(node) || taking->storing ||
         node->applied == find_newest(node) || node->applied == taking->snapshot.index) {
         return;
     }
+
     uint64_t bytes = raft_app_state_bytes(node->ports.app);
     taking->app_bytes = MAX(taking->app_bytes, bytes);
     bool has_halved = taking->app_bytes >= FULL_DISK_BYTES && bytes < taking->app_bytes / 2;
@@ -353,12 +379,15 @@ static uint64_t count_entries_to_keep(const struct raft_native *node)
     uint64_t bytes = node->taking.bytes;
     uint64_t keep = node->options.snapshot_trailing +
                     (entries > every ? (entries - every) / TRAILING_SHARE : 0);
+
     if (node->space == RAFT_SPACE_LOW) {
         return 0;
     }
+
     if (has_shrunk(node)) {
         keep = MIN(keep, entries); /* Older entries may be far larger than this average. */
     }
+
     uint64_t bytes_max =
         bytes / TRAILING_SHARE > TRAILING_BYTES ? bytes / TRAILING_SHARE : TRAILING_BYTES;
     uint64_t keep_max = bytes > bytes_max ? entries * bytes_max / bytes : keep;
@@ -369,12 +398,14 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
 {
     struct raft_node_taking *taking = &node->taking;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
+
     /* Not possible while the writer stores a fetched image, the app's state is newer than
      * `applied`, or the configuration at this entry is unknown. */
     if (node->fetch.storing || node->is_ahead ||
         !raft_config_at(node->core, node->applied, &head.config) || head.config.config.count == 0) {
         return false;
     }
+
     head.metadata = raft_metadata_list_at(&node->metadata, head.config.index);
     head.sessions.bytes = raft_sessions_image_bytes(node->sessions);
     *taking = (struct raft_node_taking){
@@ -384,10 +415,12 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .state_bytes = measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
     };
+
     raft_image_buffer_init(&taking->buffer);
     raft_image_put_head(&taking->buffer, &head);
     taking->blocking = !raft_app_freeze(node->ports.app);
     taking->snapshot = raft_image_name(&taking->buffer, head.index, head.term);
+
     collect_slice(node);
     return true;
 }
@@ -397,6 +430,7 @@ static void collect_slice(struct raft_native *node)
 {
     struct raft_node_taking *taking = &node->taking;
     size_t end = taking->buffer.bytes + RAFT_NODE_SLICE_BYTES;
+
     if (taking->sessions != NULL &&
         !raft_sessions_write(taking->sessions, RAFT_NODE_SLICE_BYTES, &taking->buffer.sink)) {
         raft_sessions_thaw(&taking->sessions);
@@ -405,6 +439,7 @@ static void collect_slice(struct raft_native *node)
         collect_piece(node, end - taking->buffer.bytes)) {
         return;
     }
+
     taking->collecting = false;
     taking->blocking = false;
     taking->storing = true;
@@ -425,6 +460,7 @@ static bool collect_piece(struct raft_native *node, size_t bytes_max)
     if (!app->ops->snapshot(app, &taking->cursor, bytes_max, &taking->buffer.sink)) {
         return false;
     }
+
     if (is_endless(taking, cursor, begin)) {
         NOTIFY(node, trace, RAFT_TRACE_SNAPSHOT_ABANDONED, 0, taking->snapshot.index,
                taking->buffer.bytes);
@@ -445,6 +481,7 @@ static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t 
     bool is_new =
         bytes > 0 && (bytes != taking->piece ||
                       memcmp(buffer->data + begin, buffer->data + begin - bytes, bytes) != 0);
+
     if (bytes > 0) {
         taking->piece = bytes;
     }
@@ -466,6 +503,7 @@ static bool finish_recovery(struct raft_native *node)
     bool is_restored = raft_node_load_take(node, &recovery->load, &recovery->image);
     raft_node_load_end(node, &recovery->load);
     raft_node_image_discard(node, &recovery->buffer);
+
     recovery->is_refused = !is_restored;
     if (is_restored) {
         node->applied = node->stored.index;
