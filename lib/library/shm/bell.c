@@ -18,6 +18,7 @@ void raft_shm_ring_now(struct raft_shm *shm)
     struct raft_shm_header *header = &shm->table->header;
     atomic_store_explicit(&header->rung, raft_shm_boottime(), memory_order_relaxed);
     atomic_fetch_add_explicit(&header->bell, 1, memory_order_release);
+
     /* There may be no waiter. It cannot fail for a valid mapping. */
     (void)syscall(SYS_futex, &header->bell, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
@@ -29,6 +30,7 @@ bool raft_shm_ring(struct raft_shm *shm)
     if (now >= rung && now - rung < PROGRESS_NS_MIN) {
         return false;
     }
+
     raft_shm_ring_now(shm);
     return true;
 }
@@ -43,9 +45,11 @@ bool raft_shm_bell_wait(const struct raft_shm *shm, uint32_t seen, uint64_t time
     const _Atomic uint32_t *bell = &shm->table->header.bell;
     struct timespec timeout = {.tv_sec = (time_t)(timeout_ns / 1000000000),
                                .tv_nsec = (long)(timeout_ns % 1000000000)};
+
     if (raft_shm_bell(shm) != seen) {
         return true;
     }
+
     long woken = syscall(SYS_futex, bell, FUTEX_WAIT, seen,
                          timeout_ns == UINT64_MAX ? NULL : &timeout, NULL, 0);
     return woken == 0 || errno != ETIMEDOUT || raft_shm_bell(shm) != seen;

@@ -62,6 +62,7 @@ void raft_shm_disk_end(struct raft_shm *shm, uint32_t slot)
     struct raft_shm_disk_cell *cell = &shm->table->disks[slot];
     uint64_t now = raft_shm_boottime();
     uint64_t count = load(&cell->count);
+
     store(&cell->took[count % RAFT_SHM_WRITES], now - load(&cell->began));
     store(&cell->count, count + 1);
     store(&cell->ended, now);
@@ -85,8 +86,10 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     if (count == 0) {
         return;
     }
+
     disk->age = elapsed_us(load(&cell->ended), now);
     disk->last = load(&cell->took[(count - 1) % RAFT_SHM_WRITES]) / 1000 + 1; /* never 0 */
+
     disk->least = count < RAFT_SHM_WRITES ? 0 : disk->last;
     for (uint32_t i = 0; i < RAFT_SHM_WRITES && disk->least != 0; i++) {
         uint64_t took = load(&cell->took[i]) / 1000 + 1;
@@ -127,11 +130,13 @@ static void diagnose_disk(const struct raft_shm *shm, uint32_t slot,
 {
     struct raft_shm_disk disk;
     raft_shm_disk_read(shm, slot, &disk);
+
     uint64_t rate = raft_shm_rate(shm);
     uint64_t timeout = record->election_timeout * PPM / (rate != 0 ? rate : 1); /* in real time */
     if (timeout == 0 || raft_shm_is_frozen(shm)) {
         return;
     }
+
     /* Without a leader the limit is lower: an election needs the write of the candidate, and then
      * that of a voter, within one timeout. */
     uint64_t slow_us = record->leader != 0 ? timeout : timeout / 2;
@@ -187,6 +192,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     commit_timeout = MAX(commit_timeout, COMMIT_WAIT_US);
     /* `waiting` is a RAFT_SHM_WAITS_* code, or since when a leader's oldest open entry waits. */
     bool is_commit_late = record->waiting != 0 && now > record->waiting + commit_timeout;
+
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};
     if ((record->unknown & RAFT_SHM_SILENT) != 0) {
         cause->kind = RAFT_SHM_CAUSE_SILENT;
@@ -225,9 +231,11 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_JOINS;
         write_text(cause->text, "it is empty, and waits for a leader to send it the log");
     }
+
     if (raft_shm_cause_has_advice(cause, record)) {
         read_advice(shm, slot, cause);
     }
+
     diagnose_disk(shm, slot, record, cause);
     diagnose_overload(shm, slot, cause);
 }
@@ -237,8 +245,10 @@ bool raft_shm_is_edited(const struct raft_shm *shm)
     struct raft_shm_cluster cluster;
     struct raft_shm_node node;
     bool is_found = raft_shm_cluster_read(shm, &cluster) && cluster.edited != 0;
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX && !is_found; slot++) {
         is_found = raft_shm_node_read(shm, slot, &node) && node.edited != 0;
     }
+
     return is_found;
 }

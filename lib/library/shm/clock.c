@@ -50,11 +50,13 @@ static uint64_t measure_offset(void)
         uint64_t begin = raft_shm_boottime();
         uint64_t wall = raft_shm_realtime();
         uint64_t taken = raft_shm_boottime() - begin;
+
         if (taken < shortest) {
             shortest = taken;
             offset = wall - begin - taken / 2;
         }
     }
+
     return offset;
 }
 
@@ -67,6 +69,7 @@ void raft_shm_wall_begin(struct raft_shm *shm)
 {
     struct raft_shm_clock clock;
     raft_shm_clock_read(shm, &clock);
+
     bool is_from_other_boot = clock.base_real > raft_shm_boottime();
     if (read_stored_offset(shm) == 0 || is_from_other_boot) {
         atomic_store_explicit(&shm->table->header.wall, measure_offset(), memory_order_relaxed);
@@ -128,6 +131,7 @@ static uint64_t read_moment(const struct raft_shm *shm, struct raft_shm_clock *c
         if (frozen_at != 0) {
             return frozen_at;
         }
+
         uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], clock, sizeof *clock);
         *real = raft_shm_boottime();
         atomic_thread_fence(memory_order_acquire);
@@ -136,6 +140,7 @@ static uint64_t read_moment(const struct raft_shm *shm, struct raft_shm_clock *c
             break;
         }
     }
+
     return 0;
 }
 
@@ -163,19 +168,24 @@ uint64_t raft_shm_real_until(const struct raft_shm *shm, raft_time deadline)
 {
     struct raft_shm_clock clock;
     uint64_t real;
+
     if (deadline == UINT64_MAX) {
         return UINT64_MAX;
     }
+
     uint64_t frozen = read_moment(shm, &clock, &real);
     if (frozen != 0) {
         return deadline <= frozen ? 0 : UINT64_MAX;
     }
+
     if (deadline <= raft_shm_clock_at(&clock, real)) {
         return 0;
     }
+
     if (clock.rate == 0) {
         return UINT64_MAX;
     }
+
     /* Round up, so that the deadline has passed at the end of the sleep. */
     wide virtual_ns = (wide)(deadline - clock.base_virtual) * NS_PER_US;
     wide real_ns = ((virtual_ns << RATE_SHIFT) + clock.rate - 1) / clock.rate;

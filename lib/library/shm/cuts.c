@@ -18,6 +18,7 @@ void raft_cuts_of_faults(const struct raft_faults *faults, raft_time now, struct
             nodes |= UINT64_C(1) << slot;
         }
     }
+
     *cuts = (struct raft_cuts){.ids = {0}};
     bool has_cuts = false;
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
@@ -26,6 +27,7 @@ void raft_cuts_of_faults(const struct raft_faults *faults, raft_time now, struct
         if (!is_active || !delivers_nothing(&fault->link)) {
             continue;
         }
+
         for (uint64_t senders = nodes; senders != 0; senders &= senders - 1) {
             int slot = __builtin_ctzll(senders);
             /* A node's link to itself stands for its disk. */
@@ -33,6 +35,7 @@ void raft_cuts_of_faults(const struct raft_faults *faults, raft_time now, struct
             has_cuts |= cuts->rows[slot] != 0;
         }
     }
+
     if (has_cuts) {
         memcpy(cuts->ids, faults->ids, sizeof cuts->ids);
     }
@@ -77,6 +80,7 @@ bool raft_cuts_has(const struct raft_cuts *cuts, raft_id from, raft_id to)
     if (sender == RAFT_NODES_MAX) {
         return false;
     }
+
     uint32_t receiver = find_place(cuts, to);
     return receiver < RAFT_NODES_MAX && (cuts->rows[sender] >> receiver & 1) != 0;
 }

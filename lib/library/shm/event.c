@@ -67,6 +67,7 @@ static uint64_t read_head(const struct raft_shm_ring_cell *cell)
     uint64_t newest = head == 0 ? 0 : read_seq(cell, head - 1);
     uint64_t seq = read_seq(cell, head);
     bool is_uncounted = seq > newest; /* Else the record is unused, or left from the last round. */
+
     for (uint32_t i = 0; is_uncounted && i <= PARTS_MAX && read_seq(cell, head) == seq; i++) {
         head++;
     }
@@ -79,6 +80,7 @@ static uint32_t cut_parts(const struct raft_shm_event *event, struct part parts[
     static const unsigned char zeros[PART_BYTES];
     const unsigned char *data = (const unsigned char *)&event->data;
     uint32_t count = 0;
+
     for (size_t offset = 0; offset < DATA_BYTES; offset += PART_BYTES) {
         if (memcmp(data + offset, zeros, part_bytes(offset)) != 0) {
             parts[count] = (struct part){
@@ -86,6 +88,7 @@ static uint32_t cut_parts(const struct raft_shm_event *event, struct part parts[
             memcpy(parts[count++].bytes, data + offset, part_bytes(offset));
         }
     }
+
     return count;
 }
 
@@ -112,20 +115,24 @@ uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
     struct raft_shm_ring_cell *cell = &table->rings[ring];
     struct part parts[PARTS_MAX];
     uint64_t head = read_head(cell);
+
     struct raft_shm_event filled = *event;
     filled.real = raft_shm_wall_stored(shm);
     filled.time = raft_shm_now(shm);
     raft_shm_event_text(event, filled.text, sizeof filled.text);
     uint32_t count = 1 + cut_parts(&filled, parts);
+
     claim_records(cell, head, count);
     uint64_t seq = atomic_fetch_add_explicit(&table->header.next_seq, 1, memory_order_acq_rel) + 1;
     atomic_thread_fence(memory_order_release);
+
     for (uint32_t i = count; i-- > 0;) {
         const void *record = i > 0 ? (const void *)&parts[i - 1] : &filled;
         raft_shm_words_store(cell->records[(head + i) % RAFT_SHM_RING_EVENTS] + 1,
                              (const unsigned char *)record + sizeof seq, RECORD_BYTES - sizeof seq);
         write_first_word(cell, head + i, seq);
     }
+
     atomic_store_explicit(&cell->head, head + count, memory_order_release);
     raft_shm_ring_now(shm); /* Rings the "bell", which wakes the readers. */
     return seq;
@@ -161,6 +168,7 @@ static uint64_t bisect_records(const struct raft_shm_ring_cell *cell, uint64_t h
             low = middle + 1;
         }
     }
+
     return low;
 }
 
@@ -170,9 +178,11 @@ static bool is_after_gap(const struct raft_shm_ring_cell *cell, uint64_t head, u
     if (ordinal == 0) {
         return false;
     }
+
     if (head > RAFT_SHM_RING_EVENTS && ordinal <= head - RAFT_SHM_RING_EVENTS) {
         return true;
     }
+
     uint64_t seq = read_seq(cell, ordinal - 1);
     return seq == 0 || seq > read_seq(cell, head - 1);
 }
@@ -188,17 +198,20 @@ static bool search_one_ring(const struct raft_shm *shm, uint32_t ring, uint64_t 
         result->behind_mask |= UINT64_C(1) << ring;
         return head == 0 || newest != 0; /* newest is 0 if it is being overwritten. */
     }
+
     uint64_t ordinal = bisect_records(cell, head, next);
     uint64_t seq = ordinal < head ? read_seq(cell, ordinal) : 0;
     if (seq < next || seq > newest) {
         return false;
     }
+
     result->is_overrun = result->is_overrun || (seq > next && is_after_gap(cell, head, ordinal));
     if (seq < result->found) {
         result->found = seq;
         result->ring = ring;
         result->ordinal = ordinal;
     }
+
     return true;
 }
 
@@ -234,6 +247,7 @@ static bool is_writer_alive(const struct raft_shm *shm, uint32_t ring)
     if (ring == RAFT_SHM_RING_SUPERVISOR) {
         return raft_shm_cluster_read(shm, &cluster) && is_process_alive(cluster.supervisor_pid);
     }
+
     return (raft_shm_node_read(shm, ring, &node) && is_process_alive(node.pid)) ||
            (raft_shm_service_read(shm, ring, &service) && is_process_alive(service.pid));
 }
@@ -266,6 +280,7 @@ static bool copy_event(const struct raft_shm *shm, const struct search_result *r
     const struct raft_shm_ring_cell *cell = &shm->table->rings[result->ring];
     struct part part;
     raft_shm_words_load(cell->records[result->ordinal % RAFT_SHM_RING_EVENTS], event, RECORD_BYTES);
+
     memset(&event->data, 0, sizeof event->data);
     for (uint32_t i = 1; i <= PARTS_MAX && read_seq(cell, result->ordinal + i) == result->found;
          i++) {
@@ -275,14 +290,17 @@ static bool copy_event(const struct raft_shm *shm, const struct search_result *r
             memcpy((char *)&event->data + part.offset, part.bytes, part_bytes(part.offset));
         }
     }
+
     atomic_thread_fence(memory_order_acquire);
     event->seq = result->found;
     event->real = raft_shm_wall_load(shm, event->real);
+
     event->text[RAFT_SHM_TEXT - 1] = '\0';
     event->data.kind[RAFT_FAULT_KIND - 1] = '\0';
     event->data.detail[RAFT_SHM_DETAIL - 1] = '\0';
     clamp_sides(&event->data.nodes);
     clamp_sides(&event->data.network);
+
     return read_seq(cell, result->ordinal) == result->found;
 }
 
@@ -295,9 +313,11 @@ static bool wait_for_missing_seq(const struct raft_shm *shm, const struct search
     if (*deadline == 0) {
         *deadline = now + OVERDUE_NS;
     }
+
     if (now >= *deadline || !is_event_coming(shm, result->behind_mask)) {
         return false;
     }
+
     (void)raft_shm_bell_wait(shm, bell, *deadline - now); /* the caller searches again */
     return true;
 }
@@ -307,32 +327,39 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
 {
     uint64_t deadline = 0;
     bool given_up = false; /* on a missing seq: searches once more, then skips it */
+
     if (cursor->next == 0) {
         cursor->next = 1;
     }
+
     for (uint32_t try = 0; raft_shm_seq(shm) >= cursor->next && try < TRIES_MAX; try++) {
         uint32_t bell = raft_shm_bell(shm);
         struct search_result result = search_all_rings(shm, cursor->next);
         if (result.found == UINT64_MAX) {
             return false;
         }
+
         /* The wanted seq is missing, but not overwritten: its writer is still busy, or was killed.
          * A killed writer has published nothing. The event of a stopped one counts as lost. */
         if (result.found > cursor->next && !result.is_overrun && !given_up) {
             given_up = !wait_for_missing_seq(shm, &result, bell, &deadline);
             continue;
         }
+
         if (!copy_event(shm, &result, event)) {
             continue;
         }
+
         bool is_lost = result.is_overrun || (given_up && is_event_coming(shm, result.behind_mask));
         if (is_lost) {
             cursor->lost += result.found - cursor->next;
         }
+
         cursor->next = result.found + 1;
         if (event->type != PART_TYPE) {
             return true;
         }
+
         cursor->lost++; /* Its first record is overwritten. */
     }
     return false;

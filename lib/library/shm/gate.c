@@ -34,6 +34,7 @@ bool raft_shm_freeze(struct raft_shm *shm)
 {
     ASSERT(shm->writable);
     uint64_t none = 0;
+
     (void)atomic_fetch_add(&shm->table->gate.asked, 1);
     bool is_first =
         atomic_compare_exchange_strong(&shm->table->gate.frozen, &none, raft_shm_now(shm));
@@ -78,14 +79,17 @@ void raft_shm_thaw(struct raft_shm *shm)
     if (frozen == 0) {
         return;
     }
+
     record_thaw(shm, ~atomic_load(&gate->slots)); /* Nodes that are frozen alone stay frozen. */
-    for (uint32_t try = 0; frozen != 0; try++) {  /* A failed exchange reads `frozen` again. */
+
+    for (uint32_t try = 0; frozen != 0; try++) { /* A failed exchange reads `frozen` again. */
         uint64_t real = set_clock(shm, frozen, clock.rate);
         bool is_late = raft_shm_boottime() - real > LATE_NS && try < TRIES_MAX;
         if (!is_late && atomic_compare_exchange_strong(&gate->frozen, &frozen, 0)) {
             break;
         }
     }
+
     if (atomic_load(&gate->asked) != asked) {
         (void)raft_shm_freeze(shm); /* another freeze was requested meanwhile */
     }
@@ -110,6 +114,7 @@ void raft_shm_set_rate(struct raft_shm *shm, uint64_t ppm)
     ASSERT(shm->writable && rate != 0);
     struct raft_shm_clock former;
     raft_shm_clock_read(shm, &former);
+
     for (uint32_t try = 0; try < TRIES_MAX; try++) {
         uint64_t real = set_clock(shm, raft_shm_clock_at(&former, raft_shm_boottime()), rate);
         if (raft_shm_boottime() - real <= LATE_NS) {
@@ -174,11 +179,13 @@ void raft_shm_breaks_write(struct raft_shm *shm, const struct raft_breaks *break
     static _Thread_local struct raft_breaks former; /* too large for a stack */
     struct raft_shm_breaks_cell *cell = &shm->table->breaks;
     (void)raft_shm_pair_read(&cell->pair, cell->words[0], &former, sizeof former);
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         if (breaks->list[i].id != former.list[i].id) { /* A new breakpoint has no hits. */
             atomic_store(&shm->table->gate.hits[i], 0);
         }
     }
+
     raft_shm_pair_write(&cell->pair, cell->words[0], breaks, sizeof *breaks, true);
 }
 
@@ -188,11 +195,14 @@ bool raft_shm_breaks_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
     if (raft_shm_pair_epoch(&cell->pair) == *epoch) {
         return false;
     }
+
     static _Thread_local struct raft_breaks copy;
     uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], &copy, sizeof copy);
     if (version == 0 || version == *epoch) {
         return false; /* the caller keeps the last good list */
     }
+
+    /* A damaged table may hold any text and count. */
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         struct raft_break *one = &copy.list[i];
         one->text[RAFT_BREAK_TEXT - 1] = '\0';
@@ -200,6 +210,7 @@ bool raft_shm_breaks_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
             one->terms_count = 0;
         }
     }
+
     *breaks = copy;
     *epoch = version;
     return true;

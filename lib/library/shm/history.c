@@ -22,6 +22,7 @@ void raft_shm_history_write(struct raft_shm *shm, uint64_t commit)
         atomic_load_explicit(&cell[COMMIT], memory_order_relaxed) >= commit) {
         return;
     }
+
     atomic_store_explicit(&cell[COMMIT], commit, memory_order_relaxed);
     atomic_store_explicit(&cell[COLUMN], column, memory_order_release);
 }
@@ -32,6 +33,7 @@ uint32_t raft_shm_history_read(const struct raft_shm *shm,
     uint64_t now = read_column(shm);
     int64_t shift = (int64_t)shm->shift / 1000000 / RAFT_SHM_HISTORY_MS;
     uint32_t count = 0;
+
     for (uint64_t age = RAFT_SHM_HISTORY; age > 0; age--) {
         uint64_t column = now + 1 - age;
         const raft_shm_word *cell = shm->table->history[column % RAFT_SHM_HISTORY];
@@ -41,5 +43,6 @@ uint32_t raft_shm_history_read(const struct raft_shm *shm,
                 atomic_load_explicit(&cell[COMMIT], memory_order_relaxed)};
         }
     }
+
     return count;
 }

@@ -17,12 +17,15 @@ static uint64_t compute_checksum(const struct raft_shm_mark *mark)
 static void write_mark(struct raft_shm_mark_cell *cell, const struct raft_shm_mark *mark)
 {
     uint64_t sum = compute_checksum(mark);
+
     atomic_store_explicit(&cell->sum, 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
+
     atomic_store_explicit(&cell->index, mark->index, memory_order_relaxed);
     atomic_store_explicit(&cell->term, mark->term, memory_order_relaxed);
     atomic_store_explicit(&cell->value, mark->value, memory_order_relaxed);
     atomic_store_explicit(&cell->present, mark->present, memory_order_relaxed);
+
     atomic_store_explicit(&cell->sum, sum, memory_order_release);
 }
 
@@ -36,6 +39,7 @@ void raft_shm_mark_write(struct raft_shm *shm, uint32_t slot, enum raft_shm_mark
         if (mark->index % strides[level] != 0) {
             return; /* Then it is no multiple of a larger stride either. */
         }
+
         write_mark(&cells[level * RAFT_SHM_MARKS_PER_LEVEL + ordinal % RAFT_SHM_MARKS_PER_LEVEL],
                    mark);
     }
@@ -61,6 +65,7 @@ uint32_t raft_shm_marks_read(const struct raft_shm *shm, uint32_t slot,
     ASSERT(slot < RAFT_NODES_MAX);
     const struct raft_shm_mark_cell *cells = shm->table->marks[slot].marks[kind];
     uint32_t count = 0;
+
     for (uint32_t i = 0; i < RAFT_SHM_MARKS; i++) {
         uint64_t sum = atomic_load_explicit(&cells[i].sum, memory_order_acquire);
         struct raft_shm_mark mark = {
@@ -69,9 +74,11 @@ uint32_t raft_shm_marks_read(const struct raft_shm *shm, uint32_t slot,
             .value = atomic_load_explicit(&cells[i].value, memory_order_relaxed),
             .present = atomic_load_explicit(&cells[i].present, memory_order_relaxed)};
         atomic_thread_fence(memory_order_acquire);
+
         if (mark.index != 0 && sum == compute_checksum(&mark)) {
             marks[count++] = mark;
         }
     }
+
     return count;
 }

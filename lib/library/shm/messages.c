@@ -26,13 +26,17 @@ static void write_record(struct raft_shm *shm, uint32_t slot, struct raft_shm_me
     struct raft_shm_messages_cell *cell = &shm->table->messages[slot];
     uint64_t head = atomic_load_explicit(&cell->head, memory_order_relaxed);
     raft_shm_word *words = cell->records[head % RAFT_SHM_MESSAGES];
+
     record->number = head + 1;
     record->real = raft_shm_wall_stored(shm);
     record->time = raft_shm_now(shm);
+
     atomic_store_explicit(&words[0], 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
+
     size_t bytes_after_number = sizeof *record - sizeof record->number;
     raft_shm_words_store(words + 1, &record->real, bytes_after_number);
+
     atomic_store_explicit(&words[0], record->number, memory_order_release);
     atomic_store_explicit(&cell->head, head + 1, memory_order_release);
 }
@@ -46,6 +50,7 @@ void raft_shm_message_write(struct raft_shm *shm, uint32_t slot, bool is_outgoin
     if (message->type == RAFT_MESSAGE_APPEND) {
         record.message.append.entries = NULL; /* It points into the node's memory. */
     }
+
     write_record(shm, slot, &record);
 }
 
@@ -78,6 +83,7 @@ static bool copy_message(const struct raft_shm_messages_cell *cell, uint64_t num
     if (atomic_load_explicit(&words[0], memory_order_acquire) != number) {
         return false;
     }
+
     raft_shm_words_load(words, message, sizeof *message);
     atomic_thread_fence(memory_order_acquire);
     return atomic_load_explicit(&words[0], memory_order_relaxed) == number;
@@ -91,14 +97,17 @@ uint32_t raft_shm_messages_read(const struct raft_shm *shm, uint32_t slot,
     uint64_t head = read_head(shm, slot);
     uint64_t *next = &cursor->next[slot];
     uint32_t count = 0;
+
     if (*next == 0) {
         *next = 1;
     }
+
     if (head >= *next + RAFT_SHM_MESSAGES) {
         uint64_t oldest = head + 1 - RAFT_SHM_MESSAGES; /* Those before it are overwritten. */
         cursor->lost += oldest - *next;
         *next = oldest;
     }
+
     for (; *next <= head && count < max; (*next)++) {
         if (copy_message(&shm->table->messages[slot], *next, &list[count])) {
             list[count].real = raft_shm_wall_load(shm, list[count].real);
@@ -107,5 +116,6 @@ uint32_t raft_shm_messages_read(const struct raft_shm *shm, uint32_t slot,
             cursor->lost++;
         }
     }
+
     return count;
 }

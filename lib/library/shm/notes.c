@@ -46,6 +46,7 @@ bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kin
     size_t bytes =
         sizeof sum + 1 + (size_t)snprintf(note + sizeof sum, sizeof note - sizeof sum, "%s", text);
     memcpy(note, &sum, sizeof sum);
+
     int fd = bytes <= find_size(kind) ? open_for_writing(shm) : -1;
     bool is_written =
         fd >= 0 && pwrite(fd, note, bytes, find_offset(kind, number)) == (ssize_t)bytes;
@@ -61,9 +62,11 @@ bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kin
     if (fd < 0) {
         return false;
     }
+
     /* A file system without locks still gets the note. */
     while (fcntl(fd, F_OFD_SETLKW, &lock) != 0 && errno == EINTR) {
     }
+
     bool has_note = raft_shm_note_read(shm, kind, number, earlier) > 0 ||
                     raft_shm_note_write(shm, kind, number, text);
     return close(fd) == 0 && has_note;

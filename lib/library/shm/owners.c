@@ -34,6 +34,7 @@ bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
     if (stored.made == 0) {
         stored.made++; /* 0 would mark the place as unused. */
     }
+
     off_t offset = find_offset(slot, port, find_place(shm, slot, port));
     return pwrite(shm->fd, &stored, sizeof stored, offset) == (ssize_t)sizeof stored;
 }

@@ -28,6 +28,7 @@ uint32_t raft_reach_count(const struct raft_reach *reach, raft_id id, uint32_t h
             count++;
         }
     }
+
     return count;
 }
 
@@ -52,5 +53,6 @@ bool raft_reach_can_elect(const struct raft_reach *reach)
             return true;
         }
     }
+
     return false;
 }

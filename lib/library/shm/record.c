@@ -41,8 +41,10 @@ void raft_shm_pair_write(struct raft_shm_pair *pair, raft_shm_word *words, const
     uint32_t copy = first > second ? 1 : 0; /* the older one */
     uint64_t newest = first > second ? first : second;
     uint64_t version = ((newest >> 1) + 1) << 1 | (exists ? 1 : 0); /* lowest bit: it exists */
+
     atomic_store_explicit(&pair->version[copy], 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
+
     raft_shm_words_store(words + copy * (bytes / sizeof(uint64_t)), payload, bytes);
     atomic_store_explicit(&pair->version[copy], version, memory_order_release);
 }
@@ -68,6 +70,7 @@ uint64_t raft_shm_pair_read(const struct raft_shm_pair *pair, const raft_shm_wor
         if (version == 0) {
             break;
         }
+
         raft_shm_words_load(words + copy * (bytes / sizeof(uint64_t)), payload, bytes);
         atomic_thread_fence(memory_order_acquire);
         if (atomic_load_explicit(&pair->version[copy], memory_order_relaxed) == version) {
@@ -76,10 +79,12 @@ uint64_t raft_shm_pair_read(const struct raft_shm_pair *pair, const raft_shm_wor
             }
             return version;
         }
+
         if (try >= TRIES_PLAIN) {
             (void)sched_yield(); /* it cannot fail */
         }
     }
+
     memset(payload, 0, bytes);
     return 0;
 }
@@ -88,12 +93,15 @@ void raft_shm_node_write(struct raft_shm *shm, uint32_t slot, const struct raft_
 {
     ASSERT(shm->writable && slot < RAFT_NODES_MAX);
     struct raft_shm_node_cell *cell = &shm->table->nodes[slot];
+
     /* Wakes the readers when the node freezes or goes on, and when it starts or stops holding. */
     uint64_t gate_state = record->parked << 1 | (record->held_in + record->held_out != 0);
     raft_shm_pair_write(&cell->pair, cell->words[0], record, sizeof *record, true);
+
     if (record->role == RAFT_ROLE_LEADER) {
         raft_shm_history_write(shm, record->commit);
     }
+
     raft_shm_word *last_gate_state = &shm->table->gate.told[slot];
     if (atomic_load_explicit(last_gate_state, memory_order_relaxed) != gate_state) {
         atomic_store_explicit(last_gate_state, gate_state, memory_order_relaxed);
@@ -135,12 +143,14 @@ bool raft_shm_node_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     if (raft_shm_pair_read(&cell->pair, cell->words[0], record, sizeof *record) == 0) {
         return false;
     }
+
     record->role = valid_or_zero(record->role, RAFT_ROLE_LEADER + 1);
     record->substate = valid_or_zero(record->substate, RAFT_SUBSTATE_COUNT);
     if (record->exit_text[sizeof record->exit_text - 1] != '\0') {
         record->exit_text[sizeof record->exit_text - 1] = '\0';
         record->unknown = 0; /* An older version writes a longer text over this field. */
     }
+
     if (record->peers_count > RAFT_NODES_MAX) {
         record->peers_count = RAFT_NODES_MAX;
     }
@@ -148,6 +158,7 @@ bool raft_shm_node_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     for (uint32_t i = 0; i < record->peers_count; i++) {
         record->peers[i].state = valid_or_zero(record->peers[i].state, RAFT_PROGRESS_SNAPSHOT + 1);
     }
+
     return true;
 }
 
@@ -159,9 +170,11 @@ bool raft_shm_service_read(const struct raft_shm *shm, uint32_t slot,
     if (raft_shm_pair_read(&cell->pair, cell->words[0], record, sizeof *record) == 0) {
         return false;
     }
+
     record->process = valid_or_zero(record->process, RAFT_SHM_PROCESS_BACKOFF + 1);
     record->started = raft_shm_wall_load(shm, record->started);
     record->ended = raft_shm_wall_load(shm, record->ended);
+
     record->host[sizeof record->host - 1] = '\0';
     record->http_host[sizeof record->http_host - 1] = '\0';
     record->name[sizeof record->name - 1] = '\0';
@@ -180,9 +193,11 @@ static uint32_t complete_lacks(const struct raft_shm_cluster *record)
     if (record->has_program == 0 || (lacks & (of_programs | of_servers)) != 0) {
         return lacks;
     }
+
     if (lacks == 0) {
         return RAFT_PROGRAM_LACKS;
     }
+
     /* This decodes an old table: its supervisor set this bit for all servers, and only for them. */
     const uint32_t old_server_mark = RAFT_CAN_CUT;
     return lacks | of_programs | ((lacks & old_server_mark) != 0 ? of_servers : 0);
@@ -194,8 +209,10 @@ bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *
     if (raft_shm_pair_read(&cell->pair, cell->words[0], record, sizeof *record) == 0) {
         return false;
     }
+
     record->created = raft_shm_wall_load(shm, record->created);
     record->lacks = complete_lacks(record);
+
     record->name[sizeof record->name - 1] = '\0';
     record->app[sizeof record->app - 1] = '\0';
     record->timing[sizeof record->timing - 1] = '\0';
@@ -209,10 +226,12 @@ void raft_shm_slot_clear(struct raft_shm *shm, uint32_t slot)
     static const struct raft_shm_service no_service;
     struct raft_shm_node_cell *node = &shm->table->nodes[slot];
     struct raft_shm_service_cell *service = &shm->table->services[slot];
+
     /* Clears only the votes: a new process clears its other marks. An unused slot has none. */
     if (raft_shm_node_read(shm, slot, &(struct raft_shm_node){0})) {
         raft_shm_marks_clear(shm, slot, RAFT_SHM_MARK_VOTE, 1);
     }
+
     raft_shm_power_set(shm, slot, true);
     raft_shm_pair_write(&node->pair, node->words[0], &no_node, sizeof no_node, false);
     raft_shm_pair_write(&service->pair, service->words[0], &no_service, sizeof no_service, false);
@@ -231,16 +250,20 @@ bool raft_shm_faults_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
     if (raft_shm_pair_epoch(&cell->pair) == *epoch) {
         return false;
     }
+
     static _Thread_local struct raft_faults copy; /* too large for a stack */
     uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], &copy, sizeof copy);
     if (version == 0 || version == *epoch) {
         return false; /* The caller keeps the faults that it has. */
     }
+
+    /* A damaged table may hold texts without an end. */
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         copy.list[i].kind[RAFT_FAULT_KIND - 1] = '\0';
         copy.list[i].target[RAFT_FAULT_TEXT - 1] = '\0';
         copy.list[i].rule[RAFT_FAULT_TEXT - 1] = '\0';
     }
+
     *faults = copy;
     *epoch = version;
     return true;

@@ -45,6 +45,7 @@ static enum raft_error check_file(int fd, const char *path, char *message, size_
 {
     struct stat status;
     struct raft_shm_header header;
+
     if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT, "%s is not a file", path);
     }
@@ -52,30 +53,36 @@ static enum raft_error check_file(int fd, const char *path, char *message, size_
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s is cut short: it has no whole header", path);
     }
+
     struct raft_shm_header expected = make_header(header.cluster);
     if (header.magic != expected.magic) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT, "%s is not a status table", path);
     }
+
     if (header.abi != expected.abi) {
         return raft_text_fail(message, bytes, RAFT_VERSION,
                               "the status table %s has version %u, this program reads version %u",
                               path, header.abi, expected.abi);
     }
+
     expected.created = header.created; /* so that only the sizes can differ below */
     if (memcmp(&header, &expected, offsetof(struct raft_shm_header, boot_id)) != 0) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s has sizes that version %u does not have", path,
                               header.abi);
     }
+
     if ((uint64_t)status.st_size < sizeof(struct raft_shm_table)) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s is cut short: %llu of %zu bytes", path,
                               (unsigned long long)status.st_size, sizeof(struct raft_shm_table));
     }
+
     if (memcmp(header.boot_id, expected.boot_id, sizeof expected.boot_id) != 0) {
         return raft_text_fail(message, bytes, RAFT_FOREIGN,
                               "the status table %s is from before the last reboot", path);
     }
+
     return RAFT_OK;
 }
 
@@ -97,6 +104,7 @@ static struct raft_shm_table *map_table(int fd, bool writable)
     if (memory == MAP_FAILED) {
         return NULL;
     }
+
     /* Most rings stay empty. Read-ahead would fill all their pages with zeros. */
     (void)madvise(memory, sizeof(struct raft_shm_table), MADV_RANDOM);
     return memory;
@@ -106,6 +114,7 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
                               size_t message_bytes)
 {
     *shm = NULL;
+
     /* /proc/PID/fd/N, the path of a removed table, is always a link. */
     int no_follow = strncmp(path, "/proc/", strlen("/proc/")) == 0 ? 0 : O_NOFOLLOW;
     int fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | no_follow | O_NONBLOCK);
@@ -113,16 +122,19 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
         return raft_text_fail(message, message_bytes, raft_error_of_errno(errno),
                               "cannot open the status table %s: %s", path, strerror(errno));
     }
+
     enum raft_error error = check_file(fd, path, message, message_bytes);
     struct raft_shm_table *table = error == RAFT_OK ? map_table(fd, writable) : NULL;
     if (table != NULL) {
         *shm = wrap_table(table, fd, writable);
         return RAFT_OK;
     }
+
     if (error == RAFT_OK) {
         error = raft_text_fail(message, message_bytes, raft_error_of_errno(errno),
                                "cannot map the status table %s: %s", path, strerror(errno));
     }
+
     (void)close(fd); /* nothing was written */
     return error;
 }
@@ -132,6 +144,7 @@ static void fill_table(struct raft_shm_table *table, uint64_t cluster)
 {
     ASSERT(table != NULL);
     table->header = make_header(cluster);
+
     struct raft_shm shm = {.table = table, .writable = true};
     struct raft_shm_clock clock = {.epoch = 1,
                                    .rate = UINT64_C(1) << 32, /* 1.0 in fixed point: real time */
@@ -145,23 +158,27 @@ static void fill_table(struct raft_shm_table *table, uint64_t cluster)
 static struct raft_shm *make_file(const char *path, uint64_t cluster)
 {
     struct raft_shm_table *table = NULL;
+
     (void)unlink(path); /* a crashed process with the same pid may have left it */
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return NULL;
     }
+
     /* Allocate the space now: writing to a hole of a full file system raises SIGBUS. */
     int saved_errno = posix_fallocate(fd, 0, sizeof *table);
     if (saved_errno == 0) {
         table = map_table(fd, true);
         saved_errno = errno;
     }
+
     if (table == NULL) {
         (void)unlink(path); /* best effort */
         (void)close(fd);    /* the file is gone */
         errno = saved_errno;
         return NULL;
     }
+
     fill_table(table, cluster);
     return wrap_table(table, fd, true);
 }
@@ -178,12 +195,15 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
         raft_shm_wall_adjust(*shm);
         return RAFT_OK;
     }
+
     raft_shm_close(shm);
+
     int length = snprintf(temporary, sizeof temporary, "%s.%d", path, (int)getpid());
     if (length < 0 || (size_t)length >= sizeof temporary) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "the path %s is too long",
                               path);
     }
+
     *shm = make_file(temporary, cluster);
     if (*shm == NULL || rename(temporary, path) != 0) {
         int saved_errno = errno;
@@ -193,6 +213,7 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
         raft_shm_close(shm);
         return error;
     }
+
     return RAFT_OK;
 }
 
@@ -221,6 +242,7 @@ void raft_shm_close(struct raft_shm **shm)
     if (*shm == NULL) {
         return;
     }
+
     int failed = munmap((*shm)->table, sizeof *(*shm)->table);
     ASSERT(failed == 0);
     raft_file_close(&(*shm)->fd); /* all writes went through the mapping */

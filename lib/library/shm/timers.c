@@ -30,21 +30,26 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
     raft_id id = 0;
     struct raft_shm_node own;
     struct raft_shm_node other;
+
     if (!raft_shm_node_read(shm, slot, &own)) {
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (i == slot || !read_other_voter(shm, i, &own.config, &other)) {
             continue;
         }
+
         if (other.role == RAFT_ROLE_CANDIDATE || other.election_deadline <= now) {
             return; /* This node's timeout is not the first. */
         }
+
         if (other.election_deadline < first) {
             id = other.id;
             first = other.election_deadline;
         }
     }
+
     event->trace.peer = id;
     event->trace.peer_left_ms = id != 0 ? (first - now) / US_PER_MS : 0;
 }
@@ -60,11 +65,13 @@ static bool has_heard_majority(const struct raft_shm_node *leader, raft_time sin
 {
     struct raft_reach reach = {.members = leader->config};
     raft_reach_enable(&reach, leader->id);
+
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         if (leader->peers[i].heard >= since) {
             raft_reach_enable(&reach, leader->peers[i].id);
         }
     }
+
     return raft_reach_has_majority(&reach, leader->id);
 }
 
@@ -75,15 +82,18 @@ raft_time raft_shm_last_contact(const struct raft_shm_node *record)
     if (record->role != RAFT_ROLE_LEADER) {
         return is_own ? MAX(record->heard, 1) : record->heard;
     }
+
     if (!is_own || has_heard_majority(record, UINT64_MAX)) { /* A lone voter needs no reply. */
         return 0;
     }
+
     raft_time last = 1;
     for (uint32_t i = 0; i < record->peers_count; i++) {
         if (record->peers[i].heard > last && has_heard_majority(record, record->peers[i].heard)) {
             last = record->peers[i].heard;
         }
     }
+
     return last;
 }
 
@@ -92,6 +102,7 @@ void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time
     bool has_field =
         event->type == RAFT_SHM_EVENT_ROLE || event->type == RAFT_SHM_EVENT_LEADER ||
         (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TERM_SEEN);
+
     if (has_field && contact != 0) {
         raft_time ago = now > contact ? now - contact : 1;
         event->data.heard_ago_us =
