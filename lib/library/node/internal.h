@@ -79,6 +79,7 @@ struct raft_native {
     struct raft_pending *proposed;  /* the commands that the present event proposes */
     bool is_batch_refused;          /* the core has refused them together */
     enum raft_refusal last_refusal; /* of a single command of that batch */
+    uint16_t space_refusals;        /* as in raft_node_status */
     struct {
         enum raft_refusal refusal;
         raft_id to;

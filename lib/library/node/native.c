@@ -194,6 +194,7 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     status->tail_bytes = node->tail.bytes;
     status->persists_pending = node->persists.count;
     status->taking_snapshot = node->taking.collecting || node->taking.storing;
+    status->space_refusals = node->space_refusals;
     status->fetched_bytes = node->fetch.buffer.bytes;
 
     for (uint32_t i = 0; i < status->core.peers_count; i++) {

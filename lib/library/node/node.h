@@ -148,8 +148,9 @@ struct raft_node_status {
     uint64_t tail_bytes;
     uint64_t persists_pending;
     bool taking_snapshot;
-    uint32_t unknown;                /* mask of the fields without a value; 0 = all are known */
-    uint64_t fetched_bytes;          /* of the snapshot that is being fetched */
+    uint16_t space_refusals; /* writes that it has refused for lack of space; it wraps around */
+    uint32_t unknown;        /* mask of the fields without a value; 0 = all are known */
+    uint64_t fetched_bytes;  /* of the snapshot that is being fetched */
     uint32_t rtt_us[RAFT_NODES_MAX]; /* last round trip to core.peers[i] */
 };
 

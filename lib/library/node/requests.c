@@ -124,6 +124,9 @@ void raft_node_proposed(struct raft_native *node, const struct raft_effect *effe
             refusal = RAFT_REFUSAL_BUSY;
         }
 
+        if (refusal == RAFT_REFUSAL_DISK_FULL) {
+            node->space_refusals++;
+        }
         node->last_refusal = refusal;
         reply_status(node, &pending->caller, raft_node_status_of_refusal(refusal, leader), leader);
     } else {

@@ -107,6 +107,7 @@ struct raft_status {
     uint64_t votes_granted;      /* bit i = member i of the configuration granted its vote */
     bool forced;                 /* a start state gave it this role */
     bool disk_full;
+    bool lacks_space; /* leader: it would refuse a write, because its disk or too many are full */
     uint64_t uncommitted_bytes;
     struct raft_config config; /* the one in force */
     raft_index config_index;   /* of its entry; 0 = the cluster's first one */

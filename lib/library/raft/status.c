@@ -43,6 +43,7 @@ void raft_status(const struct raft *r, struct raft_status *status)
         break;
     case RAFT_ROLE_LEADER:
         status->heard = r->now;
+        status->lacks_space = r->space != RAFT_SPACE_ENOUGH || raft_quorum_lacks_room(r);
         status->transferee = r->as_leader.transferee;
         copy_votes(r, status, &r->as_leader.granted);
         status->forced = r->as_leader.forced;

@@ -69,7 +69,11 @@ const char *raft_shm_event_type_name(uint32_t type);
     X(PROBED, 71, "probed", "")       /* CLUSTER: probes replace messages */                       \
     X(POWER_CUT, 96, "power_cut", "") /* CLUSTER: what this node has lost by it */                 \
     X(BEGUN, 97, "begun", "")         /* CLUSTER: the run begins, with these members */            \
-    X(CLIENT, 112, "client", "")      /* CLUSTER: `exec` has named a new client */
+    X(CLIENT, 112, "client", "")      /* CLUSTER: `exec` has named a new client */                 \
+    X(STALLED, 128, "stalled", "")    /* CAUSE: writes have waited at this leader for long */      \
+    X(UNSTALLED, 129, "unstalled", "")   /* CAUSE: that wait has ended */                          \
+    X(READY, 130, "ready", "")           /* CLUSTER: this new leader takes writes */               \
+    X(GOING_DOWN, 131, "going_down", "") /* COMMAND or CLUSTER: the run begins to end */
 
 enum raft_shm_change {
 #define X(name, number, text, words) RAFT_SHM_CHANGE_##name = number,
@@ -104,6 +108,21 @@ enum raft_shm_role_news {
     RAFT_SHM_ROLE_BASE /* + enum raft_role: it is known again */
 };
 
+/* Why writes wait at a leader. data.nodes has the voters in question, if they are known. */
+enum raft_shm_stall_reason {
+    RAFT_SHM_STALL_UNSTORED, /* they have not acknowledged the oldest uncommitted entry */
+    RAFT_SHM_STALL_DISKS,    /* the same, and their disks hang */
+    RAFT_SHM_STALL_FULL      /* their disks are full */
+};
+
+/* Why no write waits at a leader any more. */
+enum raft_shm_stall_end {
+    RAFT_SHM_STALL_COMMITS,
+    RAFT_SHM_STALL_IDLE,   /* it has no entry to commit, and would accept one */
+    RAFT_SHM_STALL_UNSEEN, /* its messages do not show its commits */
+    RAFT_SHM_STALL_LEFT    /* it does not lead */
+};
+
 /* The links between nodes that deliver no message. */
 struct raft_cuts {
     raft_id ids[RAFT_NODES_MAX];   /* all 0 = no link is cut */
@@ -123,8 +142,9 @@ struct raft_shm_event_data {
         uint32_t elected_ago_us;
     };
     union {
-        uint32_t member_was;  /* MEMBER: flags of enum raft_member_flag; 0 = no member */
-        uint32_t process_was; /* PROCESS: RAFT_SHM_PROCESS_PAUSED, or 0 for any other state */
+        uint32_t member_was;     /* MEMBER: flags of enum raft_member_flag; 0 = no member */
+        uint32_t process_was;    /* PROCESS: RAFT_SHM_PROCESS_PAUSED, or 0 for any other state */
+        uint32_t reports_stalls; /* ROLE, a leader: it writes READY, STALLED and UNSTALLED */
     };
     union {
         uint32_t member_now;    /* MEMBER */
@@ -228,6 +248,15 @@ struct raft_shm_event {
         struct {
             uint64_t kind, unused[3]; /* enum raft_shm_cause_kind; NONE = it is over */
         } cause;
+        struct {
+            uint64_t kind;      /* as in `cause` */
+            uint64_t waited_us; /* cluster time from the beginning of the wait to this event */
+            union {
+                uint64_t reason; /* STALLED: enum raft_shm_stall_reason */
+                uint64_t end;    /* UNSTALLED and READY: enum raft_shm_stall_end */
+            };
+            uint64_t term;
+        } stall;
         struct {
             uint64_t check_number; /* VERDICT: 1 + enum raft_live_check; 0 = another error */
             uint64_t unread;       /* mask of the fields that its messages do not show */
