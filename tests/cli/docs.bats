@@ -25,6 +25,18 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output --partial "n1 reaches no majority (2 of 5"
 }
 
+# shellcheck disable=SC2016 # The backticks are Markdown.
+@test "the README's client test cuts the application off from etcd" {
+  local typed
+  typed=$(grep -A 1 -F '[Test an application]' "$ROOT/README.md" | grep -oE '`raftctl [^`]*`' | tr -d '`')
+  printf '%s\n' '#!/bin/sh' 'curl -q -sf --noproxy "*" -m "${WITHIN:-30}" "$(raftctl -c etcd port n1)/version"' > app
+  chmod +x app
+  cluster_up 1 # the reader's first cluster
+  type_commands "$typed"
+  assert_output --partial etcdserver
+  WITHIN=0.2 run -28 sh -c "$(grep ' exec ' <<< "$typed")"
+}
+
 @test "page: raftctl-guide(7)" {
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
   local LUCKY='number: term|failovers: median|with nodes=' LONG='rounds  median| to |with the first'
