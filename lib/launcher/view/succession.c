@@ -443,7 +443,8 @@ static void find_hit(struct raft_succession *succession, const struct step *step
                  event->process.state != RAFT_SHM_PROCESS_STARTING &&
                  event->data.change != RAFT_SHM_CHANGE_WATCHER;
     bool cuts = event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made &&
-                raft_reading_is_cut_off(step->reading, step->leader);
+                (raft_reading_is_cut_off(step->reading, step->leader) ||
+                 event->data.lossy_node == succession->leader.id);
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         succession->at_command = succession->leader;
     } else if (cuts || (halts && event->node == succession->leader.id)) {

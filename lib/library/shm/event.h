@@ -137,6 +137,7 @@ struct raft_shm_event_data {
         uint32_t action;       /* HIT: enum raft_break_action */
         uint32_t message_type; /* DROPPED */
         uint32_t down;         /* PROCESS: enum raft_shm_down */
+        raft_id lossy_node;    /* FAULT: it loses messages on this node's links alone; 0 = no */
         /* ROLE, a leader whose role is read from messages: cluster time from its deciding vote to
          * this event, which comes with its first append. 0 = that vote was not read. */
         uint32_t elected_ago_us;

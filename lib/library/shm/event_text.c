@@ -56,6 +56,56 @@ void raft_shm_event_set_text(struct raft_shm_event *event, const char *text)
     }
 }
 
+/* Does the fault affect the links between this node and all others, in at least one direction, and
+ * no further link between nodes? */
+static bool is_on_node_alone(const struct raft_fault *fault, uint64_t nodes, uint32_t slot)
+{
+    uint64_t own = UINT64_C(1) << slot;
+    uint64_t others = nodes & ~own;
+    uint64_t peers = fault->row[slot];
+
+    for (uint32_t other = 0; other < RAFT_NODES_MAX; other++) {
+        uint64_t bit = UINT64_C(1) << other;
+        if ((others & bit) == 0) {
+            continue;
+        }
+
+        /* With two nodes, only the links to later nodes tell `link all` from `link n1`. */
+        if ((fault->row[other] & ((others & ~bit) | RAFT_FAULT_LATER_BIT)) != 0) {
+            return false;
+        }
+
+        if ((fault->row[other] & own) != 0) {
+            peers |= bit;
+        }
+    }
+
+    return others != 0 && (peers & others) == others;
+}
+
+/* Returns the node of `link n2 loss=90%`; 0 for any other kind of fault. */
+static raft_id find_lossy_node(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX])
+{
+    /* The receiver drops a corrupt message, so it is lost too. */
+    if (fault->link.quality[RAFT_LINK_LOSS] == 0 && fault->link.quality[RAFT_LINK_CORRUPT] == 0) {
+        return 0;
+    }
+
+    uint64_t nodes = 0;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (ids[slot] != 0) {
+            nodes |= UINT64_C(1) << slot;
+        }
+    }
+
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (ids[slot] != 0 && is_on_node_alone(fault, nodes, slot)) {
+            return ids[slot];
+        }
+    }
+    return 0;
+}
+
 struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, raft_time now,
                                               const struct raft_fault *fault,
                                               enum raft_shm_change change)
@@ -66,7 +116,7 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
                   .is_made = change == RAFT_SHM_CHANGE_MADE,
                   .has_clients = raft_fault_client_slots(fault, faults->ids) != 0,
                   .is_of_clients = raft_fault_is_of_clients(fault, faults->ids)},
-        .data.change = change};
+        .data = {.change = change, .lossy_node = find_lossy_node(fault, faults->ids)}};
     memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
