@@ -15,10 +15,12 @@ size_t raft_address_list_write(const struct raft_node_address *list, uint32_t co
 {
     uint8_t *at = buffer;
     ASSERT(count <= RAFT_NODES_MAX);
+
     for (uint32_t i = 0; i < count; i++) {
         const union raft_socket_address *address = &list[i].address;
         bool is_v4 = address->any.sa_family == AF_INET;
         unsigned bytes = is_v4 ? V4_BYTES : V6_BYTES;
+
         at = raft_bytes_put(at, list[i].id, ID_BYTES);
         at = raft_bytes_put(at, bytes, 1);
         memcpy(at, is_v4 ? (const void *)&address->v4.sin_addr : &address->v6.sin6_addr, bytes);
@@ -26,6 +28,7 @@ size_t raft_address_list_write(const struct raft_node_address *list, uint32_t co
         at = raft_bytes_put(at, ntohs(is_v4 ? address->v4.sin_port : address->v6.sin6_port),
                             PORT_BYTES);
     }
+
     return (size_t)(at - buffer);
 }
 
@@ -34,6 +37,7 @@ uint32_t raft_address_list_read(struct raft_span bytes, struct raft_node_address
     struct raft_reader reader;
     uint32_t count = 0;
     raft_reader_init(&reader, bytes);
+
     for (; reader.left > 0 && count < RAFT_NODES_MAX; count++) {
         raft_id id = (raft_id)raft_reader_number(&reader, ID_BYTES);
         struct raft_span host = raft_reader_span(&reader, raft_reader_number(&reader, 1));
@@ -42,6 +46,7 @@ uint32_t raft_address_list_read(struct raft_span bytes, struct raft_node_address
             (host.bytes != V4_BYTES && host.bytes != V6_BYTES)) {
             return 0;
         }
+
         union raft_socket_address *address = &list[count].address;
         list[count] = (struct raft_node_address){.id = id};
         if (host.bytes == V4_BYTES) {
@@ -52,5 +57,6 @@ uint32_t raft_address_list_read(struct raft_span bytes, struct raft_node_address
             memcpy(&address->v6.sin6_addr, host.data, V6_BYTES);
         }
     }
+
     return reader.left == 0 ? count : 0;
 }

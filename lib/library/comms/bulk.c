@@ -77,15 +77,18 @@ static bool make_room_for_client(struct raft_bulk *bulk)
         if (bulk->links[i]->peer.id == 0) {
             clients++;
         }
+
         if (is_replaceable(bulk, bulk->links[i]) &&
             (oldest == RAFT_BULK_LINKS_MAX || bulk->links[i]->used < bulk->links[oldest]->used)) {
             oldest = i;
         }
     }
+
     if (clients >= RAFT_BULK_CLIENTS_MAX && oldest < RAFT_BULK_LINKS_MAX) {
         drop_link(bulk, oldest);
         clients--;
     }
+
     return clients < RAFT_BULK_CLIENTS_MAX;
 }
 
@@ -97,9 +100,11 @@ struct raft_bulk_link *raft_bulk_find_or_add(struct raft_bulk *bulk,
         link->peer = *peer;
         return link;
     }
+
     if ((peer->id == 0 && !make_room_for_client(bulk)) || bulk->count == RAFT_BULK_LINKS_MAX) {
         return NULL;
     }
+
     link = calloc(1, sizeof *link);
     if (link != NULL) {
         link->peer = *peer;
@@ -137,6 +142,7 @@ void raft_bulk_run(struct raft_bulk *bulk, raft_time now)
         if (link->queue != NULL && bulk->now >= link->due) {
             raft_bulk_queue_repeat(bulk, link);
         }
+
         if (link->in.missing > 0 && bulk->now - link->used >= IDLE_US) {
             raft_fragment_in_finish(&link->in);
             link->in.count = 0;
@@ -153,10 +159,12 @@ raft_time raft_bulk_due(const struct raft_bulk *bulk)
         if (link->queue != NULL && link->due < due) {
             due = link->due;
         }
+
         if (link->in.missing > 0 && link->used + IDLE_US < due) {
             due = link->used + IDLE_US;
         }
     }
+
     return due;
 }
 
@@ -187,13 +195,16 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
                             RAFT_PACKET_BYTES_MAX - RAFT_HEADER_BYTES, &fragment)) {
         return RAFT_BULK_MALFORMED;
     }
+
     struct raft_bulk_link *link = raft_bulk_find_or_add(bulk, from);
     if (link == NULL) {
         return RAFT_BULK_FULL;
     }
+
     if (is_old(link, header, &fragment)) {
         return RAFT_BULK_PART;
     }
+
     if (!is_current(link, header, &fragment)) {
         link->incarnation = header->incarnation;
         /* Each reassembly gets a new number, never 0. The sender then forgets older reports. */
@@ -202,12 +213,15 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
             return RAFT_BULK_FULL;
         }
     }
+
     bulk->must_answer = true;
     link->must_report = true;
     link->used = bulk->now;
+
     if (!raft_fragment_in_take(&link->in, &fragment)) {
         return RAFT_BULK_PART;
     }
+
     *body = (struct raft_span){link->in.body, link->in.whole_bytes};
     return RAFT_BULK_WHOLE;
 }
@@ -220,6 +234,7 @@ static void send_report(struct raft_bulk *bulk, struct raft_bulk_link *link)
     size_t bytes = raft_fragment_in_report(&link->in, report);
     options->send(options->context, &link->peer, &header, (struct raft_span){0},
                   (struct raft_span){report, bytes});
+
     link->must_report = false;
 }
 
@@ -240,5 +255,6 @@ void raft_bulk_answer(struct raft_bulk *bulk)
             raft_fragment_in_finish(&bulk->links[i]->in);
         }
     }
+
     bulk->must_answer = false;
 }

@@ -36,6 +36,7 @@ static void drop_first(struct raft_bulk *bulk, struct raft_bulk_link *link)
     bulk->packets--;
     link->bytes -= packet->out.bytes;
     link->timeouts = 0;
+
     raft_fragment_out_finish(&packet->out);
     free(packet);
 }
@@ -54,6 +55,7 @@ static bool already_covers(const struct raft_bulk_queued *packet,
     if (other->append.term != 0) {
         return raft_bulk_contains(&packet->append, &other->append);
     }
+
     return packet->header.type == other->header.type && packet->out.bytes == other->body.bytes &&
            memcmp(packet->out.body, other->body.data, other->body.bytes) == 0;
 }
@@ -79,6 +81,7 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
         free(body);
         return NULL;
     }
+
     memcpy(body, from->body.data, from->body.bytes);
     *packet = (struct raft_bulk_queued){.header = from->header, .append = from->append};
     if (!raft_fragment_out_init(&packet->out, ++bulk->transfer, body, (uint32_t)from->body.bytes,
@@ -86,6 +89,7 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
         free(packet);
         return NULL;
     }
+
     return packet;
 }
 
@@ -105,26 +109,33 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
     if (link == NULL) {
         return false;
     }
+
     shorten_backoff(bulk, link);
+
+    /* The same packet may be offered again while it waits in the queue. */
     struct raft_bulk_queued **end = &link->queue;
     for (; *end != NULL; end = &(*end)->next) {
         if (already_covers(*end, packet)) {
             return true;
         }
     }
+
     if (link->packets == RAFT_BULK_QUEUE_MAX ||
         packet->body.bytes > RAFT_BULK_QUEUE_BYTES_MAX - link->bytes) {
         return false;
     }
+
     *end = copy_packet(bulk, link, packet);
     if (*end == NULL) {
         return false;
     }
+
     link->may_drop_large = packet->may_drop_large;
     link->packets++;
     bulk->packets++;
     link->bytes += packet->body.bytes;
     link->used = bulk->now;
+
     fill_window(bulk, link);
     return true;
 }
@@ -176,6 +187,7 @@ void raft_bulk_make_heartbeat(const struct raft_bulk_append *waiting, struct raf
         message->append.prev_index = waiting->prev_index;
         message->append.prev_term = waiting->prev_term;
     }
+
     message->append.count = 0;
 }
 
@@ -184,12 +196,16 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     const struct raft_bulk_options *options = &bulk->options;
     struct raft_bulk_queued *packet = link->queue;
     struct raft_fragment_out *out = &packet->out;
+
     uint32_t window = WINDOW_BYTES / out->part_bytes;
     window = MAX(window, WINDOW_MIN);
     window = MIN(window, WINDOW_MAX);
+
+    /* After repeated timeouts, one fragment at a time tests the path. */
     if (link->timeouts >= TIMEOUTS_SLOW) {
         window = 1;
     }
+
     packet->header.fragments = (uint16_t)out->count;
     for (;;) {
         uint8_t head[RAFT_FRAGMENT_HEAD_BYTES];
@@ -197,6 +213,7 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
         if (index == out->count) { /* No fragment may be sent at present. */
             return;
         }
+
         struct raft_span part = raft_fragment_out_part(out, index, head);
         packet->header.fragment = (uint16_t)index;
         link->due = bulk->now + link->rto.wait_us;
@@ -217,6 +234,7 @@ static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
                       (struct raft_span){packet->out.body, packet->out.bytes});
         drop_first(bulk, link);
     }
+
     if (link->queue != NULL) {
         send_fragments(bulk, link);
     }
@@ -239,19 +257,23 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
         !raft_fragment_out_report(&link->queue->out, report, &sent_at)) {
         return;
     }
+
     if (sent_at != 0) {
         raft_rto_add_sample(&link->rto, bulk->now - sent_at);
     }
+
     link->peer = *from;
     link->timeouts = 0;
     link->silences = 0;
     link->used = bulk->now;
     link->due = bulk->now + link->rto.wait_us;
+
     if (link->queue->out.missing == 0) {
         drop_first(bulk, link);
     } else {
         expire_overdue(bulk, link);
     }
+
     fill_window(bulk, link);
 }
 
@@ -280,6 +302,7 @@ static bool split_queue_smaller(struct raft_bulk *bulk, struct raft_bulk_link *l
             return false;
         }
     }
+
     return true;
 }
 
@@ -293,6 +316,7 @@ void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link)
         raft_bulk_queue_drop(bulk, link);
         return;
     }
+
     /* Expires all fragments in flight: shorten_backoff() may have shortened the wait. */
     raft_fragment_out_expire(&link->queue->out, bulk->now);
     raft_rto_back_off(&link->rto);

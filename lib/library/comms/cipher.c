@@ -50,6 +50,7 @@ void raft_cipher_init(struct raft_cipher *cipher, uint64_t cluster,
     (void)raft_bytes_put(id, cluster, sizeof id);
     init_sodium();
     *cipher = (struct raft_cipher){.key = {0}};
+
     int status =
         crypto_generichash(cipher->key, sizeof cipher->key, id, sizeof id, key, RAFT_KEY_BYTES);
     ASSERT(status == 0);
@@ -77,6 +78,7 @@ static const struct raft_cipher_pair *find_pair(struct raft_cipher *cipher, cons
         memcpy(pair->tokens, tokens, sizeof pair->tokens);
         pair->is_known = true;
     }
+
     return pair;
 }
 
@@ -97,6 +99,7 @@ void raft_cipher_apply(const struct raft_cipher_stream *stream, uint8_t *body, s
     for (size_t i = 0; i < head_bytes; i++) {
         body[i] ^= stream->bytes[BLOCK_BYTES + i];
     }
+
     int status = crypto_stream_chacha20_xor_ic(
         body + head_bytes, body + head_bytes, bytes - head_bytes, stream->number,
         RAFT_CIPHER_STREAM_BYTES / BLOCK_BYTES, stream->pair->key);
@@ -115,6 +118,7 @@ void raft_cipher_sign(const struct raft_cipher_stream *stream, struct raft_span 
     for (size_t i = 0; i < 8; i++) {
         trailer[zeros + i] = (uint8_t)((uint64_t)data.bytes >> 8 * i);
     }
+
     int status = crypto_onetimeauth_init(&state, stream->bytes);
     status |= crypto_onetimeauth_update(&state, data.data, data.bytes);
     status |= crypto_onetimeauth_update(&state, trailer, zeros + RAFT_CIPHER_TAG_BYTES);

@@ -24,6 +24,7 @@ bool raft_comms_spoil(struct raft_comms *comms, const struct raft_packet *packet
     if (comms->ops->spoil == NULL) {
         return false;
     }
+
     comms->ops->spoil(comms, packet, dice);
     return true;
 }

@@ -57,6 +57,7 @@ static bool drop_if_cut(struct fault_comms *self, raft_id from, raft_id to)
     if (from == 0 || to == 0 || !raft_faults_is_cut(options->faults, *options->now, from, to)) {
         return false;
     }
+
     self->dropped[RAFT_DROP_CUT]++;
     return true;
 }
@@ -71,6 +72,7 @@ static bool find_bad_link(const struct fault_comms *self, raft_id to, struct raf
     if (options->quality == NULL || !raft_link_is_shaped(options->quality)) {
         return is_bad;
     }
+
     raft_link_combine(link, options->quality);
     return true;
 }
@@ -95,6 +97,7 @@ static raft_time draw_wait(struct fault_comms *self, const struct raft_link *lin
     if (jitter == 0) {
         return delay;
     }
+
     raft_time drawn = delay + draw(self, 2 * jitter + 1);
     return drawn > jitter ? drawn - jitter : 0;
 }
@@ -106,6 +109,7 @@ static bool send_corrupted(struct fault_comms *self, const struct raft_packet *p
     if (self->options.carry == NULL) {
         return raft_comms_spoil(self->inner, packet, random_bits);
     }
+
     self->options.carry(self->options.context, packet, 0, random_bits);
     return true;
 }
@@ -131,6 +135,7 @@ static bool store_packet(struct fault_comms *self, const struct raft_packet *pac
         }
         self->store->delayed = (struct raft_delayed){.count = 0};
     }
+
     struct raft_span datagram = {.data = self->store->buffer};
     datagram.bytes = raft_datagram_encode(self->options.serializer, 0, packet, self->store->buffer,
                                           sizeof self->store->buffer);
@@ -144,16 +149,19 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
     raft_time wait = draw_wait(self, link) + extra_delay;
     struct raft_delayed_item item = {.order = self->order, .to = packet->to};
     item.is_damaged = draw_chance(self, link->quality[RAFT_LINK_CORRUPT]);
+
     /* To reorder a packet, it waits until the next one has overtaken it: one per link at a time. */
     item.waits_for_next =
         draw_chance(self, link->quality[RAFT_LINK_REORDER]) &&
         (self->store == NULL || !raft_delayed_is_waiting(&self->store->delayed, packet->to));
+
     bool is_only_delayed = wait > 0 && !item.waits_for_next && !item.is_damaged;
     if (self->options.carry != NULL && is_only_delayed) {
         self->shaped[RAFT_SHAPE_DELAYED]++;
         self->options.carry(self->options.context, packet, wait, 0);
         return;
     }
+
     item.due = *self->options.now + wait + (item.waits_for_next ? OVERTAKE_US_MAX : 0);
     if (self->options.serializer != NULL && item.due > *self->options.now) {
         bool is_stored = store_packet(self, packet, &item);
@@ -165,7 +173,10 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
         }
         return;
     }
+
     send_now(self, packet, item.is_damaged);
+
+    /* This packet overtakes one that waits to be reordered. */
     if (self->store != NULL) {
         raft_delayed_overtake(&self->store->delayed, *self->options.now, packet->to, item.order);
     }
@@ -179,15 +190,18 @@ static void send_with_faults(struct fault_comms *self, const struct raft_packet 
         self->dropped[RAFT_DROP_LOST]++;
         return;
     }
+
     bool is_duplicated = draw_chance(self, link->quality[RAFT_LINK_DUP]);
     if (is_duplicated) {
         self->shaped[RAFT_SHAPE_DUPLICATED]++;
     }
+
     send_copy(self, packet, link, 0);
     if (is_duplicated) {
         bool is_late = packet->kind == RAFT_PACKET_LINE && draw(self, 2) != 0;
         send_copy(self, packet, link, is_late ? draw(self, DUPLICATE_US_MAX) : 0);
     }
+
     send_due_packets(self);
 }
 
@@ -207,6 +221,7 @@ static raft_time find_next_expiry(const struct fault_comms *self)
             next = until;
         }
     }
+
     return next;
 }
 
@@ -219,9 +234,11 @@ static void release_healed(struct fault_comms *self)
         *self->options.now < find_next_expiry(self)) {
         return;
     }
+
     self->seen_time = *self->options.now;
     self->seen_used = faults->used;
     self->seen_next = faults->next_id;
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_id to = faults->ids[slot];
         if (to != 0 && !find_bad_link(self, to, &link)) {
@@ -324,6 +341,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     if (drop_if_cut(self, self->options.self, packet->to)) {
         return;
     }
+
     if (packet->to != 0 && find_bad_link(self, packet->to, &link)) {
         send_with_faults(self, packet, &link);
     } else {
@@ -346,6 +364,7 @@ static void copy_counters(const struct raft_comms *comms, struct raft_comms_coun
 {
     const struct fault_comms *self = (const struct fault_comms *)comms;
     raft_comms_counters(self->inner, counters);
+
     for (uint32_t i = 0; i < RAFT_DROP_COUNT; i++) {
         counters->dropped[i] += self->dropped[i];
     }
@@ -400,6 +419,7 @@ struct raft_comms *raft_comms_fault_create(struct raft_comms *inner,
     if (comms == NULL) {
         return NULL;
     }
+
     comms->base.ops = &fault_ops;
     comms->inner = inner;
     comms->options = *options;

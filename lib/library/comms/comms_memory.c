@@ -27,6 +27,7 @@ static enum raft_error start_comms(struct raft_comms *comms, raft_comms_receiver
     if (self->receiver != NULL) {
         return RAFT_EXISTS;
     }
+
     self->receiver = receiver;
     self->receiver_context = context;
     return RAFT_OK;
@@ -40,6 +41,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         self->counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
+
     self->counters.sent++;
     self->sink(self->sink_context, packet, address);
 }
@@ -107,6 +109,7 @@ struct raft_comms *raft_comms_memory_create(raft_id self, raft_comms_memory_sink
     if (comms == NULL) {
         return NULL;
     }
+
     comms->base.ops = &memory_ops;
     comms->own_id = self;
     comms->sink = sink;

@@ -73,6 +73,7 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
 {
     const struct raft_node_address *node = raft_peers_find(&self->net.peers, packet->to);
     const struct raft_span datagram = {.data = self->outgoing, .bytes = bytes};
+
     bool has_link = bytes > 0 && node != NULL && node->id != self->net.peers.self;
     if (has_link) {
         raft_tcp_links_send(&self->links, node, packet, datagram);
@@ -83,12 +84,14 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
             return;
         }
     }
+
     const struct raft_node_address *sender = raft_peers_find_sender(&self->net.peers, packet->to);
     struct raft_address last;
     if (address == NULL && sender != NULL) {
         last = raft_tcp_listener_find(&self->listener, &sender->address);
         address = &last;
     }
+
     bool is_sent = bytes > 0 && raft_tcp_listener_send(&self->listener, address, datagram);
     if (!is_sent && !has_link) {
         self->counts.lost++;
@@ -114,9 +117,11 @@ static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *
     if (packet->to == 0 && address != NULL) { /* Id 0 is a client. */
         raft_peers_find_pairing(address, &to);
     }
+
     if (self->net.receiver != NULL) {
         bytes = raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_PACKET_BYTES_MAX);
     }
+
     if (bytes > 0) {
         bool is_queued = raft_tcp_links_is_bulk(packet);
         bytes = raft_peers_finish(&self->net.peers, &to, is_queued, self->outgoing, bytes);
@@ -136,12 +141,14 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         const struct raft_bulk_append entries = raft_bulk_entries(packet);
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
         send_outgoing(self, &heartbeat, NULL, encode_outgoing(self, &heartbeat, NULL));
+
         /* Sending the heartbeat may have changed the queue. */
         waiting = raft_tcp_links_waiting(&self->links, packet->to);
         if (packet->message.append.count == 0 || raft_bulk_contains(&waiting, &entries)) {
             return;
         }
     }
+
     send_outgoing(self, packet, packet->to == 0 ? address : NULL,
                   encode_outgoing(self, packet, address));
 }
@@ -157,6 +164,7 @@ static void spoil_packet(struct raft_comms *comms, const struct raft_packet *pac
         uint64_t flips = 1 + (random_bits & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
         raft_datagram_damage(self->outgoing, bytes, first_bit, flips);
     }
+
     send_outgoing(self, packet, NULL, bytes);
 }
 
@@ -176,6 +184,7 @@ static void copy_counters(const struct raft_comms *comms, struct raft_comms_coun
     counters->sent = self->counts.sent;
     counters->bytes_sent = self->counts.bytes_sent;
     counters->dropped[RAFT_DROP_SEND] = self->counts.lost;
+
     raft_peers_note_refusal(counters, self->counts.refusal);
     bool does_errno_count = counters->refused != 0; /* Only some errors count as refusals. */
     counters->refused = does_errno_count ? self->counts.refused : 0;
@@ -200,6 +209,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
         /* Remembers the sender's address. An evicted sender needs no cleanup here. */
         (void)raft_peers_follow(&self->net.peers, header, &inbound->source);
     }
+
     size_t bytes = raft_sealed_answer(self->net.peers.seal, header, self->net.peers.incarnation,
                                       &self->net.peers.verdict, self->outgoing);
     if (bytes > 0) {
@@ -214,6 +224,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
         }
         send_urgent(self, header->from, &reply_address, bytes);
     }
+
     return drop == RAFT_DROP_NONE && header->type != RAFT_DATAGRAM_GREETING;
 }
 
@@ -239,6 +250,7 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     if (self->net.peers.seal == NULL) {
         return RAFT_INVALID;
     }
+
     raft_seal_change_keys(self->net.peers.seal, keys);
     greet_nodes(self);
     return RAFT_OK;
@@ -254,6 +266,7 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
     struct raft_packet packet;
     struct raft_address from = {.bytes = 0};
     size_t bytes = datagram.bytes;
+
     enum raft_drop drop = raft_peers_check(&self->net.peers, &datagram, source, &header);
     if (drop != RAFT_DROP_NONE || (inbound == NULL && header.from == 0) ||
         !verify_datagram(self, inbound, datagram, &header) ||
@@ -262,15 +275,18 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
         bool is_misaddressed = drop == RAFT_DROP_RECEIVER || drop == RAFT_DROP_CLUSTER;
         return !(is_misaddressed && raft_datagram_verify(datagram) == RAFT_DROP_NONE);
     }
+
     bool is_newly_proven = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
         from = make_reply_address(self, inbound);
     } else if (is_newly_proven) {
         raft_tcp_links_reset_backoff(&self->links, packet.from);
     }
+
     if (packet.from != 0 && !self->has_greeted) {
         greet_nodes(self);
     }
+
     self->net.peers.counters.received++;
     self->net.peers.counters.bytes_received += bytes;
     self->net.receiver(self->net.receiver_context, &packet, &from);
@@ -297,6 +313,7 @@ static bool deliver_buffered(struct tcp_comms *self, struct raft_tcp_inbound *in
             }
         }
     }
+
     raft_tcp_listener_set_buffered(&self->listener, inbound, next == RAFT_STREAM_DATAGRAM);
     if (next == RAFT_STREAM_TOO_LONG) {
         self->net.peers.counters.dropped[RAFT_DROP_LONG]++;
@@ -322,13 +339,16 @@ static bool read_inbound(struct tcp_comms *self, struct raft_tcp_inbound *inboun
     if (inbound->has_buffered) {
         return false;
     }
+
     enum raft_stream_state state = raft_stream_fill(&inbound->stream);
     bool may_stay_open = deliver_buffered(self, inbound, budget) &&
                          (inbound->has_buffered || is_header_acceptable(self, inbound));
+
     /* An ended connection stays until its buffer is empty; epoll reports the end again. */
     if (!may_stay_open || (state == RAFT_STREAM_ENDED && !inbound->has_buffered)) {
         raft_tcp_listener_drop(&self->listener, inbound);
     }
+
     return state == RAFT_STREAM_MORE;
 }
 
@@ -356,17 +376,20 @@ static bool handle_event(struct tcp_comms *self, const struct epoll_event *event
         read_link(self, tag, budget);
         return false;
     }
+
     if (tag == TAG_TIMER) {
         uint64_t times;
         (void)!read(self->timer, &times, sizeof times); /* read_comms() does what is due. */
         return false;
     }
+
     struct raft_tcp_inbound *inbound = tag == TAG_LISTENER
                                            ? raft_tcp_listener_accept(&self->listener)
                                            : &self->listener.list[tag - TAG_INBOUND];
     if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & EPOLLOUT) != 0) {
         raft_tcp_listener_flush(&self->listener, inbound);
     }
+
     bool has_more = tag == TAG_LISTENER && inbound != NULL;
     if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & ~(uint32_t)EPOLLOUT) != 0) {
         has_more |= read_inbound(self, inbound, budget);
@@ -380,11 +403,13 @@ static void set_timer(struct tcp_comms *self)
     struct itimerspec due = {.it_value = {0}};
     bool is_paused = self->listener.resumes_ms != 0;
     bool has_input = self->listener.buffered_count > 0 || self->links.has_hints;
+
     if (has_input) {
         due.it_value.tv_nsec = 1;
     } else if (is_paused) {
         due.it_value.tv_nsec = RAFT_TCP_ACCEPT_PAUSE_MS * 1000000L;
     }
+
     if (self->is_timer_set || has_input || is_paused) {
         (void)timerfd_settime(self->timer, 0, &due, NULL); /* These values are valid. */
     }
@@ -420,6 +445,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
     if (self->net.receiver == NULL) {
         return false;
     }
+
     raft_tcp_listener_resume(&self->listener);
     for (int round = 0;
          (has_more || self->listener.buffered_count > 0) && round < ROUNDS_MAX && budget > 0;
@@ -431,6 +457,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
         }
         read_buffered(self, &budget);
     }
+
     give_hints(self);
     set_timer(self);
     return budget == 0 && self->net.receiver != NULL;
@@ -489,14 +516,17 @@ static enum raft_error open_sockets(struct raft_network *network,
     raft_tcp_links_init(&self->links, &network->peers, &self->counts);
     raft_tcp_listener_init(&self->listener, &self->counts);
     network->peers.any_port = true;
+
     const struct raft_node_address *node = raft_peers_find(&network->peers, options->self);
     if (node == NULL) {
         snprintf(message, message_bytes, "comms: only nodes use this adapter for TCP");
         return RAFT_INVALID;
     }
+
     if (!raft_family_is_any(&node->address)) {
         raft_peers_set_source(&network->peers, node->address.any.sa_family, &node->address);
     }
+
     enum raft_error error =
         raft_stream_listen(&node->address, &self->listener.fd, message, message_bytes);
     if (error == RAFT_OK && !open_epoll(self)) {

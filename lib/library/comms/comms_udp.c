@@ -92,9 +92,11 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
         }
         return peer != NULL;
     }
+
     if (address == NULL || address->bytes == 0 || address->bytes > sizeof target->address) {
         return false;
     }
+
     memcpy(&target->address, address->data, address->bytes);
     raft_peers_find_pairing(address, target);
     return true;
@@ -107,17 +109,20 @@ static void send_outgoing(struct udp_comms *self, size_t bytes,
     struct raft_comms_counters *counters = &self->net.peers.counters;
     const union raft_socket_address *source =
         target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : NULL;
+
     ssize_t sent;
     int tries_left = self->net.gives_hints ? SEND_TRIES : 1;
     do {
         sent = raft_comms_socket_send(self->fd, (struct raft_span){self->outgoing, bytes},
                                       &target->address, source);
     } while (sent < 0 && (errno == EINTR || --tries_left > 0));
+
     if (sent != (ssize_t)bytes) {
         counters->dropped[RAFT_DROP_SEND]++;
         raft_peers_note_refusal(counters, errno);
         return;
     }
+
     counters->sent++;
     counters->bytes_sent += bytes;
 }
@@ -133,9 +138,11 @@ static void send_part(void *context, const struct raft_node_address *to,
     stamped.from = self->net.peers.self;
     stamped.to = to->id;
     stamped.incarnation = self->net.peers.incarnation;
+
     raft_datagram_head(&stamped, head.bytes + part.bytes, self->outgoing);
     uint8_t *end = raft_bytes_put_span(self->outgoing + RAFT_HEADER_BYTES, head);
     end = raft_bytes_put_span(end, part);
+
     size_t bytes = raft_peers_finish(&self->net.peers, to, false, self->outgoing,
                                      (size_t)(end - self->outgoing));
     send_outgoing(self, bytes, to);
@@ -149,10 +156,12 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
     size_t bytes = buffer != NULL
                        ? raft_peers_encode(&self->net.peers, packet, buffer, RAFT_PACKET_BYTES_MAX)
                        : 0;
+
     bool may_drop_large = !raft_endpoint_is_loopback(&target->address);
     struct raft_bulk_packet large = {.part_bytes =
                                          may_drop_large ? NETWORK_PART_BYTES : LOOPBACK_PART_BYTES,
                                      .may_drop_large = may_drop_large};
+
     bool is_queued = false;
     if (bytes > 0) {
         struct raft_span datagram = {buffer, bytes};
@@ -162,6 +171,7 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
         large.append = raft_bulk_entries(packet);
         is_queued = raft_bulk_put(self->bulk, target, &large);
     }
+
     free(buffer);
     return is_queued;
 }
@@ -179,6 +189,7 @@ static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *
 {
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
+
     bool passes_any_path = bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES ||
                            raft_endpoint_is_loopback(&target->address);
     bool goes_whole = bytes > 0 && (passes_any_path || !needs_fragments(self, packet));
@@ -195,6 +206,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
+
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
     bool has_queued_append = waiting.term != 0;
     bool must_wait = has_queued_append && raft_bulk_is_append(packet);
@@ -203,6 +215,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         send_outgoing(self, bytes, &target);
         return;
     }
+
     if (raft_bulk_is_append(packet)) { /* A heartbeat goes ahead of entries that must wait. */
         struct raft_packet heartbeat = *packet;
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
@@ -211,6 +224,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
             return;
         }
     }
+
     if (!send_bulk(self, packet, &target)) {
         self->net.peers.counters.dropped[RAFT_DROP_FULL]++;
     }
@@ -228,6 +242,7 @@ static void send_damaged_packet(struct raft_comms *comms, const struct raft_pack
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
+
     uint64_t first_bit = (random_bits >> 8) % (8 * bytes);
     uint64_t flips = 1 + (random_bits & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
     raft_datagram_damage(self->outgoing, bytes, first_bit, flips);
@@ -240,6 +255,7 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     if (self->net.peers.seal == NULL) {
         return RAFT_INVALID;
     }
+
     raft_seal_change_keys(self->net.peers.seal, keys);
     greet_nodes(self);
     return RAFT_OK;
@@ -304,10 +320,12 @@ static bool receive_fragment_or_report(struct udp_comms *self,
         from.ours = self->net.peers.verdict.from.ours;
         from.theirs = self->net.peers.verdict.from.theirs;
     }
+
     if (header->type == RAFT_DATAGRAM_REPORT) {
         raft_bulk_report(self->bulk, &from, *body);
         return false;
     }
+
     enum raft_bulk_taken taken = raft_bulk_take(self->bulk, &from, header, body);
     if (taken == RAFT_BULK_MALFORMED) {
         self->net.peers.counters.dropped[RAFT_DROP_BODY]++;
@@ -315,6 +333,7 @@ static bool receive_fragment_or_report(struct udp_comms *self,
     if (taken == RAFT_BULK_FULL) {
         self->net.peers.counters.dropped[RAFT_DROP_FULL]++;
     }
+
     return taken == RAFT_BULK_WHOLE;
 }
 
@@ -326,28 +345,34 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
     struct raft_span datagram = {.data = self->incoming[slot], .bytes = message->msg_len};
     struct raft_datagram_header header;
     struct raft_packet packet;
+
     if (message->msg_hdr.msg_flags & MSG_TRUNC) {
         counters->dropped[RAFT_DROP_LONG]++;
         return;
     }
+
     if (raft_peers_check(&self->net.peers, &datagram, source, &header) != RAFT_DROP_NONE) {
         return;
     }
+
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, &header);
     raft_id evicted =
         drop == RAFT_DROP_NONE ? raft_peers_follow(&self->net.peers, &header, source) : 0;
     if (evicted != 0) {
         forget_node(&self->net.base, evicted);
     }
+
     size_t answer_bytes =
         raft_sealed_answer(self->net.peers.seal, &header, self->net.peers.incarnation,
                            &self->net.peers.verdict, self->outgoing);
     if (answer_bytes > 0) {
         send_outgoing(self, answer_bytes, &(struct raft_node_address){.address = *source});
     }
+
     if (drop != RAFT_DROP_NONE || header.type == RAFT_DATAGRAM_GREETING) {
         return;
     }
+
     struct raft_span body = raft_datagram_body(datagram);
     bool is_whole = header.fragments == 1 && header.type != RAFT_DATAGRAM_REPORT;
     counters->bytes_received += message->msg_len;
@@ -355,12 +380,15 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
         raft_peers_read(&self->net.peers, body, &header, &packet) != RAFT_DROP_NONE) {
         return;
     }
+
+    /* Only a client needs an address for the reply. A node is addressed by its id. */
     struct raft_address from = {.bytes = 0};
     if (packet.from == 0) {
         from.bytes = (uint8_t)raft_endpoint_bytes(source);
         memcpy(from.data, source, from.bytes);
         raft_peers_note_pairing(&self->net.peers, &from);
     }
+
     counters->received++;
     self->net.receiver(self->net.receiver_context, &packet, &from);
 }
@@ -377,6 +405,7 @@ static uint32_t receive_batch(struct udp_comms *self, uint32_t wanted)
             .msg_iovlen = 1,
         };
     }
+
     int received;
     do { /* ECONNREFUSED belongs to an earlier send */
         received = recvmmsg(self->fd, self->headers, wanted, MSG_DONTWAIT, NULL);
@@ -395,11 +424,13 @@ static bool read_datagrams(struct udp_comms *self, uint32_t budget)
             receive_datagram(self, i);
         }
         raft_bulk_answer(self->bulk);
+
         if (received < wanted) {
             return false;
         }
         budget -= received;
     }
+
     return self->net.receiver != NULL;
 }
 
@@ -440,12 +471,14 @@ static union raft_socket_address choose_address(const struct udp_comms *self)
     if (peers->self != 0) {
         return raft_peers_find(peers, peers->self)->address;
     }
+
     union raft_socket_address address = {.any.sa_family = peers->nodes[0].address.any.sa_family};
     if (address.any.sa_family == AF_INET) {
         address.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     } else {
         address.v6.sin6_addr = in6addr_loopback;
     }
+
     return address;
 }
 
@@ -459,9 +492,11 @@ static enum raft_error open_socket(struct raft_network *network,
         .context = self, .seed = (uint32_t)options->incarnation, .send = send_part};
     self->bulk = raft_bulk_create(&bulk);
     self->fd = -1;
+
     if (options->socket == 0) { /* No socket was inherited. */
         return raft_comms_socket_bind(&address, &self->fd, message, message_bytes);
     }
+
     enum raft_error error =
         raft_comms_socket_take(options->socket, &address, message, message_bytes);
     self->fd = error == RAFT_OK ? options->socket : -1;

@@ -54,11 +54,13 @@ enum raft_drop raft_datagram_open(struct raft_span datagram, struct raft_datagra
     if (raft_bytes_get(at + AT_BODY_BYTES, 4) != datagram.bytes - RAFT_HEADER_BYTES) {
         return RAFT_DROP_LENGTH;
     }
+
     header->fragment = (uint16_t)raft_bytes_get(at + AT_FRAGMENT, 2);
     header->fragments = (uint16_t)raft_bytes_get(at + AT_FRAGMENTS, 2);
     if (raft_bytes_get(at + AT_FLAGS, 2) != 0 || header->fragment >= header->fragments) {
         return RAFT_DROP_TYPE;
     }
+
     header->type = at[AT_TYPE];
     header->cluster = raft_bytes_get(at + AT_CLUSTER, 8);
     header->from = (raft_id)raft_bytes_get(at + AT_FROM, 4);
@@ -127,9 +129,11 @@ enum raft_drop raft_datagram_read(const struct raft_serializer *serializer, stru
         .incarnation = header->incarnation,
         .id = header->id,
     };
+
     if (!set_packet_kind(header->type, packet)) {
         return RAFT_DROP_TYPE;
     }
+
     enum raft_error error =
         serializer->ops->decode(serializer, body, packet, entries, RAFT_PACKET_ENTRIES_MAX);
     return error == RAFT_OK ? RAFT_DROP_NONE : RAFT_DROP_BODY;
@@ -144,6 +148,7 @@ enum raft_drop raft_datagram_decode(const struct raft_serializer *serializer,
     if (header->fragments != 1) {
         return RAFT_DROP_TYPE;
     }
+
     enum raft_drop drop = raft_datagram_verify(datagram);
     return drop != RAFT_DROP_NONE ? drop
                                   : raft_datagram_read(serializer, raft_datagram_body(datagram),
@@ -179,12 +184,14 @@ size_t raft_datagram_write(const struct raft_serializer *serializer, uint64_t cl
         .id = is_message ? packet->message.id : packet->id,
         .fragments = 1,
     };
+
     ASSERT(room > RAFT_HEADER_BYTES);
     size_t body = serializer->ops->encode(serializer, packet, buffer + RAFT_HEADER_BYTES,
                                           room - RAFT_HEADER_BYTES);
     if (body == 0) {
         return 0;
     }
+
     raft_datagram_head(&header, body, buffer);
     return RAFT_HEADER_BYTES + body;
 }

@@ -13,6 +13,7 @@ void raft_delayed_finish(struct raft_delayed *delayed)
     while (delayed->count > 0) {
         free(delayed->heap[--delayed->count].data);
     }
+
     delayed->waiting = 0;
     delayed->bytes = 0;
 }
@@ -41,12 +42,15 @@ static void sift_down(struct raft_delayed *delayed, struct raft_delayed_item ite
             is_before(&delayed->heap[child + 1], &delayed->heap[child])) {
             child++;
         }
+
         if (!is_before(&delayed->heap[child], &item)) {
             break;
         }
+
         delayed->heap[at] = delayed->heap[child];
         at = child;
     }
+
     delayed->heap[at] = item;
 }
 
@@ -58,12 +62,14 @@ bool raft_delayed_push(struct raft_delayed *delayed, const struct raft_delayed_i
         datagram.bytes > RAFT_DELAYED_BYTES_MAX - delayed->bytes) {
         return false;
     }
+
     struct raft_delayed_item copy = *item;
     copy.bytes = (uint32_t)datagram.bytes;
     copy.data = malloc(datagram.bytes);
     if (copy.data == NULL) {
         return false;
     }
+
     memcpy(copy.data, datagram.data, datagram.bytes);
     delayed->bytes += datagram.bytes;
     delayed->waiting += copy.waits_for_next;
@@ -83,12 +89,14 @@ bool raft_delayed_pop(struct raft_delayed *delayed, raft_time now, struct raft_d
     if (delayed->count == 0 || delayed->heap[0].due > now) {
         return false;
     }
+
     *item = delayed->heap[0];
     delayed->count--;
     delayed->waiting -= item->waits_for_next;
     if (delayed->count > 0) {
         sift_down(delayed, delayed->heap[delayed->count]);
     }
+
     memcpy(buffer, item->data, item->bytes);
     free(item->data);
     delayed->bytes -= item->bytes;

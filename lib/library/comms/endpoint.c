@@ -17,16 +17,19 @@ enum raft_error raft_endpoint_parse(const struct raft_endpoint *endpoint,
     if (memchr(endpoint->host, '\0', sizeof endpoint->host) == NULL) {
         return RAFT_INVALID;
     }
+
     if (inet_pton(AF_INET, endpoint->host, &address->v4.sin_addr) == 1) {
         address->v4.sin_family = AF_INET;
         address->v4.sin_port = htons(endpoint->port);
         return RAFT_OK;
     }
+
     if (inet_pton(AF_INET6, endpoint->host, &address->v6.sin6_addr) == 1) {
         address->v6.sin6_family = AF_INET6;
         address->v6.sin6_port = htons(endpoint->port);
         return RAFT_OK;
     }
+
     return RAFT_INVALID;
 }
 
@@ -60,9 +63,11 @@ bool raft_endpoint_has_host(const union raft_socket_address *a, const union raft
     if (a->any.sa_family != b->any.sa_family) {
         return false;
     }
+
     if (a->any.sa_family == AF_INET) {
         return a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr;
     }
+
     return a->any.sa_family == AF_INET6 &&
            memcmp(&a->v6.sin6_addr, &b->v6.sin6_addr, sizeof a->v6.sin6_addr) == 0;
 }
@@ -74,6 +79,7 @@ bool raft_endpoint_is_same(const struct raft_endpoint *a, const struct raft_endp
     if (raft_endpoint_is_name(a->host) && raft_endpoint_is_name(b->host)) {
         return a->port == b->port && strcasecmp(a->host, b->host) == 0;
     }
+
     return raft_endpoint_parse(a, &first) == RAFT_OK &&
            raft_endpoint_parse(b, &second) == RAFT_OK && raft_endpoint_equals(&first, &second);
 }
@@ -106,17 +112,21 @@ bool raft_endpoint_is_name(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     static const char others[] = "0123456789-_.";
+
     size_t bytes = strlen(text);
     size_t end = bytes > 0 && text[bytes - 1] == '.' ? bytes - 1 : bytes; /* "db1.example.org." */
     size_t label = end; /* becomes the start of the part after the last dot */
+
     for (size_t i = 0; i < bytes; i++) {
         if (strchr(letters, text[i]) == NULL && strchr(others, text[i]) == NULL) {
             return false;
         }
     }
+
     while (label > 0 && text[label - 1] != '.') {
         label--;
     }
+
     bool last_label_has_letter = label + strcspn(text + label, letters) < end;
     bool fits = bytes < sizeof((struct raft_endpoint *)0)->host;
     return end > 0 && fits && text[0] != '-' && text[0] != '.' && strstr(text, "..") == NULL &&
@@ -130,18 +140,22 @@ enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *
     if (raft_endpoint_read(text, endpoint) == RAFT_OK) {
         return RAFT_OK;
     }
+
     bool looks_like_v6 = text[0] == '[' || strchr(text, ':') != colon;
     if (colon == NULL || looks_like_v6) {
         return RAFT_INVALID;
     }
+
     if ((size_t)(colon - text) >= sizeof parsed.host) {
         return RAFT_TOO_LARGE;
     }
+
     memcpy(parsed.host, text, (size_t)(colon - text));
     parsed.port = read_port(colon + 1);
     if (parsed.port == 0 || !raft_endpoint_is_name(parsed.host)) {
         return RAFT_INVALID;
     }
+
     *endpoint = parsed;
     return RAFT_OK;
 }
@@ -150,6 +164,8 @@ enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpo
 {
     struct raft_endpoint parsed = {.id = endpoint->id};
     union raft_socket_address address;
+
+    /* The text is "127.0.0.1:9101" or "[::1]:9101". */
     bool is_bracketed = text[0] == '[';
     const char *host = is_bracketed ? text + 1 : text;
     const char *end = is_bracketed ? strchr(host, ']') : strrchr(host, ':');
@@ -157,10 +173,12 @@ enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpo
     if (end == NULL || *colon != ':' || (size_t)(end - host) >= sizeof parsed.host) {
         return RAFT_INVALID;
     }
+
     memcpy(parsed.host, host, (size_t)(end - host));
     if (strcmp(parsed.host, "localhost") == 0) {
         snprintf(parsed.host, sizeof parsed.host, "127.0.0.1");
     }
+
     parsed.port = read_port(colon + 1);
     /* IPv6 addresses need brackets, IPv4 addresses must have none. */
     bool is_v6 = strchr(parsed.host, ':') != NULL;
@@ -168,6 +186,7 @@ enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpo
         raft_endpoint_parse(&parsed, &address) != RAFT_OK) {
         return RAFT_INVALID;
     }
+
     *endpoint = parsed;
     return RAFT_OK;
 }

@@ -76,12 +76,14 @@ static bool begin_trial(struct raft_flow *flow)
     const struct raft_flow_size *old = &flow->proven;
     struct raft_flow_size size = *old;
     uint32_t piece = choose_piece(old);
+
     size.window = clamp((uint32_t)((uint64_t)old->window * trials[flow->trial].window / 100),
                         RAFT_FLOW_WINDOW_MIN, RAFT_FLOW_WINDOW_MAX);
     if (trials[flow->trial].piece != 100) {
         size.piece_max = clamp(piece * trials[flow->trial].piece / 100, RAFT_FLOW_PIECE_MIN,
                                RAFT_FLOW_PIECE_MAX);
     }
+
     flow->is_trying = size.window != old->window || choose_piece(&size) != piece;
     flow->size = flow->is_trying ? size : *old;
     return flow->is_trying;
@@ -101,6 +103,7 @@ static void end_trial(struct raft_flow *flow, uint64_t rate)
     uint64_t wanted = flow->rate * trials[flow->trial].rate; /* 100 times the needed rate */
     bool must_gain = trials[flow->trial].rate > 100;
     flow->is_trying = false;
+
     if (100 * rate > wanted || (100 * rate == wanted && !must_gain)) {
         flow->proven = flow->size;
         flow->rate = rate;
@@ -108,6 +111,7 @@ static void end_trial(struct raft_flow *flow, uint64_t rate)
         begin_next_trial(flow);
         return;
     }
+
     flow->size = flow->proven;
     flow->trial = (enum raft_flow_trial)((flow->trial + 1) % RAFT_FLOW_TRIALS);
     flow->failures++;
@@ -120,6 +124,7 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
         end_trial(flow, rate);
         return;
     }
+
     if (rate < flow->rate / 2) { /* The link has become slower: adapt without a trial. */
         uint32_t window = (uint32_t)(flow->proven.window * rate / flow->rate);
         flow->proven.window = clamp(window, RAFT_FLOW_WINDOW_MIN, RAFT_FLOW_WINDOW_MAX);
@@ -127,6 +132,7 @@ static void end_sample(struct raft_flow *flow, uint64_t rate)
         flow->failures = 0;
         flow->rest = 0;
     }
+
     flow->rate = rate;
     if (flow->rest > 0) {
         flow->rest--;
@@ -142,16 +148,19 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
     if (sent < flow->changed) { /* It was requested before this sample. */
         return;
     }
+
     if (flow->begin == 0) {
         flow->begin = now;
         flow->round = now;
         return;
     }
+
     flow->bytes += bytes;
     flow->pieces++;
     if (sent < flow->round) {
         return;
     }
+
     flow->round = now;
     flow->rounds++;
     raft_time elapsed_us = now - flow->begin;
@@ -159,6 +168,7 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
         elapsed_us < SAMPLE_US_MIN) {
         return;
     }
+
     end_sample(flow, flow->bytes * 1000000 / elapsed_us);
     flow->changed = now;
     flow->begin = 0;

@@ -40,6 +40,9 @@ bool raft_fragment_read(uint32_t index, uint32_t count, struct raft_span body, u
     fragment->whole_bytes = (uint32_t)raft_reader_number(&reader, 4);
     fragment->part_bytes = (uint32_t)raft_reader_number(&reader, 2);
     fragment->part = raft_reader_span(&reader, reader.left);
+
+    /* The sizes must agree with each other: raft_fragment_in_take() copies the part without a
+     * further check of its size. */
     return !reader.bad && count >= 2 && count <= RAFT_FRAGMENTS_MAX && index < count &&
            fragment->whole_bytes <= bytes_max && fragment->part_bytes > 0 &&
            count == count_parts(fragment->whole_bytes, fragment->part_bytes) &&
@@ -62,10 +65,12 @@ bool raft_fragment_out_init(struct raft_fragment_out *out, uint32_t transfer, ui
         .missing = count,
         .parts = calloc(count, sizeof *out->parts),
     };
+
     if (out->parts == NULL) {
         raft_fragment_out_finish(out);
         return false;
     }
+
     return true;
 }
 
@@ -83,9 +88,11 @@ uint32_t raft_fragment_out_next(struct raft_fragment_out *out, uint32_t window, 
            (out->parts[out->first].sent != 0 || out->parts[out->first].is_received)) {
         out->first++;
     }
+
     if (out->first == out->count || out->in_flight >= window) {
         return out->count; /* No part may be sent. */
     }
+
     out->parts[out->first].sent = now;
     out->in_flight++;
     return out->first;
@@ -111,6 +118,7 @@ static void reset_part(struct raft_fragment_out *out, uint32_t index)
     } else {
         out->in_flight--;
     }
+
     part->sent = 0;
     part->is_again = true;
     out->first = MIN(out->first, index);
@@ -134,9 +142,11 @@ static void mark_received(struct raft_fragment_out *out, struct raft_fragment_pa
     if (!part->is_again && part->sent > *sent) { /* A repeated part gives no round-trip time. */
         *sent = part->sent;
     }
+
     if (part->sent != 0) {
         out->in_flight--;
     }
+
     out->missing--;
     part->is_received = true;
 }
@@ -151,18 +161,22 @@ bool raft_fragment_out_report(struct raft_fragment_out *out, struct raft_span re
     uint64_t count = raft_reader_number(&reader, 2);
     const uint8_t *bits = raft_reader_take(&reader, (out->count + 7) / 8);
     *sent = 0;
+
     if (!raft_reader_finish(&reader) || transfer != out->transfer || count != out->count) {
         return false;
     }
+
     if (generation != out->generation) {
         start_generation(out, generation);
     }
+
     uint32_t before = out->missing;
     for (uint32_t i = 0; i < out->count; i++) {
         if (!out->parts[i].is_received && has_bit(bits, i)) {
             mark_received(out, &out->parts[i], sent);
         }
     }
+
     return out->missing < before;
 }
 
@@ -191,6 +205,7 @@ bool raft_fragment_in_begin(struct raft_fragment_in *in, const struct raft_fragm
         .missing = fragment->count,
         .body = malloc(fragment->whole_bytes),
     };
+
     if (in->body == NULL) {
         in->count = 0;
     }
@@ -204,6 +219,7 @@ bool raft_fragment_in_take(struct raft_fragment_in *in, const struct raft_fragme
         fragment->part_bytes != in->part_bytes || has_bit(in->bits, index)) {
         return false;
     }
+
     in->bits[index / 8] |= (uint8_t)(1U << index % 8);
     in->missing--;
     memcpy(in->body + (size_t)index * in->part_bytes, fragment->part.data, fragment->part.bytes);

@@ -39,6 +39,7 @@ static bool parse_keys(const uint8_t *bytes, size_t count, struct raft_keys *key
     if (keys->count == 0 || keys->count > RAFT_KEYS_MAX || !is_end_valid) {
         return false;
     }
+
     memcpy(keys->list, bytes, (size_t)keys->count * RAFT_KEY_BYTES);
     return true;
 }
@@ -52,15 +53,18 @@ static enum raft_error check_and_read(int fd, const char *path, struct raft_keys
         snprintf(message, message_bytes, "cannot read the key %s: %s", path, strerror(errno));
         return RAFT_IO;
     }
+
     if (!S_ISREG(status.st_mode)) {
         snprintf(message, message_bytes, "the key %s is no regular file", path);
         return RAFT_INVALID;
     }
+
     if (!is_owner_fine(status.st_uid)) {
         snprintf(message, message_bytes, "the key %s belongs to user %u: chown it to this user",
                  path, status.st_uid);
         return RAFT_PERMISSION;
     }
+
     if ((status.st_mode & forbidden_mode(status.st_uid)) != 0) {
         snprintf(
             message, message_bytes,
@@ -69,17 +73,20 @@ static enum raft_error check_and_read(int fd, const char *path, struct raft_keys
             path, status.st_mode & 07777);
         return RAFT_PERMISSION;
     }
+
     ssize_t got = read(fd, bytes, READ_BYTES);
     if (got < 0) {
         int reason = errno;
         snprintf(message, message_bytes, "cannot read the key %s: %s", path, strerror(reason));
         return raft_error_of_errno(reason);
     }
+
     bool is_parsed = parse_keys(bytes, (size_t)got, keys);
     explicit_bzero(bytes, sizeof bytes);
     if (is_parsed) {
         return RAFT_OK;
     }
+
     snprintf(message, message_bytes,
              "the key %s has %lld bytes, not %d, or %d for two keys: put the former file back, or "
              "remove it while all nodes are down",
@@ -99,6 +106,7 @@ enum raft_error raft_key_read(const char *path, struct raft_keys *keys, char *me
                  path, strerror(reason));
         return raft_error_of_errno(reason);
     }
+
     enum raft_error error = check_and_read(fd, path, keys, message, message_bytes);
     close(fd);
     return error;
@@ -111,10 +119,12 @@ enum raft_error raft_key_create(const char *path, char *message, size_t message_
     bool is_written = raft_file_replace(path, (struct raft_span){key, sizeof key},
                                         RAFT_FILE_DURABLE | RAFT_FILE_SECRET);
     int reason = errno;
+
     explicit_bzero(key, sizeof key);
     if (is_written) {
         return RAFT_OK;
     }
+
     snprintf(message, message_bytes, "cannot write the key %s: %s", path, strerror(reason));
     return raft_error_of_errno(reason);
 }

@@ -20,6 +20,7 @@ enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
         snprintf(message, message_bytes, "comms: no memory for the buffers");
         return RAFT_MEMORY;
     }
+
     network->base.ops = adapter->ops;
     network->gives_hints = options->gives_hints;
     enum raft_error error = raft_peers_init(&network->peers, options, message, message_bytes);
@@ -27,11 +28,13 @@ enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
         free(network);
         return error;
     }
+
     error = adapter->open(network, options, message, message_bytes);
     if (error != RAFT_OK) {
         adapter->ops->destroy(&network->base);
         return error;
     }
+
     *comms = &network->base;
     return RAFT_OK;
 }
@@ -49,6 +52,7 @@ enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver
     if (network->receiver != NULL) {
         return RAFT_EXISTS;
     }
+
     network->receiver = receiver;
     network->receiver_context = context;
     return RAFT_OK;

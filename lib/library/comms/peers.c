@@ -40,6 +40,7 @@ const struct raft_node_address *raft_peers_route(const struct raft_peers *peers,
     if (id == peers->self) {
         return NULL;
     }
+
     const struct raft_node_address *node = raft_peers_find(peers, id);
     return node != NULL ? node : raft_peers_find_sender(peers, id);
 }
@@ -62,12 +63,14 @@ static enum raft_error init_seal(struct raft_peers *peers,
     } else {
         return RAFT_OK;
     }
+
     peers->seal = raft_sealed_create(peers->cluster, &keys);
     explicit_bzero(&keys, sizeof keys);
     if (peers->seal == NULL) {
         snprintf(message, message_bytes, "comms: no memory for the key");
         return RAFT_MEMORY;
     }
+
     return RAFT_OK;
 }
 
@@ -86,10 +89,12 @@ static enum raft_error init_nodes(struct raft_peers *peers,
                      endpoint->id, endpoint->host);
             return RAFT_INVALID;
         }
+
         node->id = endpoint->id;
         peers->homes[i].address = node->address;
         peers->count++;
     }
+
     return RAFT_OK;
 }
 
@@ -101,16 +106,19 @@ enum raft_error raft_peers_init(struct raft_peers *peers,
                                  .self = options->self,
                                  .incarnation = options->incarnation,
                                  .serializer = options->serializer};
+
     if (options->endpoints_count == 0 || options->endpoints_count > RAFT_NODES_MAX) {
         snprintf(message, message_bytes, "comms: %u endpoints given, 1 to %d can be used",
                  options->endpoints_count, RAFT_NODES_MAX);
         return RAFT_INVALID;
     }
+
     enum raft_error error = init_nodes(peers, options, message, message_bytes);
     if (error == RAFT_OK && peers->self != 0 && raft_peers_find(peers, peers->self) == NULL) {
         snprintf(message, message_bytes, "comms: node %u has no endpoint", peers->self);
         return RAFT_INVALID;
     }
+
     return error == RAFT_OK ? init_seal(peers, options, message, message_bytes) : error;
 }
 
@@ -144,6 +152,7 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
         (known.address.any.sa_family != own->any.sa_family && !raft_family_is_both(own))) {
         return RAFT_INVALID;
     }
+
     const struct raft_node_address *former = raft_peers_find(peers, endpoint->id);
     struct raft_peers_home home = {.address = known.address};
     if (former != NULL) {
@@ -153,10 +162,12 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
         }
         home.is_sought = former_home->is_sought;
     }
+
     raft_peers_forget(peers, endpoint->id);
     if (peers->count == RAFT_NODES_MAX) {
         return RAFT_LIMIT;
     }
+
     peers->homes[peers->count] = home;
     peers->nodes[peers->count++] = known;
     return RAFT_OK;
@@ -168,6 +179,7 @@ void raft_peers_forget(struct raft_peers *peers, raft_id id)
     if (sender != NULL) {
         peers->senders[sender - peers->senders].id = 0;
     }
+
     for (uint32_t i = 0; i < peers->count; i++) {
         if (peers->nodes[i].id == id && id != peers->self) {
             peers->nodes[i] = peers->nodes[--peers->count];
@@ -238,9 +250,11 @@ size_t raft_peers_greet(struct raft_peers *peers, const struct raft_node_address
                                                   .incarnation = peers->incarnation,
                                                   .fragments = 1};
     const struct raft_seal_party party = {.node = to->id, .key = (uint8_t)(key + 1)}; /* from 1 */
+
     if (peers->seal == NULL || to->id == peers->self || key >= raft_seal_keys(peers->seal)) {
         return 0;
     }
+
     raft_datagram_head(&greeting, 0, buffer);
     return raft_sealed_finish(peers->seal, &party, buffer, RAFT_HEADER_BYTES);
 }
@@ -268,16 +282,19 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
     if (from == 0) {
         return peers->self != 0 && raft_endpoint_is_loopback(source);
     }
+
     const struct raft_node_address *node = raft_peers_find(peers, from);
     if (node == NULL) {
         return peers->self != 0;
     }
+
     const struct raft_peers_home *home = &peers->homes[node - peers->nodes];
     if (peers->seal != NULL || peers->is_searching || home->is_sought ||
         is_same_source(peers, &node->address, source) ||
         is_same_source(peers, &home->address, source)) {
         return node->id != peers->self;
     }
+
     const struct raft_node_address *sender = raft_peers_find_sender(peers, from);
     return sender != NULL && is_same_source(peers, &sender->address, source);
 }
@@ -299,12 +316,15 @@ static bool is_type_allowed(const struct raft_peers *peers,
     if (header->type == RAFT_DATAGRAM_REPORT) {
         return true;
     }
+
     if (header->type == RAFT_DATAGRAM_GREETING) {
         return peers->seal != NULL;
     }
+
     if (peers->self == 0) {
         return header->type == RAFT_PACKET_REPLY;
     }
+
     return header->from != 0 || header->type == RAFT_PACKET_REQUEST;
 }
 
@@ -315,11 +335,13 @@ static void note_other_version(struct raft_peers *peers, struct raft_span datagr
     struct raft_comms_other_version *other = &peers->counters.other_version;
     other->version = raft_datagram_version(datagram);
     other->sender.id = 0;
+
     for (uint32_t i = 0; i < peers->count; i++) {
         if (raft_endpoint_equals(&peers->nodes[i].address, source)) {
             other->sender.id = peers->nodes[i].id;
         }
     }
+
     raft_endpoint_write(source, &other->sender);
 }
 
@@ -331,20 +353,24 @@ static enum raft_drop find_drop_reason(struct raft_peers *peers, struct raft_spa
     if (drop != RAFT_DROP_NONE) {
         return drop;
     }
+
     if (header->to != peers->self) {
         return RAFT_DROP_RECEIVER;
     }
     if (header->cluster != peers->cluster) {
         return RAFT_DROP_CLUSTER;
     }
+
     const struct raft_node_address *node = raft_peers_find(peers, header->from);
     if (node != NULL && !raft_endpoint_has_host(&node->address, source)) {
         peers->counters.moved = node->id;
     }
+
     if (!raft_peers_admits(peers, header->from, source) ||
         (node != NULL && is_second_process(peers, node, header->incarnation, source))) {
         return RAFT_DROP_SENDER;
     }
+
     return is_type_allowed(peers, header) ? RAFT_DROP_NONE : RAFT_DROP_TYPE;
 }
 
@@ -384,6 +410,7 @@ static raft_id remember_sender(struct raft_peers *peers, const struct raft_node_
     while (known == NULL && at < RAFT_PEERS_SENDERS_MAX - 1 && peers->senders[at].id != 0) {
         at++;
     }
+
     raft_id replaced = known == NULL ? peers->senders[at].id : 0;
     memmove(&peers->senders[1], &peers->senders[0], at * sizeof *sender);
     peers->senders[0] = *sender;
@@ -397,19 +424,23 @@ raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_h
     if (from == 0 || (peers->seal != NULL && !peers->verdict.is_newest)) {
         return 0;
     }
+
     const struct raft_node_address *node = raft_peers_find(peers, from);
     struct raft_peers_home *home = node != NULL ? &peers->homes[node - peers->nodes] : NULL;
     if (home != NULL) {
         home->is_sought = false;
     }
+
     if (home != NULL && header->incarnation != 0 && is_same_source(peers, &home->address, source)) {
         home->incarnation = header->incarnation;
         home->until_ms = raft_clock_ms() + RAFT_PEERS_HOME_MS;
     }
+
     /* With TCP (any_port) the source port is not the node's own, so its address stays. */
     if (node == NULL || peers->any_port) {
         return remember_sender(peers, &(struct raft_node_address){.id = from, .address = *source});
     }
+
     peers->nodes[node - peers->nodes].address = *source;
     return 0;
 }

@@ -98,6 +98,7 @@ struct raft_seal *raft_seal_create(const struct raft_seal_options *options)
     if (seal == NULL) {
         return NULL;
     }
+
     seal->cluster = options->cluster;
     seal->keys_count = 1;
     raft_cipher_init(&seal->keys[0], seal->cluster, options->key);
@@ -136,6 +137,7 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
     uint8_t renumbered[RAFT_KEYS_MAX]; /* new index of each former key; RAFT_KEYS_MAX = gone */
     memset(renumbered, RAFT_KEYS_MAX, sizeof renumbered);
     ASSERT(keys->count > 0 && keys->count <= RAFT_KEYS_MAX);
+
     for (uint8_t i = 0; i < keys->count; i++) {
         raft_cipher_init(&ciphers[i], seal->cluster, keys->list[i]);
         for (uint8_t j = 0; j < seal->keys_count; j++) {
@@ -145,12 +147,14 @@ void raft_seal_change_keys(struct raft_seal *seal, const struct raft_keys *keys)
             }
         }
     }
+
     for (uint32_t i = 0; i < NODE_SLOTS; i++) {
         renumber_key(&seal->nodes[i], renumbered);
     }
     for (uint32_t i = 0; i < RAFT_SEAL_CLIENTS; i++) {
         renumber_key(&seal->clients[i], renumbered);
     }
+
     memcpy(seal->keys, ciphers, sizeof ciphers);
     raft_cipher_wipe(ciphers, RAFT_KEYS_MAX);
     seal->keys_count = (uint8_t)keys->count;
@@ -190,12 +194,14 @@ static struct peer_slot *find_or_add_node(struct raft_seal *seal, raft_id node)
     if (slot != NULL) {
         return slot;
     }
+
     uint32_t oldest = 0;
     for (uint32_t i = 1; i < NODE_SLOTS; i++) {
         if (seal->kept[i].used < seal->kept[oldest].used) {
             oldest = i;
         }
     }
+
     seal->nodes[oldest] = (struct peer_slot){.node = node, .next = draw_token(seal, 0)};
     seal->kept[oldest] = (struct kept_datagram){.used = ++seal->uses};
     return &seal->nodes[oldest];
@@ -245,6 +251,7 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
         is_client ? find_client(seal, to->ours) : find_or_add_node(seal, to->node);
     struct raft_cipher_stream stream;
     struct raft_cipher *key = choose_key(seal, slot, to);
+
     uint64_t slot_token = slot->ours != 0 ? slot->ours : slot->next;
     bool has_tokens = to->ours != 0; /* An answer brings its tokens; else the slot has them. */
     slot->sent = next_number(slot, to->is_queued);
@@ -252,10 +259,12 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
     uint8_t *at = raft_bytes_put(nonce, has_tokens ? to->ours : slot_token, 8);
     at = raft_bytes_put(at, has_tokens ? to->theirs : slot->theirs, 8);
     at = raft_bytes_put(at, slot->sent, 8);
+
     raft_cipher_begin(key, nonce, &stream);
     if (!is_plaintext(slot, to)) {
         raft_cipher_apply(&stream, datagram + RAFT_HEADER_BYTES, bytes - RAFT_HEADER_BYTES);
     }
+
     raft_datagram_set_checksum(datagram, bytes);
     raft_cipher_sign(&stream, (struct raft_span){datagram, bytes + RAFT_CIPHER_NONCE_BYTES}, at);
     return bytes + RAFT_SEAL_BYTES;
@@ -280,6 +289,7 @@ size_t raft_seal_again(struct raft_seal *seal, raft_id node, uint8_t *buffer)
     if (slot == NULL) {
         return 0;
     }
+
     struct kept_datagram *kept = kept_of(seal, slot);
     size_t bytes = kept->bytes;
     memcpy(buffer, kept->data, bytes);
@@ -295,6 +305,7 @@ static bool verify_tag(struct raft_seal *seal, struct raft_span datagram,
 {
     const uint8_t *tag = (const uint8_t *)datagram.data + datagram.bytes - RAFT_CIPHER_TAG_BYTES;
     datagram.bytes -= RAFT_CIPHER_TAG_BYTES;
+
     for (uint8_t i = 0; i < seal->keys_count; i++) {
         uint8_t key = (uint8_t)(seal->used_key + i) % seal->keys_count;
         raft_cipher_begin(&seal->keys[key], tag - RAFT_CIPHER_NONCE_BYTES, stream);
@@ -303,6 +314,7 @@ static bool verify_tag(struct raft_seal *seal, struct raft_span datagram,
             return true;
         }
     }
+
     return false;
 }
 
@@ -313,17 +325,21 @@ static bool accept_number(struct peer_slot *slot, uint64_t datagram_number)
     uint64_t number = datagram_number / 2;
     uint64_t word = number / 64;
     uint64_t bit = UINT64_C(1) << number % 64;
+
     if (number < window->last && window->last - number >= RAFT_SEAL_WINDOW) {
         return false;
     }
+
     /* Clears the words into which the window advances. */
     for (uint64_t i = window->last / 64 + 1; i <= word && i <= window->last / 64 + WINDOW_WORDS;
          i++) {
         window->seen[i % WINDOW_WORDS] = 0;
     }
+
     if (number > window->last) {
         window->last = number;
     }
+
     bool is_new = (window->seen[word % WINDOW_WORDS] & bit) == 0;
     window->seen[word % WINDOW_WORDS] |= bit;
     return is_new;
@@ -341,6 +357,7 @@ static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incomin
                           struct raft_seal_verdict *verdict)
 {
     bool is_node = incoming->node != 0;
+
     slot->ours = slot->next;
     slot->theirs = trailer->peer_token;
     slot->can_decrypt = trailer->number >= can_decrypt_bit;
@@ -349,8 +366,10 @@ static void begin_pairing(struct raft_seal *seal, const struct raft_seal_incomin
     slot->next = draw_token(seal, is_node ? 0 : (uint32_t)(slot - seal->clients));
     memset(slot->windows, 0, sizeof slot->windows);
     (void)accept_number(slot, trailer->number); /* It is the first one. */
+
     verdict->is_paired = true;
     verdict->answer = incoming->is_greeting ? RAFT_SEAL_GREETING : RAFT_SEAL_SILENCE;
+
     if (is_node) {
         struct kept_datagram *kept = kept_of(seal, slot);
         if (is_refused(kept, kept->refused)) {
@@ -369,6 +388,7 @@ static uint64_t offer_slot(struct raft_seal *seal, const struct greeting *last, 
     if (last->token == token && (is_offer_open || is_offer_accepted)) {
         return last->offer;
     }
+
     uint32_t client = (uint32_t)(seal->clients_given++ % RAFT_SEAL_CLIENTS);
     struct peer_slot *slot = &seal->clients[client];
     if (slot->next == 0) {
@@ -395,16 +415,19 @@ static void consider_greeting(struct raft_seal *seal, const struct raft_seal_inc
     if (was_greeted && trailer->number <= last->number) {
         return; /* a replay, or overtaken */
     }
+
     verdict->is_new = true;
     if (was_greeted && incoming->now_ms < last->when_ms + RAFT_SEAL_GREETING_MS) {
         return;
     }
+
     uint64_t offer = incoming->node != 0 ? offer_pairing(slot, trailer->peer_token)
                                          : offer_slot(seal, last, trailer->peer_token);
     *last = (struct greeting){.token = trailer->peer_token,
                               .offer = offer,
                               .number = trailer->number,
                               .when_ms = incoming->now_ms};
+
     verdict->answer = RAFT_SEAL_GREETING;
     verdict->from.ours = offer;
     verdict->from.theirs = trailer->peer_token;
@@ -419,6 +442,7 @@ static void handle_stale(struct raft_seal *seal, const struct raft_seal_incoming
     if (incoming->is_greeting && trailer->own_token != 0 && trailer->own_token != slot->ours) {
         return; /* It answers a datagram that this process did not send. */
     }
+
     consider_greeting(seal, incoming, slot, trailer, verdict);
 }
 
@@ -443,21 +467,25 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     struct raft_cipher_stream stream;
     ASSERT(datagram.bytes >= RAFT_HEADER_BYTES + RAFT_SEAL_BYTES);
     *verdict = (struct raft_seal_verdict){.from.node = incoming->node};
+
     if (!verify_tag(seal, datagram, &stream)) {
         verdict->result = RAFT_SEAL_FORGED;
         return;
     }
+
     verdict->from.key = seal->used_key + 1; /* A party counts keys from 1. */
     const uint8_t *at = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
     const struct trailer trailer = {.peer_token = raft_bytes_get(at, 8),
                                     .own_token = raft_bytes_get(at + 8, 8),
                                     .number = raft_bytes_get(at + 16, 8)};
+
     struct peer_slot *slot = incoming->node != 0 ? find_or_add_node(seal, incoming->node)
                                                  : find_client(seal, trailer.own_token);
     bool is_node_greeting = incoming->node != 0 && incoming->is_greeting;
     if (is_node_greeting) {
         note_refusal(seal, incoming, slot, &trailer);
     }
+
     bool has_next_token = trailer.own_token != 0 && trailer.own_token == slot->next;
     bool has_present_tokens = trailer.own_token != 0 && trailer.own_token == slot->ours &&
                               trailer.peer_token == slot->theirs;
@@ -472,11 +500,13 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     } else if (is_node_greeting && is_refused(kept_of(seal, slot), incoming->refused)) {
         verdict->answer = RAFT_SEAL_AGAIN; /* It was sent while the pairing began. */
     }
+
     verdict->is_newest = slot->windows[trailer.number % 2].last == trailer.number / 2;
     verdict->from.ours = slot->ours;
     verdict->from.theirs = slot->theirs;
     slot->key = MIN(slot->key, seal->used_key); /* the newer one */
-    if (trailer.number >= can_decrypt_bit) {    /* The sender has encrypted it. */
+
+    if (trailer.number >= can_decrypt_bit) { /* The sender has encrypted it. */
         raft_cipher_apply(&stream, (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
                           datagram.bytes - RAFT_HEADER_BYTES - RAFT_SEAL_BYTES);
     }

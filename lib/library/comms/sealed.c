@@ -25,6 +25,7 @@ struct raft_seal *raft_sealed_create(uint64_t cluster, const struct raft_keys *k
     memcpy(options.key, keys->list[0], sizeof options.key);
     struct raft_seal *seal = raft_seal_create(&options);
     explicit_bzero(options.key, sizeof options.key);
+
     if (seal != NULL) {
         raft_seal_change_keys(seal, keys);
     }
@@ -37,6 +38,7 @@ static size_t make_greeting(uint8_t *datagram, size_t bytes)
     struct raft_datagram_header header;
     enum raft_drop drop = raft_datagram_open((struct raft_span){datagram, bytes}, &header);
     ASSERT(drop == RAFT_DROP_NONE);
+
     header.type = RAFT_DATAGRAM_GREETING;
     header.id = 0;
     header.fragment = 0;
@@ -52,6 +54,7 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         raft_datagram_set_checksum(datagram, bytes);
         return bytes;
     }
+
     bool is_to_client = to->node == 0;
     bool is_answer = to->ours != 0; /* It names the tokens of the datagram that it answers. */
     /* raft_seal_keep() saves a copy to send again, and returns whether the node is paired. */
@@ -59,6 +62,7 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         !raft_seal_keep(seal, to, (struct raft_span){datagram, bytes})) {
         bytes = make_greeting(datagram, bytes); /* Not paired yet: the node would refuse it. */
     }
+
     raft_datagram_mark(datagram); /* as sealed */
     return raft_seal_sign(seal, to, datagram, bytes);
 }
@@ -73,6 +77,7 @@ enum raft_drop raft_sealed_open(const struct raft_seal *seal, struct raft_span *
         }
         datagram->bytes -= RAFT_SEAL_BYTES;
     }
+
     enum raft_drop drop = raft_datagram_open(*datagram, header);
     bool only_one_has_key = is_sealed != (seal != NULL);
     return drop == RAFT_DROP_NONE && only_one_has_key ? RAFT_DROP_KEY : drop;
@@ -105,6 +110,7 @@ enum raft_drop raft_sealed_verify(struct raft_seal *seal, struct raft_span datag
     if (seal == NULL) {
         return raft_datagram_verify(datagram);
     }
+
     bool is_greeting = header->type == RAFT_DATAGRAM_GREETING;
     const struct raft_seal_incoming incoming = {
         .datagram = {datagram.data, datagram.bytes + RAFT_SEAL_BYTES},
@@ -113,6 +119,7 @@ enum raft_drop raft_sealed_verify(struct raft_seal *seal, struct raft_span datag
         .is_greeting = is_greeting,
         .refused = header->id,
     };
+
     raft_seal_verify(seal, &incoming, verdict);
     /* The greeting of step 1 counts as stale, because it lacks our token. That is no error. */
     return is_greeting && verdict->is_new ? RAFT_DROP_NONE : find_drop_reason(datagram, verdict);
@@ -126,6 +133,7 @@ size_t raft_sealed_answer(struct raft_seal *seal, const struct raft_datagram_hea
     if (verdict->answer == RAFT_SEAL_SILENCE) {
         return 0;
     }
+
     if (verdict->answer == RAFT_SEAL_AGAIN) { /* step 3 */
         bytes = raft_seal_again(seal, header->from, buffer);
         ASSERT(bytes > 0);
@@ -139,5 +147,6 @@ size_t raft_sealed_answer(struct raft_seal *seal, const struct raft_datagram_hea
                                                       .fragments = 1};
         raft_datagram_head(&greeting, 0, buffer);
     }
+
     return raft_sealed_finish(seal, &verdict->from, buffer, bytes);
 }

@@ -40,6 +40,7 @@ enum raft_error raft_stream_listen(const union raft_socket_address *address, int
     if (*fd >= 0) {
         return RAFT_OK;
     }
+
     int number = errno;
     struct raft_endpoint endpoint;
     raft_endpoint_write(address, &endpoint);
@@ -74,10 +75,12 @@ bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_add
     if (fd < 0) {
         return false;
     }
+
     raft_stream_take(stream, fd, counts);
     if (source != NULL) { /* bind() reserves no port; connect() chooses one. */
         set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
     }
+
     if ((source != NULL && !raft_family_bind(fd, source)) ||
         (connect(fd, &address->any, raft_endpoint_bytes(address)) != 0 && errno != EINPROGRESS)) {
         counts->refusal = errno;
@@ -85,6 +88,7 @@ bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_add
         raft_stream_close(stream);
         return false;
     }
+
     return true;
 }
 
@@ -114,6 +118,7 @@ void raft_stream_close(struct raft_stream *stream)
     if (stream->fd < 0) {
         return;
     }
+
     drop_frames(stream, stream->out.first);
     close(stream->fd);
     free(stream->in.data);
@@ -129,6 +134,7 @@ bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t tag)
     if (stream->events != wanted && epoll_ctl(epoll, change, stream->fd, &event) != 0) {
         return false;
     }
+
     stream->events = wanted;
     return true;
 }
@@ -152,11 +158,13 @@ static bool reserve(struct raft_stream_buffer *buffer, size_t bytes, size_t max)
     if (buffer->capacity - buffer->end >= bytes) {
         return true;
     }
+
     if (buffer->first > 0) {
         memmove(buffer->data, buffer->data + buffer->first, used);
         buffer->first = 0;
         buffer->end = used;
     }
+
     size_t capacity = buffer->capacity > 0 ? buffer->capacity : BUFFER_BYTES;
     while (capacity - used < bytes && capacity < max) {
         capacity *= 2;
@@ -165,10 +173,12 @@ static bool reserve(struct raft_stream_buffer *buffer, size_t bytes, size_t max)
     if (capacity < used + bytes) {
         return false;
     }
+
     uint8_t *data = capacity > buffer->capacity ? realloc(buffer->data, capacity) : buffer->data;
     if (data == NULL) {
         return false;
     }
+
     buffer->data = data;
     buffer->capacity = capacity;
     return true;
@@ -182,6 +192,7 @@ static void reset_if_empty(struct raft_stream_buffer *buffer)
     }
     buffer->first = 0;
     buffer->end = 0;
+
     if (buffer->capacity > BUFFER_BYTES) {
         free(buffer->data);
         *buffer = (struct raft_stream_buffer){0};
@@ -221,10 +232,12 @@ static bool queue_frame(struct raft_stream *stream, const struct iovec parts[2],
         drop_frames(stream, out->first + partly_sent_bytes);
         has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     }
+
     if (!has_room) {
         stream->counts->lost++;
         return false;
     }
+
     for (int i = 0; i < 2; i++) {
         memcpy(out->data + out->end, parts[i].iov_base, parts[i].iov_len);
         out->end += parts[i].iov_len;
@@ -240,21 +253,27 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
                              {.iov_base = (void *)datagram.data, .iov_len = datagram.bytes}};
     ssize_t sent = 0;
     (void)raft_bytes_put(length, datagram.bytes, sizeof length);
+
+    /* A frame must not overtake the queued ones. */
     if (!raft_stream_has_queue(stream)) {
         sent = write_parts(stream, parts, 2);
     }
+
     if (sent == (ssize_t)(sizeof length + datagram.bytes)) {
         count_sent(stream, datagram.bytes);
         return true;
     }
+
     if (sent < 0) {
         stream->counts->lost++;
         return false;
     }
+
     bool is_queued = queue_frame(stream, parts, overflow);
     if (sent > 0) {
         stream->written = (size_t)sent;
     }
+
     /* The connection is broken if a frame was partly sent and its rest could not be queued. */
     return is_queued || sent == 0;
 }
@@ -269,6 +288,7 @@ bool raft_stream_flush(struct raft_stream *stream)
         if (sent <= 0) {
             return sent == 0;
         }
+
         stream->written += (size_t)sent;
         /* Removes the frames that the kernel has taken completely. */
         while (raft_stream_has_queue(stream) &&
@@ -279,6 +299,7 @@ bool raft_stream_flush(struct raft_stream *stream)
             stream->written -= frame;
         }
     }
+
     reset_if_empty(out);
     return true;
 }
@@ -289,14 +310,17 @@ enum raft_stream_state raft_stream_fill(struct raft_stream *stream)
 {
     struct raft_stream_buffer *in = &stream->in;
     ssize_t received;
+
     /* The limit exceeds every frame, so this fails only if there is no memory. */
     if (!reserve(in, RECEIVE_BYTES, RAFT_STREAM_FRAME_MAX + RECEIVE_BYTES)) {
         return RAFT_STREAM_ENDED;
     }
+
     size_t room = in->capacity - in->end;
     do {
         received = recv(stream->fd, in->data + in->end, room, MSG_DONTWAIT);
     } while (received < 0 && errno == EINTR);
+
     if (received < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
         return RAFT_STREAM_EMPTY;
     }
@@ -304,6 +328,7 @@ enum raft_stream_state raft_stream_fill(struct raft_stream *stream)
         stream->is_refused = received < 0 && errno == ECONNREFUSED;
         return RAFT_STREAM_ENDED;
     }
+
     in->end += (size_t)received;
     return (size_t)received < room ? RAFT_STREAM_EMPTY : RAFT_STREAM_MORE;
 }
@@ -316,6 +341,7 @@ enum raft_stream_next raft_stream_next(struct raft_stream *stream, struct raft_s
         reset_if_empty(in);
         return RAFT_STREAM_PARTIAL;
     }
+
     size_t frame = measure_frame(in->data + in->first);
     if (frame > RAFT_STREAM_FRAME_MAX) {
         return RAFT_STREAM_TOO_LONG;
@@ -323,6 +349,7 @@ enum raft_stream_next raft_stream_next(struct raft_stream *stream, struct raft_s
     if (frame > used) {
         return RAFT_STREAM_PARTIAL;
     }
+
     *datagram = (struct raft_span){.data = in->data + in->first + RAFT_STREAM_LENGTH_BYTES,
                                    .bytes = frame - RAFT_STREAM_LENGTH_BYTES};
     in->first += frame;
@@ -336,6 +363,7 @@ bool raft_stream_peek(const struct raft_stream *stream, size_t first, struct raf
     if (used < RAFT_STREAM_LENGTH_BYTES + first) {
         return false;
     }
+
     size_t frame = measure_frame(in->data + in->first);
     *datagram = (struct raft_span){.data = in->data + in->first + RAFT_STREAM_LENGTH_BYTES,
                                    .bytes = frame - RAFT_STREAM_LENGTH_BYTES};

@@ -82,12 +82,14 @@ static struct raft_tcp_link *prepare_link(struct raft_tcp_links *links,
         close_link(link);
         link = NULL;
     }
+
     if (link == NULL) {
         link = find_link(links, 0); /* a free one */
         ASSERT(link != NULL);       /* There are as many links as nodes. */
         link->id = node->id;
         link->address = node->address;
     }
+
     return link;
 }
 
@@ -97,10 +99,12 @@ static void close_lane(struct raft_tcp_lane_state *lane)
     uint64_t now = raft_clock_ms();
     bool has_lasted = lane->is_connected && now - lane->began_ms >= LASTING_MS;
     uint32_t pause = lane->pause_ms == 0 ? PAUSE_FIRST_MS : 2 * lane->pause_ms;
+
     raft_stream_close(&lane->stream);
     lane->attempts = lane->is_connected ? 0 : lane->attempts + 1;
     lane->is_connected = false;
     lane->is_late = false;
+
     pause = MIN(pause, PAUSE_MAX_MS);
     lane->pause_ms = has_lasted ? 0 : pause;
     lane->retry_ms = now + lane->pause_ms;
@@ -127,6 +131,7 @@ static bool is_stalled(struct raft_tcp_lane_state *lane, uint64_t now)
     if (now < lane->check_ms) {
         return false;
     }
+
     lane->is_late = raft_stream_is_late(&lane->stream, &rtt_ms);
     lane->check_ms = now + CHECK_MS + 2 * rtt_ms;
     return was_late && lane->is_late;
@@ -145,20 +150,24 @@ static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_
 {
     uint64_t now = raft_clock_ms();
     uint64_t limit_ms = (uint64_t)CONNECT_MS << (lane->attempts % 4);
+
     update_connected(lane);
     bool has_failed = lane->is_connected ? is_stalled(lane, now) : now - lane->began_ms >= limit_ms;
     if (lane->stream.fd >= 0 && has_failed) {
         close_lane(lane);
     }
+
     if (lane->stream.fd >= 0 || now < lane->retry_ms) {
         return lane->stream.fd >= 0;
     }
+
     lane->began_ms = now;
     const union raft_socket_address *source = raft_peers_source(links->peers, &link->address);
     if (!raft_stream_connect(&lane->stream, source, &link->address, links->counts)) {
         close_lane(lane);
         return false;
     }
+
     return true;
 }
 
@@ -173,6 +182,7 @@ static void update_lane(struct raft_tcp_links *links, struct raft_tcp_link *link
         link->has_hint = true;
         links->has_hints = true;
     }
+
     if (!is_intact || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)tag)) {
         close_lane(lane);
     }
@@ -188,6 +198,7 @@ raft_id raft_tcp_links_take_hint(struct raft_tcp_links *links, enum raft_hint *h
             return link->id;
         }
     }
+
     links->has_hints = false;
     return 0;
 }
@@ -249,18 +260,22 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
         links->counts->lost++;
         return;
     }
+
     if (which == RAFT_TCP_BULK && !raft_stream_has_queue(&lane->stream)) {
         link->waiting = (struct raft_bulk_append){.term = 0};
     }
+
     uint64_t lost_before = links->counts->lost;
     /* A full queue drops its oldest urgent messages, or the newest entries. */
     bool is_intact =
         raft_stream_send(&lane->stream, datagram,
                          which == RAFT_TCP_URGENT ? RAFT_STREAM_DROP_OLD : RAFT_STREAM_DROP_NEW);
+
     if (which == RAFT_TCP_BULK && packet->kind == RAFT_PACKET_MESSAGE &&
         links->counts->lost == lost_before) {
         extend_waiting(&link->waiting, raft_bulk_entries(packet));
     }
+
     update_lane(links, link, lane, is_intact);
 }
 
@@ -289,13 +304,16 @@ size_t raft_tcp_links_take(struct raft_tcp_links *links, uint32_t tag,
     struct raft_tcp_link *link = &links->list[tag / RAFT_TCP_LANES];
     struct raft_tcp_lane_state *lane = &link->lanes[tag % RAFT_TCP_LANES];
     struct raft_span datagram = {.bytes = 0};
+
     if (raft_stream_next(&lane->stream, &datagram) == RAFT_STREAM_PARTIAL) {
         return 0;
     }
+
     if (datagram.bytes < RAFT_HEADER_BYTES) { /* also 0 for a frame that is too long */
         close_lane(lane);
         return 0;
     }
+
     memcpy(buffer, datagram.data, datagram.bytes);
     *source = link->address;
     return datagram.bytes;

@@ -69,24 +69,29 @@ static struct raft_tcp_inbound *find_slot(struct raft_tcp_listener *listener)
     struct raft_tcp_inbound *unused = NULL;
     struct raft_tcp_inbound *oldest[2] = {NULL, NULL}; /* of the unproven and of the proven */
     uint32_t unproven = 0;
+
     for (uint32_t i = 0; i < RAFT_TCP_INBOUND_MAX; i++) {
         struct raft_tcp_inbound *inbound = &listener->list[i];
         if (inbound->stream.fd < 0) {
             unused = inbound;
             continue;
         }
+
         if (!inbound->is_proven) {
             unproven++;
         }
+
         if (oldest[inbound->is_proven] == NULL ||
             inbound->used < oldest[inbound->is_proven]->used) {
             oldest[inbound->is_proven] = inbound;
         }
     }
+
     if (unused == NULL || unproven >= RAFT_TCP_UNPROVEN_MAX) {
         unused = oldest[0] != NULL ? oldest[0] : oldest[1];
         raft_tcp_listener_drop(listener, unused);
     }
+
     return unused;
 }
 
@@ -104,16 +109,19 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
         }
         return NULL;
     }
+
     struct raft_tcp_inbound *inbound = find_slot(listener);
     raft_stream_take(&inbound->stream, fd, listener->counts);
     inbound->serial = ++listener->order;
     inbound->used = inbound->serial; /* `order` also serves as the clock of the last use. */
     inbound->source = source;
     raft_family_unmap(&inbound->source);
+
     if (!watch_inbound(listener, inbound)) {
         raft_tcp_listener_drop(listener, inbound);
         return NULL;
     }
+
     return inbound;
 }
 
@@ -143,6 +151,7 @@ void raft_tcp_listener_set_buffered(struct raft_tcp_listener *listener,
     if (has_buffered) {
         listener->buffered_count++;
     }
+
     inbound->has_buffered = has_buffered;
 }
 
@@ -189,11 +198,13 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
     if (address == NULL || address->bytes != sizeof client) {
         return false;
     }
+
     memcpy(&client, address->data, sizeof client);
     if (client.serial == 0 || client.slot >= RAFT_TCP_INBOUND_MAX ||
         listener->list[client.slot].serial != client.serial) {
         return false;
     }
+
     struct raft_tcp_inbound *inbound = &listener->list[client.slot];
     /* A read may be using the connection, so after an error it is only shut down. It is closed when
      * epoll reports its end. */
@@ -201,5 +212,6 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
         !watch_inbound(listener, inbound)) {
         (void)shutdown(inbound->stream.fd, SHUT_RDWR); /* fails if it has ended already */
     }
+
     return true;
 }

@@ -28,6 +28,7 @@ static enum raft_error translate_errno(int error)
     if (error == ENOBUFS) {
         return RAFT_LIMIT;
     }
+
     return raft_error_of_errno(error);
 }
 
@@ -46,6 +47,7 @@ static int bind_socket(const union raft_socket_address *address)
     if (fd < 0) {
         return -1;
     }
+
     set_buffers(fd);
     if (!raft_family_bind(fd, address)) {
         raft_file_close(&fd);
@@ -60,6 +62,7 @@ enum raft_error raft_comms_socket_bind(const union raft_socket_address *address,
     if (*fd >= 0) {
         return RAFT_OK;
     }
+
     int error_number = errno;
     struct raft_endpoint endpoint;
     raft_endpoint_write(address, &endpoint);
@@ -78,6 +81,7 @@ enum raft_error raft_comms_socket_hold(const struct raft_endpoint *endpoint, int
         snprintf(message, message_bytes, "comms: %.63s is no numeric address", endpoint->host);
         return RAFT_INVALID;
     }
+
     return raft_comms_socket_bind(&address, fd, message, message_bytes);
 }
 
@@ -88,6 +92,7 @@ bool raft_comms_socket_is_bound(int fd, int type, const union raft_socket_addres
     int actual_type = 0;
     socklen_t type_bytes = sizeof actual_type;
     memset(&bound, 0, sizeof bound);
+
     return getsockopt(fd, SOL_SOCKET, SO_TYPE, &actual_type, &type_bytes) == 0 &&
            actual_type == type && getsockname(fd, &bound.any, &bytes) == 0 &&
            bytes <= sizeof bound && raft_endpoint_equals(&bound, address);
@@ -113,11 +118,13 @@ enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *
                  "comms: descriptor %d is no UDP socket bound to this node's endpoint", fd);
         return RAFT_INVALID;
     }
+
     if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK) != 0) {
         snprintf(message, message_bytes, "comms: cannot set up descriptor %d: %s", fd,
                  strerror(errno));
         return RAFT_IO;
     }
+
     set_buffers(fd);
     drain(fd);
     return RAFT_OK;
@@ -131,6 +138,7 @@ bool raft_comms_socket_refuse(int fd, bool refuses)
     if (refuses && getsockname(fd, &peer.any, &bytes) != 0) {
         return false;
     }
+
     return connect(fd, &peer.any, bytes) == 0;
 }
 
@@ -151,14 +159,17 @@ bool raft_comms_socket_take_error(int fd, struct raft_socket_error *error)
                              .msg_control = control,
                              .msg_controllen = sizeof control};
     memset(error, 0, sizeof *error);
+
     if (recvmsg(fd, &message, MSG_ERRQUEUE | MSG_DONTWAIT) < 0) {
         return false;
     }
+
     /* No option of the socket asks for another control message. */
     if (message.msg_controllen >= CMSG_LEN(sizeof details)) {
         memcpy(&details, control + CMSG_LEN(0), sizeof details);
         error->number = (int)details.ee_errno;
     }
+
     raft_family_unmap(&error->target);
     return true;
 }
@@ -172,6 +183,7 @@ ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
         return sendto(fd, datagram.data, datagram.bytes, flags, &target->any,
                       raft_endpoint_bytes(target));
     }
+
     /* A PKTINFO control message sets the source address; see ip(7) and ipv6(7). */
     bool is_v4 = source->any.sa_family == AF_INET;
     const struct in_pktinfo v4 = {.ipi_spec_dst = source->v4.sin_addr};
@@ -183,6 +195,7 @@ ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
                                  .cmsg_type = is_v4 ? IP_PKTINFO : IPV6_PKTINFO};
     memcpy(control, &head, sizeof head);
     memcpy(control + CMSG_LEN(0), is_v4 ? (const void *)&v4 : &v6, bytes);
+
     struct iovec part = {.iov_base = (void *)datagram.data, .iov_len = datagram.bytes};
     const struct msghdr message = {.msg_name = (void *)target,
                                    .msg_namelen = raft_endpoint_bytes(target),
