@@ -5,6 +5,8 @@
  */
 #include "comms/mtu_loss.h"
 
+#include <sys/param.h>
+
 #include "base/hash.h"
 
 /* Returns the slot of a node. An unknown node gets the least recently used slot. */
@@ -20,6 +22,7 @@ static struct raft_mtu_loss_node *find_node(struct raft_mtu_loss *mtu_loss, raft
             oldest = node;
         }
     }
+
     *oldest = (struct raft_mtu_loss_node){.id = id};
     return oldest;
 }
@@ -31,6 +34,7 @@ static uint64_t hash_packet(const struct raft_packet *packet)
     const struct raft_request *request = &packet->request;
     const struct raft_reply *reply = &packet->reply;
     uint64_t kind = raft_hash_word(RAFT_HASH_SEED, packet->kind);
+
     if (packet->kind == RAFT_PACKET_MESSAGE && message->type == RAFT_MESSAGE_APPEND) {
         return raft_hash_word(raft_hash_word(kind, message->term), message->append.prev_index);
     }
@@ -42,6 +46,7 @@ static uint64_t hash_packet(const struct raft_packet *packet)
         return raft_hash_words(raft_hash_word(kind, reply->seq), reply->client,
                                sizeof reply->client);
     }
+
     return 0;
 }
 
@@ -53,35 +58,67 @@ static bool check_and_remember(struct raft_mtu_loss_node *node, uint64_t hash)
             return true;
         }
     }
+
     node->hashes[node->next++ % RAFT_MTU_LOSS_HISTORY] = hash;
     return false;
 }
 
-/* Returns whether to send the packet in fragments. node->length is the length of the last series,
- * and node->whole counts the packets sent in one piece since it ended. */
+static void begin_series(struct raft_mtu_loss_node *node)
+{
+    if (node->phase == RAFT_MTU_LOSS_WHOLE) {
+        node->series_packets = RAFT_MTU_LOSS_FRAGMENTED;
+    }
+
+    /* A loss soon after a series shows that the series was too short. */
+    if (node->phase == RAFT_MTU_LOSS_RETRY) {
+        node->series_packets = MIN(2 * node->series_packets, RAFT_MTU_LOSS_FRAGMENTED_MAX);
+    }
+
+    node->phase = RAFT_MTU_LOSS_FRAGMENTS;
+    node->packets_left = node->series_packets;
+}
+
+/* Counts a packet that is sent for the first time, and ends the phase after its last one. */
+static void count_new_packet(struct raft_mtu_loss_node *node)
+{
+    if (node->phase == RAFT_MTU_LOSS_WHOLE) {
+        return;
+    }
+
+    node->packets_left--;
+    if (node->packets_left > 0) {
+        return;
+    }
+
+    if (node->phase == RAFT_MTU_LOSS_FRAGMENTS) {
+        node->phase = RAFT_MTU_LOSS_RETRY;
+        node->packets_left = RAFT_MTU_LOSS_HISTORY;
+    } else {
+        node->phase = RAFT_MTU_LOSS_WHOLE;
+    }
+}
+
 bool raft_mtu_loss_note(struct raft_mtu_loss *mtu_loss, const struct raft_packet *packet)
 {
-    uint64_t hash = hash_packet(packet);
-    if (hash == 0) { /* Snapshot chunks adapt their size (flow.h). Other kinds get fragments. */
-        return packet->kind != RAFT_PACKET_CHUNK;
+    /* Chunks of a snapshot adapt their size to the path (flow.h). */
+    if (packet->kind == RAFT_PACKET_CHUNK) {
+        return false;
     }
-    struct raft_mtu_loss_node *node = find_node(mtu_loss, packet->to);
-    node->used = ++mtu_loss->packets;
-    if (check_and_remember(node, hash)) {
-        if (node->length == 0) {
-            node->length = RAFT_MTU_LOSS_FRAGMENTED;
-        } else if (node->whole > 0 && node->length < RAFT_MTU_LOSS_FRAGMENTED_MAX) {
-            node->length *= 2; /* The last series has ended too early. */
-        }
-        node->fragmented_left = node->length;
-        node->whole = 0;
+
+    /* The loss of such a packet would not be noticed, so it always goes in fragments. */
+    uint64_t hash = hash_packet(packet);
+    if (hash == 0) {
         return true;
     }
-    if (node->fragmented_left > 0) {
-        node->fragmented_left--;
+
+    struct raft_mtu_loss_node *node = find_node(mtu_loss, packet->to);
+    node->used = ++mtu_loss->packets;
+
+    if (check_and_remember(node, hash)) {
+        begin_series(node);
+    } else {
+        count_new_packet(node);
     }
-    if (node->fragmented_left == 0 && node->length > 0 && ++node->whole > RAFT_MTU_LOSS_HISTORY) {
-        node->length = 0; /* Whole packets pass again. */
-    }
-    return node->fragmented_left > 0;
+
+    return node->phase == RAFT_MTU_LOSS_FRAGMENTS;
 }

@@ -22,17 +22,26 @@ enum {
     RAFT_MTU_LOSS_HISTORY = 8 /* recent packets of each node that are remembered */
 };
 
+/* How large packets are sent to one node. A repeated packet leads from each phase to FRAGMENTS. */
+enum raft_mtu_loss_phase {
+    RAFT_MTU_LOSS_WHOLE,     /* as one datagram; there was no recent loss */
+    RAFT_MTU_LOSS_FRAGMENTS, /* in fragments, for one series; then RETRY */
+    RAFT_MTU_LOSS_RETRY      /* as one datagram again, for a few packets; then WHOLE */
+};
+
+struct raft_mtu_loss_node {
+    raft_id id;                             /* 0 = this slot is free */
+    uint64_t used;                          /* the count of all packets at its last packet */
+    uint64_t hashes[RAFT_MTU_LOSS_HISTORY]; /* of its last packets; a ring */
+    uint32_t next;                          /* in the ring */
+    enum raft_mtu_loss_phase phase;
+    uint32_t packets_left;   /* until the next phase; not used in WHOLE */
+    uint32_t series_packets; /* length of the last series */
+};
+
 struct raft_mtu_loss {
     uint64_t packets; /* counts all packets */
-    struct raft_mtu_loss_node {
-        raft_id id;                             /* 0 = this slot is free */
-        uint64_t used;                          /* `packets` at its last packet */
-        uint64_t hashes[RAFT_MTU_LOSS_HISTORY]; /* of its last packets; a ring */
-        uint32_t next;                          /* in the ring */
-        uint32_t fragmented_left;               /* packets still to send in fragments */
-        uint32_t length;                        /* of the last series; 0 = no recent loss */
-        uint32_t whole;                         /* packets sent whole since the series */
-    } nodes[RAFT_NODES_MAX];
+    struct raft_mtu_loss_node nodes[RAFT_NODES_MAX];
 };
 
 /* Notes a large packet to a node. Returns whether to send it in fragments. */
