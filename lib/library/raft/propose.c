@@ -7,6 +7,7 @@
 
 static enum raft_refusal check_proposal(const struct raft *r, const struct raft_event *event,
                                         uint64_t bytes);
+static bool has_disk_space(const struct raft *r, const struct raft_event *event);
 static uint64_t count_bytes(const struct raft_event *event);
 static uint64_t count_uncommitted(const struct raft *r);
 
@@ -67,9 +68,7 @@ static enum raft_refusal check_proposal(const struct raft *r, const struct raft_
     if (r->as_leader.transferee != 0 || r->differs) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
-    if (r->space == RAFT_SPACE_GONE ||
-        (!event->propose.frees_space &&
-         (r->space == RAFT_SPACE_LOW || raft_quorum_lacks_room(r)))) {
+    if (!has_disk_space(r, event)) {
         return RAFT_REFUSAL_DISK_FULL;
     }
     if (count > r->limits.proposals_max || bytes > r->limits.uncommitted_bytes_max) {
@@ -80,6 +79,30 @@ static enum raft_refusal check_proposal(const struct raft *r, const struct raft_
         return RAFT_REFUSAL_BUSY;
     }
     return RAFT_REFUSAL_NONE;
+}
+
+/* Whether the disks of this leader and of a majority can take these entries. */
+static bool has_disk_space(const struct raft *r, const struct raft_event *event)
+{
+    if (r->space == RAFT_SPACE_GONE) {
+        return false;
+    }
+
+    /* The reserve of a full disk is only for entries that free space. */
+    if (!event->propose.frees_space) {
+        return r->space == RAFT_SPACE_ENOUGH && !raft_quorum_lacks_room(r);
+    }
+
+    if (!raft_quorum_lacks_room(r)) {
+        return true;
+    }
+
+    /* The commit needs a full peer, which may have used up its reserve. The entry would then be
+     * applied after its client has given up, and a message that it takes would be lost. So it must
+     * be the only uncommitted entry. A leader from a start state may have no entry of its term yet,
+     * and cannot commit the older ones without this one. */
+    bool has_own_entry = r->log_terms.last >= r->as_leader.term_start;
+    return event->propose.count == 1 && (r->commit == r->log_terms.last || !has_own_entry);
 }
 
 static uint64_t count_bytes(const struct raft_event *event)

@@ -217,6 +217,33 @@ static void without_a_majority_with_room_only_what_frees_space_is_accepted(void 
     fx_finish(&fx);
 }
 
+/* The full peer may never store it, and each entry would take a message that no client gets. */
+static void a_commit_that_needs_a_full_peer_has_one_entry(void **state)
+{
+    struct fx fx;
+    const struct raft_entry two[2] = {{.type = RAFT_ENTRY_COMMAND}, {.type = RAFT_ENTRY_COMMAND}};
+    struct raft_event batch = {.type = RAFT_EVENT_PROPOSE, .propose = {two, 2, true}};
+
+    (void)state;
+    fx_lead_with_peer(&fx);
+    beat_reply(&fx, 2, true);
+    beat_reply(&fx, 3, true);
+    fx_step(&fx, &batch);
+    assert_int_equal(fx_find(&fx, RAFT_EFFECT_PROPOSED, 0)->proposed.refusal,
+                     RAFT_REFUSAL_DISK_FULL);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_DISK_FULL);
+
+    fx_persist_all(&fx);
+    beat_reply(&fx, 2, true);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+
+    /* With a majority that has room, there is no such limit. */
+    beat_reply(&fx, 3, false);
+    assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
+    fx_finish(&fx);
+}
+
 static void a_full_peer_gets_entries_only_when_a_commit_needs_it(void **state)
 {
     struct fx fx;
@@ -227,6 +254,7 @@ static void a_full_peer_gets_entries_only_when_a_commit_needs_it(void **state)
     beat_reply(&fx, 3, false);
     assert_int_equal(propose(&fx, false), RAFT_REFUSAL_NONE);
     assert_null(fx_batch_for(&fx, 2));
+    fx_persist_all(&fx);
     beat_reply(&fx, 3, true); /* It has the new entry, and is needed for the next one. */
     assert_int_equal(propose(&fx, true), RAFT_REFUSAL_NONE);
     assert_null(fx_batch_for(&fx, 2));
@@ -259,6 +287,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(replies_report_a_full_disk),
         cmocka_unit_test(without_a_majority_with_room_only_what_frees_space_is_accepted),
+        cmocka_unit_test(a_commit_that_needs_a_full_peer_has_one_entry),
         cmocka_unit_test(a_full_peer_gets_entries_only_when_a_commit_needs_it),
         cmocka_unit_test(a_node_with_a_reserve_stores_entries_and_campaigns),
         cmocka_unit_test(test_a_leader_without_space_transfers_leadership),
