@@ -26,11 +26,17 @@ void raft_receive_vote(struct raft *r, const struct raft_message *message)
         return; /* Treated as lost: there is no room to write the vote. */
     }
     raft_effect_trace(r, RAFT_TRACE_VOTE_GRANTED, message->from, message->term, pre);
-    if (!pre) {
-        /* Raft paper figure 2: granting a vote resets the timer. A pre-vote changes nothing. */
+
+    /* Raft paper figure 2: granting a vote resets the timer. A pre-vote changes nothing. Nor does a
+     * vote that is repeated after its reply has left: a candidate that receives nothing asks again
+     * with each heartbeat, and would keep the others from starting an election. While a slow disk
+     * holds the reply back, the candidate is right to ask again. */
+    bool has_replied = r->vote != 0 && r->persists.hard <= r->persists.completed;
+    if (!pre && !has_replied) {
         raft_role_vote(r, message->from);
         raft_members_reset_timer(r);
     }
+
     reply_vote(r, message, true);
     if (pre) {
         raft_hint_yield(r, message);
