@@ -17,6 +17,7 @@ void raft_propose(struct raft *r, const struct raft_event *event)
 {
     uint64_t bytes = count_bytes(event);
     enum raft_refusal refusal = check_proposal(r, event, bytes);
+
     struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_PROPOSED);
     raft_index first = r->log_terms.last + 1;
     effect->proposed.refusal = refusal;
@@ -26,12 +27,15 @@ void raft_propose(struct raft *r, const struct raft_event *event)
     if (refusal != RAFT_REFUSAL_NONE) {
         return;
     }
+
     for (uint32_t i = 0; i < event->propose.count; i++) {
         bool appended = raft_terms_append(&r->log_terms, r->term, r->commit);
         ASSERT(appended); /* This term already has its run in the term table. */
         r->sizes[r->log_terms.last % r->limits.proposals_max] = event->propose.entries[i].bytes;
     }
     r->as_leader.uncommitted_bytes += bytes;
+
+    /* Raft thesis 10.2.1: the peers need not wait for the leader's own write. */
     raft_persist_append(r, first, r->log_terms.last);
     raft_persist_flush(r);
     raft_replicate_all(r);
@@ -43,6 +47,7 @@ void raft_propose_committed(struct raft *r, raft_index first, raft_index last)
     if (first < r->as_leader.own_first) {
         first = r->as_leader.own_first;
     }
+
     for (raft_index index = first; index <= last; index++) {
         uint32_t bytes = r->sizes[index % r->limits.proposals_max];
         ASSERT(r->as_leader.uncommitted_bytes >= bytes);
@@ -62,22 +67,29 @@ static enum raft_refusal check_proposal(const struct raft *r, const struct raft_
 {
     uint64_t count = event->propose.count;
     ASSERT(count > 0);
+
     if (r->role != RAFT_ROLE_LEADER) {
         return r->leader != 0 ? RAFT_REFUSAL_NOT_LEADER : RAFT_REFUSAL_NO_LEADER;
     }
+
     if (r->as_leader.transferee != 0 || r->differs) {
         return RAFT_REFUSAL_TRANSFERRING;
     }
+
     if (!has_disk_space(r, event)) {
         return RAFT_REFUSAL_DISK_FULL;
     }
+
     if (count > r->limits.proposals_max || bytes > r->limits.uncommitted_bytes_max) {
         return RAFT_REFUSAL_TOO_LARGE;
     }
+
+    /* Unlike the case above, this proposal fits once earlier ones are committed. */
     if (!raft_propose_has_room(r, count) ||
         bytes > r->limits.uncommitted_bytes_max - r->as_leader.uncommitted_bytes) {
         return RAFT_REFUSAL_BUSY;
     }
+
     return RAFT_REFUSAL_NONE;
 }
 

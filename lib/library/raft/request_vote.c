@@ -22,9 +22,11 @@ void raft_receive_vote(struct raft *r, const struct raft_message *message)
         }
         return;
     }
+
     if (!pre && r->vote == 0 && !r->persists.hard_dirty && !raft_persist_has_slot(r)) {
         return; /* Treated as lost: there is no room to write the vote. */
     }
+
     raft_effect_trace(r, RAFT_TRACE_VOTE_GRANTED, message->from, message->term, pre);
 
     /* Raft paper figure 2: granting a vote resets the timer. A pre-vote changes nothing. Nor does a
@@ -57,11 +59,13 @@ static bool is_refused(const struct raft *r, const struct raft_message *message,
                        enum raft_vote_reason *reason)
 {
     const struct raft_vote *vote = &message->vote;
+
     /* Raft paper figure 2, RequestVote 1. */
     if (message->term < r->term) {
         *reason = RAFT_VOTE_REASON_TERM;
         return true;
     }
+
     /* Raft thesis 4.2.3: no vote while a leader is alive. This holds for pre-votes always (9.6) and
      * for votes with check_quorum. After a transfer (3.10) the terms are already equal. */
     if ((vote->pre || r->options.check_quorum) && message->term > r->term &&
@@ -69,24 +73,30 @@ static bool is_refused(const struct raft *r, const struct raft_message *message,
         *reason = RAFT_VOTE_REASON_LEADER;
         return true;
     }
+
     /* Raft thesis 6.4.1: no vote while another leader may hold a lease, in any term. */
     if (!vote->transfer && raft_lease_is_granted(r)) {
         *reason = RAFT_VOTE_REASON_LEADER;
         return true;
     }
+
     /* RequestVote 2. The same candidate gets its vote again: the first reply may be lost. */
     if (message->term == r->term && r->vote != message->from && r->vote != 0) {
         *reason = RAFT_VOTE_REASON_VOTED;
         return true;
     }
+
+    /* This term has its leader, so no other candidate can win it. */
     if (message->term == r->term && r->vote != message->from && r->leader != 0) {
         *reason = RAFT_VOTE_REASON_LEADER;
         return true;
     }
+
     if (is_log_behind(r, vote)) {
         *reason = raft_repair_is_needed(r) ? RAFT_VOTE_REASON_REPAIRING : RAFT_VOTE_REASON_LOG;
         return true;
     }
+
     return false;
 }
 

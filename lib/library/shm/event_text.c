@@ -117,10 +117,12 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
                   .has_clients = raft_fault_client_slots(fault, faults->ids) != 0,
                   .is_of_clients = raft_fault_is_of_clients(fault, faults->ids)},
         .data = {.change = change, .lossy_node = find_lossy_node(fault, faults->ids)}};
+
     memcpy(event.data.kind, fault->kind, sizeof event.data.kind);
     raft_fault_describe(fault, faults->ids, event.data.detail, sizeof event.data.detail);
     raft_sides_of_fault(fault, faults->ids, &event.data.nodes);
     raft_cuts_of_faults(faults, now, &event.data.links);
+
     if (!raft_sides_of_network(faults, now, &event.data.network)) {
         event.data.cuts = RAFT_SHM_CUTS_NONE;
     } else if (event.data.network.count > 0) {
@@ -129,6 +131,7 @@ struct raft_shm_event raft_shm_event_of_fault(const struct raft_faults *faults, 
         event.data.cuts = RAFT_SHM_CUTS_HIDDEN;
         raft_sides_apart(faults, now, &event.data.network);
     }
+
     return event;
 }
 
@@ -198,6 +201,7 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
     uint64_t to = event->role.to;
     raft_term term = event->role.term;
     bool has_term = !event->role.lacks_term;
+
     if (from == to) { /* A probe has read the same role again. */
         SAY("%s", name_role(to));
         has_term = has_term && term != 0;
@@ -206,6 +210,7 @@ static void describe_role(const struct raft_shm_event *event, char *text, size_t
         /* The term of a new candidate may still be the one before its election. */
         has_term = has_term && to != RAFT_ROLE_CANDIDATE;
     }
+
     if (has_term) {
         SAY(" in term %" PRIu64, term);
     }
@@ -216,16 +221,19 @@ static void describe_leader(const struct raft_shm_event *event, char *text, size
     uint64_t leader = event->leader.id;
     uint64_t role_news = event->leader.role_news;
     bool leads = leader != 0 && leader == event->node;
+
     if (role_news != RAFT_SHM_ROLE_SAME) { /* Then the event says nothing about a leader. */
         bool is_known = role_news != RAFT_SHM_ROLE_UNKNOWN;
         SAY("its role is %s", is_known ? name_role(role_news - RAFT_SHM_ROLE_BASE) : "not known");
         return;
     }
+
     if (leader == 0 || leads) {
         SAY("%s", leads ? "leads" : "no leader");
     } else {
         SAY("follows n%" PRIu64, leader);
     }
+
     if (!event->leader.lacks_term) {
         SAY(" %s %" PRIu64, leads ? "term" : "in term", event->leader.term);
     }
@@ -234,6 +242,7 @@ static void describe_leader(const struct raft_shm_event *event, char *text, size
 void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t bytes)
 {
     text[0] = '\0';
+
     if (event->type == RAFT_SHM_EVENT_ROLE) {
         describe_role(event, text, bytes);
     } else if (event->type == RAFT_SHM_EVENT_LEADER) {
@@ -247,6 +256,8 @@ void raft_shm_event_text(const struct raft_shm_event *event, char *text, size_t 
     } else if (event->data.change != 0 && is_change(event->data.change)) {
         describe_change(event, text, bytes);
     }
+
+    /* An event without a sentence of its own shows the text that its writer has stored. */
     if (text[0] == '\0') {
         SAY("%s", event->data.detail[0] != '\0' ? event->data.detail : event->text);
     }
@@ -257,6 +268,7 @@ void raft_shm_event_fault_text(const struct raft_shm_event *event, char *text, s
     int length = event->data.change != 0 /* An older supervisor writes only the text. */
                      ? snprintf(text, bytes, "%s %s", event->data.kind, event->data.detail)
                      : snprintf(text, bytes, "%s", event->text);
+
     if ((size_t)length >= bytes) {
         raft_text_cut(text, bytes - sizeof "..", "..");
     }
