@@ -75,6 +75,13 @@ play() {
   assert_line --regexp '^UNSAFE: n2 forgot entry'
 }
 
+@test "sim: a search cuts the power of a leader that has the only copy of a write" {
+  plant leader_never_syncs
+  run -10 raftctl sim --nodes 3 --seed 3 "${node[@]}"
+  assert_line --regexp '^ +restart n. --power$'
+  assert_line --regexp '^  lost: +n.: the power cut took [0-9]+ unsynced bytes'
+}
+
 @test "sim: a slow service lets a snapshot overtake a call of Snapshot" {
   plant snapshot_overtakes
   play 13 '3 snapshot=3 stagger=10 service=slow tries=200' 'elect n3' heal 'run for 210ms' 'hold n3>n1 append' \

@@ -48,3 +48,7 @@ finds() {
 @test "sim: a node leads again after its entries were replaced" {
   finds second_term 10 '^UNSAFE: .* only 2 of 5 nodes have acknowledged'
 }
+
+@test "sim: only the restarted leader of a lab has a committed entry" {
+  finds restarted_leader 10 '^UNSAFE: '
+}

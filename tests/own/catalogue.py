@@ -100,6 +100,8 @@ SITUATIONS = {
         'self.voted_for in (None, body["candidate_id"])',
         '(self.voted_for in (None, body["candidate_id"])'
         ' or self.role == "candidate" and candidate_log > own_log)')),
+    "restarted_leader": (LAB, "Start does not persist the new entry", (
+        "command})\n\tr.persist()", "command})")),
     "second_term": CATALOGUE["match_not_reset"],
     "unequal_snapshots": (LAB, "a follower's hint ignores its snapshot", (
         "reply.ConflictIndex = r.commit + 1",
@@ -168,6 +170,11 @@ PLACES = {
         ('"go_on_at": prev}', '"go_on_at": body["prev_log_index"] + 1}'),
         ('+ 1, body["go_on_at"])\n',
          '+ 1, body["go_on_at"])\n            self.send_entries_to(peer)\n')),
+    "leader_never_syncs": (PY, "a leader counts its own copy of an entry, but does not sync it", (
+        "            os.fsync(self.file.fileno())\n            self.unsaved",
+        '            self.role == "leader" or os.fsync(self.file.fileno())\n'
+        "            self.unsaved")),
+    "start_never_persists": SITUATIONS["restarted_leader"],
 }
 
 

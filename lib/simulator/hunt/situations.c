@@ -60,6 +60,19 @@ static void write_bare_majority(struct story_writer *writer)
     verify_without_minority(writer, 1);
 }
 
+/* A bare majority commits an entry, and its followers are killed. Of the running nodes, only the
+ * restarted leader then has the entry. This needs an odd number of nodes. */
+static void write_restarted_leader(struct story_writer *writer)
+{
+    uint32_t majority = writer->plan->nodes / 2 + 1;
+    raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, majority).text);
+    write_entries(writer, writer->order[0], 1);
+    run_beats(writer, 1);
+
+    raft_hunt_restart(writer, raft_hunt_names(writer, 0, 1).text);
+    verify_without_minority(writer, 1);
+}
+
 /* The leader answers a write, but cannot tell its commit index. The next leader is asked for that
  * key at once. After a newer write, the old leader is asked too. */
 static void write_read_at_handover(struct story_writer *writer)
@@ -295,6 +308,8 @@ void raft_hunt_situations(struct story_writer *writer)
     raft_hunt_shuffle(writer);
     if (writer->plan->nodes % 2 == 0) {
         write_round(writer, write_equal_halves);
+    } else if (seed % 6 >= 3 && raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
+        write_round(writer, write_restarted_leader);
     }
     if (seed % 6 == 1 && reorders) {
         write_round(writer, write_old_replies);

@@ -252,7 +252,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x66bff9cbb2ab70ea));
+    assert_int_equal(hash, UINT64_C(0x3cb5f44a0c6db6a2));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
