@@ -61,6 +61,25 @@ play() {
   play 0 3 "${steps[@]}"
 }
 
+@test "sim: a stuck follower that the leader needs for a majority has causes" {
+  local steps=('elect n1 voters=n2' 'ask n1 write' 'run for 20ms' 'kill n2')
+  edit 's/elif "go_on_at" in body:/elif False:/'
+  play 12 3 "${steps[@]}" 'verify all'
+  assert_line --regexp '^NOT LIVE: .* with a minority down'
+  assert_line '  causes:  after a refusal the leader does not lower nextIndex far enough'
+  assert_line --regexp '^  message: \{"src": "n3", "dest": "n1".*"success": false'
+
+  # No follower has accepted anything from this leader.
+  play 12 3 'elect n2 voters=n1' 'ask n2 write' 'run for 20ms' 'kill n2' 'verify all'
+  assert_line '  causes:  after a refusal the leader does not lower nextIndex far enough'
+  assert_line --regexp '^  message: \{"src": "n3", "dest": "n1".*"success": false'
+
+  # The follower has all entries, so the replication is not blamed.
+  edit 's/^    def commit_entries(.*/&\n        return/'
+  play 12 3 "${steps[@]}" 'verify all'
+  refute_output --partial nextIndex
+}
+
 @test "sim: the results of a lab's Start and GetState are checked" {
   plant start_returns_length
   sed -i 's/return r.Term, r.role == "leader"/return r.Term, r.role == "candidate"/' lab/solution/raft.go

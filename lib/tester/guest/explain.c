@@ -88,6 +88,54 @@ static bool has_entries_to_apply(const struct raft_guest *guest, raft_id leader)
            raft_facts_stored(node->adapter.facts, guest->sim->suspect) >= node->told.applied;
 }
 
+/* Was its newest reply to an append a refusal? Without any acceptance, replies may be misread. */
+static bool is_refusing(const struct raft_guest *guest, raft_id id)
+{
+    return guest->flood.has_acceptance && guest->flood.refusals[id - 1].count > 0;
+}
+
+/* Returns the running follower that has acknowledged least, if the leader has more. Otherwise
+ * returns one that refuses appends, or 0. */
+static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
+{
+    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
+    raft_id behind = leader;
+    raft_id refusing = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        if (id == leader || guest->list[id - 1].process->node == NULL) {
+            continue;
+        }
+
+        if (raft_facts_stored(facts, id) < raft_facts_stored(facts, behind)) {
+            behind = id;
+        }
+        if (is_refusing(guest, id)) {
+            refusing = id;
+        }
+    }
+
+    /* Until a leader gets its first acknowledgement, all nodes count as having nothing. */
+    return behind != leader ? behind : refusing;
+}
+
+/* Does the leader lack a majority for its newest entry, because a running follower stays behind? */
+static bool needs_follower(const struct raft_guest *guest, raft_id leader)
+{
+    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
+    uint32_t copies = 1;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        if (id == leader || guest->list[id - 1].process->node == NULL || is_refusing(guest, id)) {
+            continue;
+        }
+
+        if (raft_facts_stored(facts, id) >= raft_facts_stored(facts, leader)) {
+            copies++;
+        }
+    }
+
+    return 2 * copies <= raft_sim_nodes(guest->sim) && find_behind(guest, leader) != 0;
+}
+
 static void explain_flood(char *text, size_t bytes)
 {
     const struct guest_cause causes[] = {
@@ -103,8 +151,8 @@ static void explain_standstill(const struct raft_guest *guest, char *text, size_
     raft_id leader = raft_sim_leader(sim);
     bool hangs = find_silent(guest) != 0;
     bool lacks_leader = !hangs && leader == 0;
-    bool is_behind = !hangs && leader != 0 && sim->suspect != 0;
-    bool has_entries = is_behind && has_entries_to_apply(guest, leader);
+    bool is_behind = !hangs && leader != 0 && (sim->suspect != 0 || needs_follower(guest, leader));
+    bool has_entries = is_behind && sim->suspect != 0 && has_entries_to_apply(guest, leader);
     const struct guest_cause causes[] = {
         {hangs, "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock"},
         {hangs, "the thread or timer for elections and heartbeats has ended, or was never started"},
@@ -163,20 +211,6 @@ static void describe_node(const struct raft_guest_node *node, char *text, size_t
     }
     raft_text_append(text, bytes, measure_silence(node) > 0 ? ", silent for %.0f s\n" : "\n",
                      (double)measure_silence(node) / 1e6);
-}
-
-/* Returns the running follower that has acknowledged least, if the leader has more; else 0. */
-static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
-{
-    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
-    raft_id behind = leader;
-    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
-        if (guest->list[id - 1].process->node != NULL &&
-            raft_facts_stored(facts, id) < raft_facts_stored(facts, behind)) {
-            behind = id;
-        }
-    }
-    return behind != leader ? behind : 0;
 }
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
