@@ -105,6 +105,20 @@ list_lab() { find "$lab" -printf '%p %T@\n' | sort; }
   build "$lab" node
 }
 
+@test "lab: a repository with several copies of the course names the one that runs" {
+  mkdir -p repo/two/part/course
+  cp -r "$lab" repo/two/part/course/src
+  run -0 build --find repo
+  assert_output "$PWD/repo/two/part/course/src/raft"
+
+  mkdir repo/one
+  cp -r "$lab" repo/one/src
+  run -0 raftctl up 1 -d --lab repo
+  assert_line --partial "only the Raft in $PWD/repo/one/src/raft runs; to run another one, name it: repo/two/part/course/src"
+  run -0 build --others repo/one
+  assert_output ""
+}
+
 @test "lab: another signature of Make is named" {
   sed -i 's/^func Make(/&extra int, /' "$lab/raft/raft.go"
   run -1 raftctl up 1 -d --lab "$lab"

@@ -8,13 +8,15 @@
 # `raftctl up --lab` uses these forms. They print one line: the folder of Raft, or why they failed.
 #
 #     --find FOLDER             builds nothing
+#     --others FOLDER           prints instead the labs in FOLDER that were not chosen
 #     --check FOLDER            compiles only the solution
 #     --update FOLDER PROGRAM   builds if PROGRAM was made of other sources
 set -eu
 unset CDPATH
 mode=plain
+depth=10 # of the search for labs; FOLDER may be a whole home directory
 case $#${1-} in
-2--find | 2--check | 3--update) mode=${1#--} && shift ;;
+2--find | 2--others | 2--check | 3--update) mode=${1#--} && shift ;;
 2*) ;;
 *) echo "usage: sh build.sh FOLDER PROGRAM    FOLDER has your solution of the lab" >&2 && exit 2 ;;
 esac
@@ -28,10 +30,17 @@ fail() {
   exit "$1"
 }
 
+# list_labs FOLDER DEPTH: prints each folder that has labrpc.
+list_labs() {
+  (cd "$1" && find . -maxdepth "$2" -name '.?*' -prune -o -type d -name labrpc -print 2>/dev/null) |
+    sed 's,/labrpc$,,' | sort
+}
+
 # Sets lab, the folder that has labrpc, and raft, the name of the solution's folder in it.
 find_lab() {
   [ -d "$1" ] || fail 2 "\"$1\" is not a folder"
   cd -P -- "$1" 2>/dev/null || fail 2 "cannot read the folder $1"
+  given=$PWD
   raft=
   if [ -d ../labrpc ]; then
     ! grep -qs '^func Make(' ./*.go || raft=${PWD##*/}
@@ -39,8 +48,8 @@ find_lab() {
   elif [ -d src/labrpc ]; then
     cd -P src
   elif [ ! -d labrpc ]; then
-    found=$(find . -maxdepth 4 -name '.?*' -prune -o -type d -name labrpc -print 2>/dev/null |
-      sed 's,/labrpc$,,' | sort)
+    found=$(list_labs . 4)
+    [ -n "$found" ] || found=$(list_labs . $depth)
     [ -n "$found" ] ||
       fail 2 "no lab in $1: expected the folders src/labrpc and src/raft or src/raft1"
     [ "$(echo "$found" | wc -l)" = 1 ] ||
@@ -52,6 +61,15 @@ find_lab() {
     [ -n "$raft" ] || ! grep -qs '^func Make(' "$name"/*.go || raft=$name
   done
   [ -n "$raft" ] || fail 2 "no Raft in $lab: no file of raft or raft1 has the function Make"
+}
+
+# A repository may keep a copy of the course for each lab, and the chosen one may be the skeleton.
+print_others() {
+  list_labs "$given" $depth | while IFS= read -r other; do
+    other=${other#.}
+    [ "$given$other" = "$lab" ] || ! grep -qs '^func Make(' "$given$other"/raft*/*.go ||
+      printf '%s\n' "${1%/}$other"
+  done | paste -s -d ' ' -
 }
 
 # Sets root, the folder of go.mod, and wanted, the N of its "go 1.N".
@@ -266,6 +284,7 @@ build() {
 }
 
 find_lab "$1"
+[ "$mode" != others ] || { print_others "$1" && exit; }
 find_module
 [ "$mode" = find ] || sources=raftctl-$(sum_sources)
 case $mode in

@@ -18,8 +18,8 @@
 
 enum { RESTART_MS = 60000 };
 
-/* Runs build.sh in a mode: --find, --check or --update. `output` gets its first line: the folder of
- * the solution, or an error message. Returns an exit code. */
+/* Runs build.sh in one of its modes. `output` gets its first line: the folder of
+ * the solution, other labs, or an error message. Returns an exit code. */
 static int run_script(const struct call *call, const char *mode, const char *folder,
                       const char *program, char output[PATH_MAX])
 {
@@ -52,6 +52,15 @@ static void warn_if_beside(const struct call *call, const char *folder, const ch
     }
 }
 
+/* A repository may keep a copy of the course for each lab. */
+static void warn_of_others(const struct call *call, const char *folder, const char *found)
+{
+    char others[PATH_MAX] = "";
+    if (run_script(call, "--others", folder, NULL, others) == EXIT_DONE && others[0] != '\0') {
+        call_warn(call, "only the Raft in %s runs; to run another one, name it: %s", found, others);
+    }
+}
+
 /* The command line of a lab is "../lab/raft FOLDER". */
 bool lab_folder(const char *line, char folder[PATH_MAX])
 {
@@ -78,6 +87,7 @@ void lab_plan(const struct call *call, const char *folder, bool is_new,
 
     must(run_script(call, is_new ? "--check" : "--find", folder, NULL, found));
     warn_if_beside(call, folder, found);
+    warn_of_others(call, folder, found);
 
     snprintf(line, RAFT_SPEC_PROGRAM_BYTES, "../" PROGRAM);
     if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES, found)) {
@@ -134,6 +144,7 @@ int lab_build_cached(const struct call *call, const char *folder, char program[P
 
     must(run_script(call, "--find", folder, NULL, found));
     warn_if_beside(call, folder, found);
+    warn_of_others(call, folder, found);
 
     must_succeed(call, raft_paths_for("lab", &paths, message, sizeof message), message);
     paths.data[0] = 0;
