@@ -45,6 +45,16 @@ play() {
   assert_line --regexp '^NOT LIVE: the nodes flood each other: n1 has refused 1000 appends in a row in [12].[0-9] s, and n3 '
 }
 
+@test "sim: the replay of a flood leaves out repeated lines, unless --trace is given" {
+  plant refusals_flood
+  play 12 '3 flood=1000' 'isolate n1' 'ask n1 write count=3' 'elect n2 voters=n3' 'run for 100ms' 'elect n3 voters=n2' 'verify all'
+  run -12 raftctl sim --story s.story "${node[@]}"
+  assert [ "${#lines[@]}" -lt 300 ]
+  assert_line --regexp '^\[.*\] n1 append refused to n3 .* \(20 times in this step; --trace shows the further ones\)$'
+  raftctl sim --story s.story --trace "${node[@]}" > trace || assert_equal $? 12
+  assert [ "$(grep -c 'n1 append refused to n3' trace)" -gt 400 ]
+}
+
 @test "sim: many messages are no flood while entries are committed" {
   sed 's/^BATCH_ENTRIES = .*/BATCH_ENTRIES = 1/; /self.next_index\[peer\] += len(entries)/d' "$root/clusters/own/raft.py" > my.py
   node=(-- "$python" my.py)

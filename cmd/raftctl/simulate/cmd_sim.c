@@ -318,6 +318,7 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
         sim_sum_add(&sum, trial, &result);
         if (!call->json && (call->verbose || result.verdict != RAFT_SIM_OK)) {
             sim_report_print(call, trial, &result, sim_report_clock() - before, NULL);
+            (void)fflush(stdout);
         }
     }
     sum.real_s = sim_report_clock() - begin;

@@ -39,6 +39,8 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     }
     if (out != NULL && options_given(&search->call->options, "trace")) {
         story.options.topics |= RAFT_SIM_MESSAGES;
+    } else if (out != NULL) {
+        sim_limit_repeats(&story);
     }
     return &story;
 }
@@ -404,6 +406,7 @@ static void count_run(struct sim_search *search, struct workers *workers, uint32
     if (!search->call->json && (search->call->verbose || is_listed)) {
         sim_show_progress(search, "");
         sim_print_run(run);
+        (void)fflush(stdout); /* A file or a pipe gets it at once, also if the search is killed. */
     }
 }
 

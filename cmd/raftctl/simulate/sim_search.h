@@ -166,6 +166,12 @@ void sim_print_summary(const struct sim_search *search);
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons);
 struct coverage sim_coverage(const struct sim_search *search);
 
+/* -- sim_repeats.c -- */
+
+/* Makes this story print no line of its trace very often. It works for one story at a time. */
+struct raft_story;
+void sim_limit_repeats(struct raft_story *story);
+
 /* -- sim_search.c -- */
 
 /* Plays a story. out gets it with its trace; NULL = nothing does. */

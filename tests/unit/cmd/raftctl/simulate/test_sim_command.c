@@ -5,6 +5,7 @@
  */
 #include "unit/sim_command_fixture.h"
 
+#include <stdio_ext.h>
 #include <sys/wait.h>
 
 #include "base/assert.h"
@@ -453,7 +454,9 @@ static void a_worker_that_dies_is_a_crash_of_its_seed(void **state)
     raft_assert_hook former = raft_assert_set_hook(end_silently);
     output_begin();
     sim_play_seeds(&search, 5, 2, 0);
+    size_t unflushed = __fpending(stdout);
     output_end();
+    assert_int_equal(unflushed, 0);
     (void)raft_assert_set_hook(former);
     expect_output("seed 5: CRASHED ");
     assert_int_equal(conclude(NULL), 13);
