@@ -227,6 +227,20 @@ compare(*([json.loads(line) for line in file] for file in (open(sys.argv[1]), sy
   done
 }
 
+@test "upgrade: a full store with a reserve has all its messages, and can be emptied on a full disk" {
+  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
+  for archive in "$BATS_TEST_DIRNAME"/../compat/data/*/reserve.tar.xz; do
+    open_data "$archive"
+    assert_success
+    raftctl -c reserve disk n1 full
+    for number in $(seq "$(< "$RAFTCTL_HOME/data/reserve/count")"); do
+      raftctl -c reserve queue get jobs --raw | cmp - <(printf '%-100000d' "$number")
+    done
+    run -1 raftctl -c reserve queue get jobs
+    raftctl -c reserve down --wipe --yes
+  done
+}
+
 @test "upgrade: data of an older version is kept when a journal is added, also after kill -9" {
   open_data "$BATS_TEST_DIRNAME/../compat/data/0.1/kv.tar.xz"
   assert_success
