@@ -105,15 +105,13 @@ static void note_files(struct sim_search *search)
 }
 
 /* Plays a story without faults twice, and learns the program's timers. Returns true if the search
- * can begin; else *code is the result. */
-static bool run_without_faults(struct sim_search *search, int *code)
+ * can begin. */
+static bool run_without_faults(struct sim_search *search, const char *story)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
     struct raft_hunt_plan *plan = &search->plan;
-    char story[256] = "";
     struct sim_run run;
     struct sim_run again;
-    write_story_without_faults(plan, story, sizeof story);
     sim_show_progress(search, "playing a run without faults");
     /* The alarm interrupts a program that is too slow: after a minute, or a longer --for. */
     uint64_t ms = options_number(&search->call->options, "for", 0);
@@ -153,7 +151,6 @@ static bool run_without_faults(struct sim_search *search, int *code)
     if (run.verdict != SIM_HELD) {
         search->failed_without_faults = true;
         sim_count(search, &run);
-        *code = sim_conclude(search, story);
         return false;
     }
     if (report->heartbeat >= MS) {
@@ -231,9 +228,11 @@ static bool knows_cas(struct sim_search *search)
     return answers_cas(search, "") || answers_cas(search, "ask leader? write\n");
 }
 
-bool sim_first_runs(struct sim_search *search, int *code)
+bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
 {
-    if (!run_without_faults(search, code)) {
+    story[0] = '\0';
+    write_story_without_faults(&search->plan, story, story_bytes);
+    if (!run_without_faults(search, story)) {
         return false;
     }
     search->plan.has_cas = knows_cas(search);

@@ -6,10 +6,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/assert.h"
-#include "base/quote.h"
 #include "base/random.h"
 #include "check/audit.h"
 #include "cluster/lab.h"
@@ -156,65 +154,16 @@ static int read_plan(struct sim_search *search)
     return EXIT_DONE;
 }
 
-static void add_word(struct sim_search *search, const char *before, const char *word)
-{
-    append(search->words, sizeof search->words, "%s %s", before, raft_quote_word(word).text);
-}
-
-/* Sets search->words, the arguments that run this program again, and search->name for the files of
- * a finding. The last word that is a file gives the name: "python3 my_raft.py" gives "my_raft". */
-void sim_name_program(struct sim_search *search)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
-    const struct options *options = &search->call->options;
-    (void)snprintf(search->name, sizeof search->name,
-                   options_given(options, "lab") ? "lab" : "sim");
-    char fields[sizeof search->words] = "";
-    append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
-    if (raft_program_from_zero(&search->names, "unknown")) { /* A replay may not learn it. */
-        append(fields, sizeof fields, "%sfrom_zero=unknown", fields[0] != '\0' ? " " : "");
-    }
-    search->words[0] = '\0';
-    if (fields[0] != '\0') {
-        add_word(search, " --fields", fields);
-    }
-    search->fields_bytes = strlen(search->words);
-    if (options_given(options, "lab")) {
-        add_word(search, " --lab", options_text(options, "lab", ""));
-    } else if (options_given(options, "folder")) {
-        add_word(search, " --folder", options_text(options, "folder", ""));
-    }
-    for (int i = 0; i < options->argc; i++) {
-        const char *slash = strrchr(options->argv[i], '/');
-        const char *base = slash != NULL ? slash + 1 : options->argv[i];
-        add_word(search, i == 0 ? " --" : "", options->argv[i]);
-        if ((i == 0 || access(options->argv[i], F_OK) == 0) && strspn(base, plain) > 0 &&
-            *base != '-') {
-            (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain),
-                           base);
-        }
-    }
-}
-
-void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes)
-{
-    static const char *const names[] = {"nodes", "time", "faults", "snapshot-every", "without"};
-    const struct options *options = &search->call->options;
-    /* Without a program, only --for asks for a search. */
-    const char *form = search->guest != NULL ? "raftctl sim --seed %" PRIu64
-                                             : "raftctl sim --for 1h --seeds %" PRIu64 "..%" PRIu64;
-    text[0] = '\0';
-    append(text, bytes, form, seed, seed);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (options_given(options, names[i])) {
-            append(text, bytes, " --%s %s", names[i],
-                   raft_quote_word(options_text(options, names[i], "")).text);
-        }
-    }
-    append(text, bytes, "%s", search->words);
-}
-
 /* -- the program ------------------------------------------------------------------------------- */
+
+/* Ends a search that could not begin. */
+static void end_unstarted(struct sim_search *search, enum sim_verdict verdict, const char *text)
+{
+    search->begin = sim_report_clock();
+    search->worst.verdict = verdict;
+    append(search->worst.text, sizeof search->worst.text, "%s", text);
+    sim_print_unstarted(search);
+}
 
 static int open_program(struct sim_search *search)
 {
@@ -229,7 +178,7 @@ static int open_program(struct sim_search *search)
         argv[0] = lab;
     }
     if (code != EXIT_DONE) {
-        sim_print_unstarted(search, SIM_FAILED, "the lab does not build");
+        end_unstarted(search, SIM_FAILED, "the lab does not build");
     } else {
         const char *folder = options_text(options, "folder", NULL);
         search->program = raft_virtual_prepare(
@@ -245,7 +194,7 @@ static int open_program(struct sim_search *search)
     }
     /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
-    sim_print_unstarted(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
+    end_unstarted(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
     return sim_refuse(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
 }
 
@@ -326,10 +275,20 @@ static int run_story(struct sim_search *search, const char *name)
             demand_election(search);
         }
         sim_warn_unchecked(search);
-        code = sim_conclude_story(search, name);
+        code = sim_print_story_result(search, name);
         sim_warn_always(search->call, search->worst.unchecked);
     }
     free(story);
+    return code;
+}
+
+int sim_conclude(struct sim_search *search, const char *story)
+{
+    struct sim_finding finding;
+    sim_settle(search, story, &finding);
+
+    int code = sim_print_result(search, &finding);
+    free(finding.story);
     return code;
 }
 
@@ -356,12 +315,12 @@ static int run_seeds(struct sim_search *search)
     const char *range = options_text(options, "seeds", NULL);
     uint64_t first = options_number(options, "seed", raft_random_system() >> 32);
     uint64_t last = first + UINT32_MAX;
-    int code = EXIT_DONE;
+    char first_story[256];
     if (range != NULL && !sim_parse_range(range, &first, &last)) {
         return complain(search->call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
-    if (search->guest != NULL && !sim_first_runs(search, &code)) {
-        return code;
+    if (search->guest != NULL && !sim_first_runs(search, first_story, sizeof first_story)) {
+        return sim_conclude(search, first_story);
     }
     if (range == NULL && options_given(options, "seed") && !options_given(options, "for")) {
         return run_seed(search, first);

@@ -3,10 +3,14 @@
  * `raftctl sim -- PROGRAM` and `raftctl sim --for`: searches for a bug with the stories of
  * lib/simulator/hunt.
  *
- * sim_program.c reads the options and starts the program, sim_first_runs.c measures its timers.
- * sim_search.c plays seeds, on all cores. sim_finding.c shrinks and saves a finding, and prints the
- * result. A finding is a run that shows a bug. A run "holds" if it shows none. "Our Raft" is
- * raftctl's own.
+ * sim_program.c reads the options, starts the program, and calls the phases in this order:
+ * 1. sim_first_runs.c measures the program's timers.
+ * 2. sim_search.c plays seeds on all cores, each with sim_play.c. sim_count.c sums them up.
+ * 3. sim_finding.c settles the verdict, and shrinks and saves a finding.
+ * 4. sim_result.c and sim_summary.c print the result. They only read it.
+ * A file calls only those that are declared after it below.
+ *
+ * A finding is a run that shows a bug. A run "holds" if it shows none. "Our Raft" is raftctl's own.
  */
 #ifndef RAFTCTL_SIM_SEARCH_H
 #define RAFTCTL_SIM_SEARCH_H
@@ -31,7 +35,7 @@
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
 enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8, SIM_SKIPPED_BYTES = 600 };
-enum { SIM_WORKERS_MAX = 64, SIM_FIRST_SEED_SECONDS = 60 };
+enum { SIM_WORKERS_MAX = 64, SIM_FIRST_SEED_SECONDS = 60, SIM_STORY_PATH_BYTES = 100 };
 
 enum sim_verdict {
 #define X(name, json, word, code) SIM_##name,
@@ -140,50 +144,45 @@ struct sim_search {
     bool is_interrupted;
 };
 
+/* What was made of the run search->worst, if that is a finding. */
+struct sim_finding {
+    double found_after;              /* seconds */
+    char *story;                     /* shrunk; owned; NULL = there is none */
+    uint32_t steps;                  /* of that story */
+    char path[SIM_STORY_PATH_BYTES]; /* of its file; "" = it was not written */
+    char page[PATH_MAX];             /* the same */
+    char again[2 * PATH_MAX];        /* the command that plays the story again */
+};
+
+static inline bool sim_is_finding(enum sim_verdict verdict)
+{
+    return verdict >= SIM_UNSAFE && verdict <= SIM_CRASHED;
+}
+
 /* -- sim_program.c -- */
 
 /* Do the arguments ask for a search, or for a story with a program? */
 bool sim_is_search(const struct call *call);
 int sim_search_run(struct call *call);
-/* Sets search->words and search->name. */
-void sim_name_program(struct sim_search *search);
-/* Writes the command that plays this seed of the search alone. */
-void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes);
+/* Calls sim_settle() and prints the result. Returns the exit code. */
+int sim_conclude(struct sim_search *search, const char *story);
 
 /* -- sim_first_runs.c -- */
 
-/* Tries the program without faults, and completes the plan. Returns true if the search can begin;
- * else *code is the result. */
-bool sim_first_runs(struct sim_search *search, int *code);
+/* Tries the program without faults, and completes the plan. Returns true if the search can begin.
+ * Otherwise search->worst is the run that has failed, and `story` is its story. */
+bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes);
 /* Prints what was not understood in the program's output. */
 void sim_print_notices(const struct sim_search *search);
 
-/* -- sim_summary.c -- */
+/* -- sim_finding.c -- */
 
-/* Prints what a search has tried, and after a pass what it has not checked. */
-void sim_print_summary(const struct sim_search *search);
-/* Returns the latter as an array of texts. */
-struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons);
-struct coverage sim_coverage(const struct sim_search *search);
-
-/* -- sim_repeats.c -- */
-
-/* Makes this story print no line of its trace very often. It works for one story at a time. */
-struct raft_story;
-void sim_limit_repeats(struct raft_story *story);
+/* Gives search->worst its final verdict. If it is a finding with this story (NULL = that of its
+ * seed), shrinks and saves it. The caller frees finding->story. */
+void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding);
 
 /* -- sim_search.c -- */
 
-/* Plays a story. out gets it with its trace; NULL = nothing does. */
-void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run);
-/* Plays the story of a seed and returns it; the caller frees it. */
-char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run);
-/* Returns the same story. Plays it only with --time, because its length then depends on the run. */
-char *sim_write_seed(struct sim_search *search, uint64_t seed);
-/* Adds a run to the counts, and keeps it if it is the worst one. */
-void sim_count(struct sim_search *search, const struct sim_run *run);
-/* If the runs have held, warns of each check that one of them could not make. */
-void sim_warn_unchecked(const struct sim_search *search);
 /* Pins this process and its later children to one core: switching between them is faster there. */
 void sim_pin(size_t core);
 void sim_note_interrupt(int number); /* for SIGINT: sets raft_guest_is_interrupted */
@@ -193,23 +192,56 @@ void sim_show_progress(const struct sim_search *search, const char *text);
  * seed may play longer. */
 void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, double seconds);
 
-static inline bool sim_is_finding(enum sim_verdict verdict)
-{
-    return verdict >= SIM_UNSAFE && verdict <= SIM_CRASHED;
-}
+/* -- sim_play.c -- */
 
-/* -- sim_finding.c -- */
+/* Plays a story. out gets it with its trace; NULL = nothing does. */
+void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run);
+/* Plays the story of a seed and returns it; the caller frees it. */
+char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run);
+/* Returns the same story. Plays it only with --time, because its length then depends on the run. */
+char *sim_write_seed(struct sim_search *search, uint64_t seed);
 
-/* Shrinks and saves search->worst if it is a finding with this story (NULL = that of its seed),
- * and prints the result. Returns the exit code. */
-int sim_conclude(struct sim_search *search, const char *story);
+/* -- sim_repeats.c -- */
+
+struct raft_story;
+/* Makes this story print no line of its trace very often. It works for one story at a time. */
+void sim_limit_repeats(struct raft_story *story);
+
+/* -- sim_count.c -- */
+
+/* Adds a run to the counts, and keeps it if it is the worst one. */
+void sim_count(struct sim_search *search, const struct sim_run *run);
+/* If the runs have held, warns of each check that one of them could not make. */
+void sim_warn_unchecked(const struct sim_search *search);
+
+/* -- sim_result.c -- */
+
+/* Prints the result of a search that sim_settle() has ended. Returns the exit code. */
+int sim_print_result(const struct sim_search *search, const struct sim_finding *finding);
 /* Prints the result of a user's story, which must be the last one played. Returns the exit code. */
-int sim_conclude_story(struct sim_search *search, const char *name);
+int sim_print_story_result(const struct sim_search *search, const char *name);
 /* Complains that the program cannot run here. Later lines of the text are its stderr. */
 int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const char *text);
 /* With --json, prints the result of a search that could not begin. */
-void sim_print_unstarted(struct sim_search *search, enum sim_verdict verdict, const char *text);
+void sim_print_unstarted(const struct sim_search *search);
 /* Prints a run in one line. */
 void sim_print_run(const struct sim_run *run);
+/* Prints at most `most` lines of the program or of a story, each with a margin. */
+void sim_print_lines(FILE *out, const char *margin, const char *text, unsigned most);
+
+/* -- sim_summary.c -- */
+
+/* Prints what a search has tried, and after a pass what it has not checked. */
+void sim_print_summary(const struct sim_search *search);
+/* Returns the latter as an array of texts. */
+struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons);
+struct coverage sim_coverage(const struct sim_search *search);
+
+/* -- sim_words.c -- */
+
+/* Sets search->words and search->name. */
+void sim_name_program(struct sim_search *search);
+/* Writes the command that plays this seed of the search alone. */
+void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes);
 
 #endif

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Plays one story of a search. The "guest" is a user's program as the nodes; without one, raftctl's
+ * own nodes run.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "simulate/sim_report.h"
+#include "simulate/sim_search.h"
+#include "story/story.h"
+
+enum { STORIES_PER_SEED_MAX = 1000 };
+
+static struct raft_story *begin_story(const struct sim_search *search, FILE *out)
+{
+    static struct raft_story story;
+    raft_story_init(&story);
+    story.guest = raft_guest_nodes(search->guest);
+    story.out = out;
+    story.seed_offset = search->seed_offset;
+    if (out == NULL) {
+        story.options.topics = 0;
+    }
+    if (out != NULL && options_given(&search->call->options, "trace")) {
+        story.options.topics |= RAFT_SIM_MESSAGES;
+    } else if (out != NULL) {
+        sim_limit_repeats(&story);
+    }
+    return &story;
+}
+
+/* Returns the verdict of a run in which such a checker has failed. */
+static enum sim_verdict find_verdict(const struct sim_search *search,
+                                     enum raft_check_subject subject)
+{
+    static const enum sim_verdict verdicts[] = {
+        [RAFT_GUEST_RUNS] = SIM_UNSAFE,     [RAFT_GUEST_BROKEN] = SIM_UNSAFE,
+        [RAFT_GUEST_ENDED] = SIM_CRASHED,   [RAFT_GUEST_OVERWORKED] = SIM_CUT,
+        [RAFT_GUEST_REFUSED] = SIM_REFUSED, [RAFT_GUEST_FAILED] = SIM_FAILED};
+    if (subject == RAFT_CHECK_LIVENESS) {
+        return SIM_NOT_LIVE;
+    }
+    return search->guest != NULL ? verdicts[raft_guest_report(search->guest)->stop] : SIM_UNSAFE;
+}
+
+/* Explains a program's finding while its nodes still run. */
+static void examine(struct sim_search *search, enum sim_verdict verdict)
+{
+    struct sim_details *details = &search->details;
+    raft_json_free(&details->exchange);
+    *details = (struct sim_details){.causes = ""};
+    raft_guest_causes(search->guest, details->causes, sizeof details->causes);
+    if (verdict == SIM_NOT_LIVE) {
+        details->exchange = raft_guest_exchange(search->guest);
+        raft_guest_examine(search->guest, details->nodes, sizeof details->nodes);
+        memcpy(details->stacks, raft_guest_report(search->guest)->stacks, sizeof details->stacks);
+    }
+}
+
+static void count_situations(const struct sim_search *search, const struct raft_sim *sim,
+                             uint64_t counts[RAFT_SITUATION_COUNT])
+{
+    if (search->guest == NULL) {
+        counts[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
+        counts[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
+        return;
+    }
+    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+        counts[i] = raft_guest_report(search->guest)->situations[i];
+    }
+}
+
+/* Writes the counts and the verdict of the story to `run`, and frees the story. */
+static void end_story(struct sim_search *search, struct raft_story *story, struct sim_run *run)
+{
+    const struct raft_sim *sim = story->sim;
+    *run =
+        (struct sim_run){.seed = story->options.seed, .line = story->line, .tries = story->tries};
+    if (sim != NULL) {
+        run->counts = (struct sim_counts){.time = sim->elapsed,
+                                          .packets = sim->counts.packets,
+                                          .elections = sim->counts.elections,
+                                          .crashes = sim->counts.crashes,
+                                          .requests = raft_story_asked(story)->count,
+                                          .hash = sim->hash};
+        const struct raft_acked *acked = &raft_story_asked(story)->acked;
+        run->counts.kept = raft_acked_count(acked, RAFT_ACKED_KEPT);
+        run->counts.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
+        run->counts.caught_up = raft_story_asked(story)->catch_ups > 0;
+        run->counts.sizes = UINT64_C(1) << raft_sim_nodes(sim);
+        run->counts.slow = sim->guest_options.has_slow_service ? 1 : 0;
+        run->counts.cuts = search->guest != NULL ? raft_guest_report(search->guest)->cuts : 0;
+        if (search->guest != NULL) {
+            append(run->unchecked_files, sizeof run->unchecked_files, "%s",
+                   raft_guest_report(search->guest)->unchecked_files);
+            append(run->skipped, sizeof run->skipped, "%s",
+                   raft_guest_report(search->guest)->skipped);
+        }
+        count_situations(search, sim, run->counts.situations);
+        run->has_absent = raft_story_asked(story)->has_absent;
+        run->has_cas = raft_story_asked(story)->has_cas;
+        run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
+        for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
+            (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
+        }
+    }
+    append(run->unchecked, sizeof run->unchecked, "%s", story->unchecked);
+    if (sim != NULL && raft_sim_failure(sim) != NULL) {
+        run->subject = sim->audit->broken->subject;
+        run->verdict = find_verdict(search, run->subject);
+        run->rule = search->guest != NULL ? raft_guest_report(search->guest)->rule : 0;
+        append(run->checker, sizeof run->checker, "%s", raft_sim_failure_check(sim));
+        const char *denied = raft_guest_denied(search->guest);
+        if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
+            run->verdict = SIM_REFUSED;
+            append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
+        }
+        if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
+            append(run->text, sizeof run->text, "no node has sent a message to another node; ");
+        }
+        /* The offset `finding` skips the time and the checker's name. */
+        append(run->text, sizeof run->text, "%s", raft_sim_failure(sim) + sim->audit->finding);
+        if (search->guest != NULL && raft_guest_report(search->guest)->stacks[0] != '\0') {
+            append(run->text, sizeof run->text, "\n%s", raft_guest_report(search->guest)->stacks);
+        } else if (search->guest != NULL && search->is_examined && sim_is_finding(run->verdict)) {
+            examine(search, run->verdict);
+        }
+    } else if (story->why[0] != '\0') {
+        run->verdict = SIM_FAILED;
+        append(run->text, sizeof run->text, "%s", story->why);
+    }
+    raft_story_finish(story);
+}
+
+void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run)
+{
+    struct raft_story *playing = begin_story(search, out);
+    (void)raft_story_play_lines(playing, story); /* end_story() reads the error. */
+    end_story(search, playing, run);
+}
+
+/* Generates stories and plays them in one cluster, until --time is over. Only the first keeps its
+ * first line (`nodes ..`), which makes the cluster. */
+char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
+{
+    struct raft_story *story = begin_story(search, out);
+    struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
+    double begin = sim_report_clock();
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *all = open_memstream(&text, &bytes);
+    bool goes_on = true;
+    ASSERT(all != NULL);
+    for (uint64_t part = 0; goes_on && part < STORIES_PER_SEED_MAX; part++) {
+        plan.seed = seed + (part << 40); /* far from the seeds of other runs */
+        plan.is_sequel = part > 0;
+        char *written = raft_hunt_write(&plan);
+        const char *lines = part == 0 ? written : strchr(written, '\n') + 1;
+        (void)fputs(lines, all); /* fclose() reports an error. */
+        goes_on = raft_story_play_lines(story, lines) && story->sim->elapsed < search->time;
+        free(written);
+    }
+    int closed = fclose(all);
+    ASSERT(closed == 0);
+    end_story(search, story, run);
+    run->seconds = sim_report_clock() - begin;
+    if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
+        run->verdict = SIM_CUT; /* A generated story is valid, so it has hit a size limit. */
+    }
+    return text;
+}
+
+char *sim_write_seed(struct sim_search *search, uint64_t seed)
+{
+    struct sim_run unused;
+    if (search->time != 0) {
+        return sim_play_seed(search, seed, NULL, &unused);
+    }
+    struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
+    plan.seed = seed;
+    return raft_hunt_write(&plan);
+}
