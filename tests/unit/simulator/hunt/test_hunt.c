@@ -255,6 +255,32 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
     assert_int_equal(hash, UINT64_C(0x3cb5f44a0c6db6a2));
 }
 
+/* The same for what the seeds of a search draw. The bits of `options` choose the kind of search. */
+static void test_a_search_draws_the_same_stories_as_ever(void **state)
+{
+    uint64_t hash = RAFT_HASH_SEED;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 2000; seed++) {
+        uint64_t options = raft_hash_u64(RAFT_HASH_SEED, seed) >> 32;
+        struct raft_hunt_plan search = make_plan(0, 3);
+        bool *const flags[] = {&search.draws_four,   &search.draws_five,      &search.draws_service,
+                               &search.draws_faults, &search.draws_snapshots, &search.has_files,
+                               &search.cuts_power,   &search.tears_writes,    &search.has_cas};
+        for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+            *flags[i] = (options >> i & 1) != 0;
+        }
+        search.faults &= ~(UINT64_C(1) << (seed % 23));
+        search.snapshot_every = seed % 5 == 0 ? 7 : 0;
+
+        struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+        char *story = raft_hunt_write(&plan);
+        hash = raft_hash_words(hash, story, strlen(story));
+        free(story);
+    }
+
+    assert_int_equal(hash, UINT64_C(0xff04f9c881368c64));
+}
+
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
 static bool waits_long_enough(void *context, const char *story)
 {
@@ -307,6 +333,7 @@ int main(void)
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_shrinking_first_tries_the_last_round_alone),
         cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
+        cmocka_unit_test(test_a_search_draws_the_same_stories_as_ever),
         cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),
         cmocka_unit_test(test_a_story_that_stays_long_is_tried_with_other_seeds),
     };

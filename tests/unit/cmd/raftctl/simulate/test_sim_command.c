@@ -252,6 +252,10 @@ static void options_that_do_not_fit_are_refused(void **state)
         {"--from a --json", "no answer in JSON"},
         {"--seed 1 --report a --json -- x", "no answer in JSON"},
         {"--seed 1 --minimise a --svg b", "want one --seed"},
+        {"--seeds 1..2 --svg b", "want one --seed"},
+        {"--for 1 x -- y", "a PROGRAM stands after --"},
+        {"--lab a -- x", "--lab makes the program itself"},
+        {"--story a --top --json -- x", "no answer in JSON"},
         {"--svg a --report b", "only one of --top"},
         {"--report a --at 1", "--at needs --top"},
         {"a.story b.story", "several stories need --report"},
@@ -486,6 +490,42 @@ static void a_pass_sums_up_what_it_has_tried(void **state)
                   "'cuts_with_loss':null},'not_tried':{'snapshots_installed':'a follower");
 }
 
+static void print_summary(void)
+{
+    output_begin();
+    sim_print_summary(&search);
+    output_end();
+}
+
+static void a_pass_of_a_program_says_why_it_proves_little(void **state)
+{
+    const struct sim_run run = {
+        .counts = {.time = 180000000, .requests = 1, .elections = 1, .crashes = 1, .cuts = 1}};
+    (void)state;
+    begin_search("--seeds 1..1");
+    search.plan.nodes = 1;
+    search.guest = (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+    sim_count(&search, &run);
+
+    print_summary();
+    expect_output("No finding in 1 run with 1 node: 3.0 virtual minutes in ");
+    expect_output(" s, 1 request, 1 election, 1 crash, 1 with a power cut.\n  but the nodes stored "
+                  "nothing in their data folders");
+    expect_output("hundreds of runs. Search longer with more --seeds\n");
+
+    search.has_file = search.may_cut_power = search.is_interrupted = true;
+    search.counts.runs = search.verdicts[SIM_HELD] = 200;
+    print_summary();
+    expect_output("Interrupted. No finding in 200 runs ");
+    expect_output("\n  but the program was not seen to sync its files");
+    expect_part("stored nothing", false);
+    expect_part("little was tried", false);
+
+    search.plan.cuts_power = true;
+    print_summary();
+    expect_part("  but ", false);
+}
+
 static void a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it(void **state)
 {
     static const char story[] =
@@ -522,6 +562,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_first_seed_that_does_not_end_gives_no_verdict),
         cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
         cmocka_unit_test(a_pass_sums_up_what_it_has_tried),
+        cmocka_unit_test(a_pass_of_a_program_says_why_it_proves_little),
         cmocka_unit_test(a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it),
     };
     return argc > 3 ? replay(argv) : cmocka_run_group_tests(tests, enter_folder, leave_folder);
