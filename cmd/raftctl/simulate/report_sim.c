@@ -53,15 +53,19 @@ static const char *explain_unchecked(struct raft_player *player, uint32_t checke
 {
     const struct raft_sim *world = raft_player_world(player);
     bool runs_at_end = raft_check_list[checker]->on[RAFT_ON_DUE] != NULL;
+
     if (raft_player_unchecked(player)[0] != '\0') {
         return ended_early;
     }
+
     if ((raft_player_left_out(player) >> checker & 1) != 0) {
         return "it was left out";
     }
+
     if (runs_at_end && (world == NULL || !world->has_demanded)) {
         return "it runs only at the end of a seed of 10 s or more";
     }
+
     return runs_at_end && page.has_unjudged ? "it did not run for an earlier cluster" : NULL;
 }
 
@@ -81,6 +85,7 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     const char *failed; /* the name of the checker */
     raft_time time;
     const char *text = raft_player_verdict(player, &failed, &time);
+
     if (text != NULL) {
         const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
         struct raft_json *json = raft_json_add_object(checks, NULL);
@@ -88,11 +93,13 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
         raft_json_add_string(json, "state", "broken");
         raft_json_add_string(json, "text", text);
         raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
+
         char causes[RAFT_GUEST_TEXT] = "";
         if (guest != NULL && raft_player_finding(player) != NULL) {
             raft_guest_causes(guest, causes, sizeof causes);
         }
         raft_json_add_string(json, "causes", causes);
+
         bool stands_still =
             guest != NULL && raft_player_finding(player) != NULL &&
             raft_player_world(player)->audit->broken->subject == RAFT_CHECK_LIVENESS;
@@ -100,14 +107,17 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
         sim_report_add_messages(json, stands_still ? exchange : proof);
         raft_json_free(&exchange);
     }
+
     if (guest != NULL && raft_player_unchecked(player)[0] != '\0') {
         add_check(checks, "safety", ended_early);
     }
+
     for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
             add_check(checks, raft_check_list[i]->name, explain_unchecked(player, i));
         }
     }
+
     return checks;
 }
 
@@ -119,10 +129,12 @@ static void describe_nodes(struct raft_summary *summary)
         snprintf(summary->program, sizeof summary->program, "a solution of MIT's Raft lab");
         return;
     }
+
     if (page.guest != NULL) {
         raft_summary_program(page.call->argv, (size_t)page.call->argc, summary->program);
         return;
     }
+
     snprintf(summary->program, sizeof summary->program, RAFT_SUMMARY_OWN);
     snprintf(summary->timing, sizeof summary->timing,
              "election timeout from %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
@@ -133,13 +145,16 @@ static int save_page(void)
 {
     describe_nodes(&page.report.summary);
     (void)raft_assert_set_hook(page.former_hook);
+
     record_sim_end(&page.sim);
     raft_timeline_end(&page.report.timeline, page.view, page.sim.now);
     raft_json_free(&page.report.recordings);
     page.report.recordings = record_sim_json(&page.sim, page.title, RECORDING_BYTES);
     record_sim_free(&page.sim);
+
     int code = report_save(page.call, &page.report, page.view, page.title,
                            list_checks(page.sim.player, page.guest), page.path);
+
     report_free(&page.report);
     free(page.view);
     return code;
@@ -149,6 +164,7 @@ static int save_page(void)
 static void save_page_after_assertion(const char *file, int line, const char *text)
 {
     end_without_memory(text);
+
     struct raft_sim *world = page.sim.player != NULL ? raft_player_world(page.sim.player) : NULL;
     if (world != NULL && page.guest == NULL) {
         world->rule = "each assertion in the code must hold";
@@ -156,6 +172,7 @@ static void save_page_after_assertion(const char *file, int line, const char *te
         raft_sim_fail(world, &program, "an assertion has failed: %s:%d: %s", file, line, text);
         (void)save_page(); /* It prints its own errors. */
     }
+
     page.former_hook(file, line, text);
 }
 
@@ -166,6 +183,7 @@ static void record_step(void *player)
     page.has_unjudged |= page.is_unjudged && raft_player_clusters(player) != page.cluster;
     page.cluster = raft_player_clusters(player);
     page.is_unjudged = world != NULL && !world->has_demanded; /* has_demanded: it was checked */
+
     if (raft_player_is_trial(player) && raft_player_position(player) % STEPS_AT_ONCE != 0) {
         record_sim_world(&page.sim);
     } else {
@@ -180,13 +198,17 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     page =
         (struct sim_page){.call = call, .guest = guest, .title = title, .path = path, .view = view};
     page.former_hook = raft_assert_set_hook(save_page_after_assertion);
+
     report_begin(&page.report, true);
     page.report.timeline.reading.is_inferred = guest != NULL;
     uint64_t end = raft_player_rewind(player);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;
+
     (void)raft_player_play(player, end, record_step, player); /* A trial ends by itself. */
     sample_table(&page.sim, view);
+
+    /* A story in which no time passes would give an empty page. */
     const char *check;
     raft_time time;
     bool is_idle = raft_player_verdict(player, &check, &time) == NULL && time == 0;
@@ -194,5 +216,6 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     while (raft_player_time(player) < until && raft_player_next(player)) {
         sample_table(&page.sim, view);
     }
+
     return save_page();
 }

@@ -28,14 +28,17 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
     int code;
     (void)snprintf(candidate, sizeof candidate, "%s.candidate", target);
     (void)snprintf(trace_path, sizeof trace_path, "%s.txt", target);
+
     struct raft_sim_minimise minimise = {
         .trial = *trial, .runs_max = RUNS_MAX, .fails = crashes, .context = candidate};
     raft_sim_minimise_run(&minimise, recording);
     (void)unlink(candidate); /* It may not exist. */
+
     FILE *out = sim_crash_write(recording, target) ? fopen(trace_path, "w") : NULL;
     if (out == NULL) {
         return false;
     }
+
     bool good = run_child(target, true, out, &code) && code == EXIT_CRASHED;
     return fclose(out) == 0 && good;
 }
@@ -58,8 +61,10 @@ static bool run_child(const char *path, bool trace, FILE *out, int *code)
     if (raft_spawn_self(&self, &process, message, sizeof message) != RAFT_OK) {
         return false;
     }
+
     copy_output(process.ready, out); /* `ready` is the pipe with its output. */
     (void)close(process.ready);      /* It was only read. */
+
     struct pollfd end = {.fd = process.pidfd, .events = POLLIN};
     while (poll(&end, 1, -1) < 0) { /* Waits for its end, and retries after EINTR. */
     }
@@ -79,6 +84,7 @@ static void copy_output(int descriptor, FILE *out)
         if (count == 0) {
             return;
         }
+
         if (count > 0 && out != NULL) {
             (void)fwrite(bytes, 1, (size_t)count, out); /* fclose() reports an error. */
         }

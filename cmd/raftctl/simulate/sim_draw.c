@@ -74,6 +74,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const struct r
         (options_given(&call->options, "at") || options_given(&call->options, "count"))) {
         return complain(call, EXIT_USAGE, "--part draws a whole part: leave --at and --count out");
     }
+
     const struct raft_player_observer observer = {
         .context = &drawing, .event = add_event, .message = add_message, .commit = add_commit};
     drawing.wanted = options_number(&call->options, "count", SIZE_MAX);
@@ -81,10 +82,14 @@ int sim_draw(const struct call *call, struct raft_player *player, const struct r
     raft_player_observe(player, &observer);
     run_player(&drawing);
     raft_player_observe(player, NULL);
+
+    /* A run that has failed is drawn at its end, where the failure is, unless --at chooses the
+     * place. */
     bool has_failed = raft_player_failure(player) != NULL && !options_given(&call->options, "at");
     struct drawn_part part = choose_part(&drawing, has_failed);
     uint64_t parts = number > 0 ? find_part(&drawing, number, &part) : 0;
     int code = EXIT_DONE;
+
     if (parts < number) {
         code = complain(call, EXIT_NO_SUCH,
                         "--part %" PRIu64 ": the story has %" PRIu64
@@ -95,6 +100,7 @@ int sim_draw(const struct call *call, struct raft_player *player, const struct r
         code = diagram_save(call, diagram, path);
         diagram_free(&diagram);
     }
+
     for (size_t i = 0; i < drawing.notes_count; i++) {
         free(drawing.notes[i].comment);
     }
@@ -112,6 +118,7 @@ static uint64_t next_time(struct drawing *drawing)
     raft_time now = raft_player_time(drawing->player);
     drawing->order = now == drawing->now ? drawing->order + 1 : 0;
     drawing->now = now;
+
     return now * 1000 + (drawing->order < 1000 ? drawing->order : 999);
 }
 
@@ -128,6 +135,8 @@ static void add_event(void *context, const struct raft_shm_event *event)
     struct drawing *drawing = context;
     raft_timeline_event(&drawing->timeline, event, next_time(drawing));
     drawing->last_id = MAX(drawing->last_id, event->node);
+
+    /* A node that restarts learns its commit index again. */
     if (event->type == RAFT_SHM_EVENT_PROCESS && event->process.state == RAFT_SHM_PROCESS_DOWN) {
         drawing->commits[event->node - 1] = 0;
     }
@@ -139,10 +148,12 @@ static void add_commit(void *context, raft_id id, raft_index commit)
     if (commit <= drawing->commits[id - 1]) {
         return; /* The commit index has not advanced. */
     }
+
     drawing->commits[id - 1] = commit;
     if (drawing->arrived > 0) {
         drawing->flows.list[drawing->arrived - 1].is_hidden = false; /* It caused the commit. */
     }
+
     add_note(drawing, (struct note){.id = id, .commit = commit});
 }
 
@@ -153,6 +164,7 @@ static void add_message(void *context, bool outgoing, const struct raft_message 
     struct raft_message_flow *flow =
         raft_flows_add(&drawing->flows, outgoing, message, next_time(drawing));
     drawing->last_id = MAX(drawing->last_id, message->to);
+
     if (!outgoing) {
         flow->is_hidden |= flow->sent == 0; /* It was sent before the drawing begins. */
         drawing->arrived = flow->sent != 0 ? 1 + (size_t)(flow - drawing->flows.list) : 0;
@@ -192,6 +204,7 @@ static void end_step(void *context)
     struct drawing *drawing = context;
     const char *command = raft_player_last_command(drawing->player);
     drawing->arrived = 0;
+
     if (command != NULL && command[0] == '#') {
         const char *text = command + 1 + strspn(command + 1, " ");
         add_note(drawing, (struct note){.comment = raft_strdup(text)});
@@ -207,11 +220,14 @@ static void run_until_idle(struct drawing *drawing)
     raft_time idle_limit = find_idle_limit(player);
     size_t shown = 0;
     size_t flow = 0;
+
     if (drawing->wanted == SIZE_MAX) {
         drawing->wanted = MESSAGES_DEFAULT;
     }
+
     while (raft_player_time(player) - last_shown_at <= idle_limit && raft_player_next(player)) {
         end_step(drawing);
+
         for (; flow < drawing->flows.count && shown < drawing->wanted; flow++) {
             if (!drawing->flows.list[flow].is_hidden) {
                 shown++;
@@ -238,9 +254,11 @@ static void run_player(struct drawing *drawing)
     struct raft_player *player = drawing->player;
     begin_timeline(drawing);
     bool can_go_on = raft_player_play(player, raft_player_end(player), end_step, drawing);
+
     if (can_go_on && drawing->flows.count == 0) {
         run_until_idle(drawing);
     }
+
     if (raft_player_failure(player) != NULL) {
         char text[RAFT_PLAYER_TEXT] = "";
         raft_text_append(text, sizeof text, "%s: %s",
@@ -248,6 +266,7 @@ static void run_player(struct drawing *drawing)
                          raft_player_finding(player));
         add_note(drawing, (struct note){.comment = raft_strdup(text)});
     }
+
     hide_flows_in_flight(drawing);
 }
 
@@ -263,6 +282,7 @@ static struct drawn_part choose_part(const struct drawing *drawing, bool from_en
         if (!drawing->flows.list[place].is_hidden) {
             shown++;
         }
+
         if (shown > drawing->wanted) {
             if (from_end) {
                 part.first = place + 1;
@@ -273,11 +293,13 @@ static struct drawn_part choose_part(const struct drawing *drawing, bool from_en
             break;
         }
     }
+
     if (part.first > 0) { /* It begins with the microsecond of its first message. */
         part.begin = drawing->flows.list[part.first].sent / 1000 * 1000;
     } else { /* What happens in the first microsecond is the state at the top. */
         part.begin = (drawing->timeline.begin / 1000 + 1) * 1000;
     }
+
     return part;
 }
 
@@ -293,6 +315,7 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
         if (!is_end && drawing->notes[i].comment == NULL) {
             continue;
         }
+
         uint64_t time = is_end ? UINT64_MAX : drawing->notes[i].time;
         size_t first = flow;
         size_t shown = 0;
@@ -301,6 +324,7 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
                 shown++;
             }
         }
+
         if (previous < drawing->notes_count && shown > 0) {
             uint64_t begin = drawing->notes[previous].time;
             begin = MAX(begin, 1000); /* After 1 us the nodes have started. */
@@ -308,8 +332,10 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
             *part = (struct drawn_part){
                 .first = first, .end = flow, .begin = begin, .until = time, .title = previous + 1};
         }
+
         previous = i;
     }
+
     return parts;
 }
 
@@ -321,10 +347,12 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
     raft_view_read(raft_player_table(drawing->player, &unused_life), &view);
     (void)snprintf(view.name, sizeof view.name, "%s", title);
     view.nodes_count = MIN(view.nodes_count, drawing->last_id);
+
     struct diagram *diagram = diagram_create(&view);
     diagram_set_begin(diagram, 0);
     diagram_add_commit(diagram, 0, 0, 0); /* Node 0: only stops guessing commits from appends. */
     diagram_add_roles(diagram, &drawing->timeline, part->begin, part->until);
+
     for (size_t i = 0; i < drawing->notes_count && drawing->notes[i].time < part->until; i++) {
         const struct note *note = &drawing->notes[i];
         /* An earlier comment is drawn too if it is the title, or if the part starts at flow 0. */
@@ -335,10 +363,12 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
             diagram_add_commit(diagram, note->time, note->id, note->commit);
         }
     }
+
     for (size_t i = part->first; i < part->end; i++) {
         if (!drawing->flows.list[i].is_hidden) {
             diagram_add_message(diagram, &drawing->flows.list[i]);
         }
     }
+
     return diagram;
 }

@@ -50,18 +50,22 @@ char *sim_from(struct call *call, const char *cluster)
     if (raft_paths_for(cluster, &call->paths, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
     must(call_open(call, false));
     must(call_own_nodes(call));
     check_cluster(call);
     read_logs(call, &logs);
+
     FILE *out = open_memstream(&story, &bytes);
     ASSERT(out != NULL);
     write_story(call, &logs, out);
     int failed = fclose(out);
     ASSERT(failed == 0);
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         free(logs.nodes[i].terms);
     }
+
     return story;
 }
 
@@ -74,6 +78,7 @@ static void check_cluster(const struct call *call)
         fatal(call, EXIT_REFUSED, "cluster %s is not frozen: raftctl -c %s freeze stops it", name,
               name);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         bool is_voter = view->nodes[i].member == RAFT_MEMBER_VOTER;
         if (view->nodes[i].id != i + 1 || !is_voter || view->joint) {
@@ -83,6 +88,7 @@ static void check_cluster(const struct call *call)
                   name);
         }
     }
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
         const char *why = raft_fault_refusal(raft_fault_kind_of(fault), RAFT_FAULT_IN_SIM_NODES);
@@ -101,9 +107,11 @@ static void read_logs(struct call *call, struct node_logs *logs)
         const struct raft_shm_node *node = &view->nodes[i].node;
         logs->common = MIN(logs->common, node->commit);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         read_log(call, i, logs);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].process == RAFT_SHM_PROCESS_PAUSED && !copy_log(view, i, logs)) {
             fatal(call, EXIT_REFUSED,
@@ -111,6 +119,7 @@ static void read_logs(struct call *call, struct node_logs *logs)
                   view->nodes[i].id);
         }
     }
+
     fill_gaps(view, logs);
 }
 
@@ -119,15 +128,18 @@ static void read_log(struct call *call, uint32_t node_index, struct node_logs *l
     const struct raft_view_node *node = &call->view->nodes[node_index];
     struct log_range range = {.first = (int64_t)(logs->common > 0 ? logs->common : 1), .last = -1};
     raft_index last = node->node.last;
+
     if (last > ENTRIES_MAX || last > logs->common + ENTRIES_AFTER_COMMON_MAX) {
         fatal(call, EXIT_REFUSED,
               "the log of n%u is too long for the simulator: it has %" PRIu64
               " entries (at most %d), and %" PRIu64 " are not committed on all nodes (at most %d)",
               node->id, last, ENTRIES_MAX, last - logs->common, ENTRIES_AFTER_COMMON_MAX);
     }
+
     logs->nodes[node_index].terms =
         raft_calloc(ENTRIES_AFTER_COMMON_MAX + 1, sizeof *logs->nodes[node_index].terms);
     logs->nodes[node_index].last = last;
+
     bool can_answer = node->process != RAFT_SHM_PROCESS_PAUSED;
     struct raft_json *entries = last > 0 && can_answer ? log_fetch(call, node->id, &range) : NULL;
     for (size_t i = 0; entries != NULL && i < raft_json_count(entries); i++) {
@@ -141,6 +153,8 @@ static void read_log(struct call *call, uint32_t node_index, struct node_logs *l
         }
     }
     raft_json_free(&entries);
+
+    /* The entry of the snapshot may have left the log, but the record of the node has its term. */
     raft_index snapshot = node->node.snapshot_index;
     if (snapshot > logs->common && snapshot <= last) {
         logs->nodes[node_index].terms[snapshot - logs->common - 1] = node->node.snapshot_term;
@@ -154,6 +168,7 @@ static bool copy_log(const struct raft_view *view, uint32_t node_index, struct n
     raft_index count = logs->nodes[node_index].last - logs->common;
     raft_term *own = logs->nodes[node_index].terms;
     ASSERT(own != NULL); /* read_log() made it. */
+
     for (uint32_t i = 0; i < view->nodes_count && count > 0; i++) {
         const raft_term *terms = logs->nodes[i].terms;
         if (terms != NULL && logs->nodes[i].last >= logs->nodes[node_index].last &&
@@ -162,6 +177,7 @@ static bool copy_log(const struct raft_view *view, uint32_t node_index, struct n
             return true;
         }
     }
+
     return count == 0;
 }
 
@@ -175,6 +191,7 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
     bool matches[RAFT_NODES_MAX] = {false}; /* This log has the committed entries up to `index`. */
     raft_term committed_term = 0;
     raft_index highest = MIN(view->commit, logs->common + ENTRIES_AFTER_COMMON_MAX);
+
     for (raft_index index = highest; index > logs->common; index--) {
         raft_index at = index - logs->common - 1;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -183,6 +200,7 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
                 committed_term = logs->nodes[i].terms[at];
             }
         }
+
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             raft_term *term = &logs->nodes[i].terms[at];
             if (*term == 0 && index <= logs->nodes[i].last) {
@@ -191,6 +209,7 @@ static void fill_gaps(const struct raft_view *view, struct node_logs *logs)
             matches[i] |= *term == committed_term && committed_term != 0;
         }
     }
+
     /* Entries are still unknown if the log of a node that is down is shorter than its record says.
      * They get the term before them. */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -208,6 +227,7 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
     const struct raft_view *view = call->view;
     struct raft_spec spec;
     must(call_spec(call, &spec));
+
     (void)fprintf(out, "# Cluster %s as it was frozen. Its messages on their way are lost.\n",
                   call->paths.name);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -215,6 +235,7 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
             (void)fprintf(out, "# n%u is %s.\n", view->nodes[i].id, view->nodes[i].service.name);
         }
     }
+
     (void)fprintf(out, "nodes %u T=%" PRIu64 "us beat=%" PRIu64 "us prevote=%s checkquorum=%s%s",
                   view->nodes_count, view->cluster.election_timeout,
                   view->cluster.heartbeat_interval, spec.pre_vote ? "on" : "off",
@@ -227,9 +248,11 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
         (void)fprintf(out, " snapshot=%u trailing=%u", spec.snapshot_every, trailing);
     }
     (void)fputc('\n', out);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         write_node(&view->nodes[i], logs, i, out);
     }
+
     write_timeouts(view, out);
     write_starts(view, out);
     write_faults(view, out);
@@ -244,9 +267,12 @@ static void write_node(const struct raft_view_node *node, const struct node_logs
     if (!node->has_record || record->term == 0) {
         return; /* It begins empty. */
     }
+
     (void)fprintf(out, "state n%u term=%" PRIu64 " commit=%" PRIu64, node->id, record->term,
                   record->commit);
     (void)fprintf(out, record->last > 0 ? " log=" : "");
+
+    /* The log is written as runs of equal terms. */
     if (logs->common > 0) {
         (void)fprintf(out, "%" PRIu64 "x%" PRIu64, logs->common_term > 0 ? logs->common_term : 1,
                       logs->common);
@@ -262,14 +288,17 @@ static void write_node(const struct raft_view_node *node, const struct node_logs
         comma = ",";
         at += same;
     }
+
     if (record->vote != 0) {
         (void)fprintf(out, " vote=n%u", record->vote);
     }
+
     if (node->process == RAFT_SHM_PROCESS_UP && record->role == RAFT_ROLE_LEADER &&
         record->vote == node->id) {
         (void)fprintf(out, " role=leader");
         write_peers(record, out);
     }
+
     (void)fputc('\n', out);
 }
 
@@ -279,6 +308,7 @@ static void write_peers(const struct raft_shm_node *leader, FILE *out)
         (void)fprintf(out, "%sn%u:%" PRIu64, i == 0 ? " next=" : ",", leader->peers[i].id,
                       leader->peers[i].next);
     }
+
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         (void)fprintf(out, "%sn%u:%" PRIu64, i == 0 ? " match=" : ",", leader->peers[i].id,
                       leader->peers[i].match);
@@ -290,8 +320,12 @@ static void write_timeouts(const struct raft_view *view, FILE *out)
 {
     raft_time shortest = view->cluster.election_timeout;
     bool has_begun_line = false;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
+
+        /* The difference is the timeout that the node has drawn. It is left out if it is not in [T,
+         * 2T). */
         raft_time timeout = node->election_deadline - node->heard;
         if (node->heard != 0 && timeout >= shortest && timeout < 2 * shortest) {
             (void)fprintf(out, "%s n%u=%" PRIu64 "us", has_begun_line ? "" : "timeout", node->id,
@@ -299,6 +333,7 @@ static void write_timeouts(const struct raft_view *view, FILE *out)
             has_begun_line = true;
         }
     }
+
     (void)fputs(has_begun_line ? "\n" : "", out);
 }
 
@@ -312,7 +347,9 @@ static void write_starts(const struct raft_view *view, FILE *out)
             has_begun_line = true;
         }
     }
+
     (void)fputs(has_begun_line ? "\n" : "", out);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].process == RAFT_SHM_PROCESS_PAUSED) {
             (void)fprintf(out, "pause n%u\n", view->nodes[i].id);
@@ -329,17 +366,20 @@ static void write_faults(const struct raft_view *view, FILE *out)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         ids[view->nodes[i].slot] = view->nodes[i].id;
     }
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
         if (fault->until != 0 || raft_fault_kind_of(fault) != RAFT_FAULT_PARTITION) {
             raft_fault_print(fault, ids, view->now, out);
             continue;
         }
+
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
             uint64_t others = ~view->clients.slots & ~RAFT_FAULT_LATER_BIT & ~(UINT64_C(1) << slot);
             cut[slot] |= fault->row[slot] & others;
         }
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (cut[node->slot] != 0) {

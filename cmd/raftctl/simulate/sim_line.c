@@ -85,20 +85,24 @@ int sim_line_run(struct sim_line *line, const char *text)
     if (top_actions_parse(text, buffer, sizeof buffer, words, WORDS_MAX) == 0) {
         return fail(line, EXIT_USAGE, "not a command: an open quote, or too long");
     }
+
     int code = EXIT_DONE;
     char **step = words;
     while (*step != NULL && code == EXIT_DONE) {
         if (strcmp(step[0], "raftctl") == 0 && step[1] != NULL) {
             step++;
         }
+
         long at = ftell(line->out);
         code = run_words(line, step);
         line->failure_at = code != EXIT_DONE && at > 0 ? at : 0; /* where its message begins */
+
         while (*step != NULL) {
             step++;
         }
         step++; /* A NULL ends each command; a second NULL ends the line. */
     }
+
     return code;
 }
 
@@ -108,14 +112,17 @@ static int run_words(struct sim_line *line, char **words)
     while (words[count] != NULL) {
         count++;
     }
+
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(words[0], verbs[i].name) != 0) {
             continue;
         }
+
         return count <= verbs[i].words_max
                    ? verbs[i].run(line, words)
                    : fail(line, EXIT_USAGE, "usage: %s %s", verbs[i].name, verbs[i].usage);
     }
+
     return run_as_story_command(line, words);
 }
 
@@ -126,6 +133,7 @@ static int run_command(struct sim_line *line, const char *command)
     if (!raft_player_do(line->player, command, message, sizeof message)) {
         return fail(line, EXIT_FALSE, "%s", message);
     }
+
     return print_position(line, message[0] != '\0' ? message : command);
 }
 
@@ -140,14 +148,17 @@ static int run_as_story_command(struct sim_line *line, char **words)
         if (used + strlen(*words) * (needs_no_quotes ? 1 : QUOTED_MAX) + MARGIN > sizeof command) {
             return fail(line, EXIT_USAGE, "the command is too long");
         }
+
         if (needs_no_quotes) {
             (void)snprintf(text, sizeof command - used, "%s", *words);
         } else {
             (void)raft_spec_program_append(text, sizeof command - used, *words); /* It fits. */
         }
+
         used += strlen(text);
         command[used++] = words[1] != NULL ? ' ' : '\0';
     }
+
     return run_command(line, command);
 }
 
@@ -156,16 +167,19 @@ static int step_until(struct sim_line *line, const char *condition)
 {
     char message[256] = "messages are on their way all the time"; /* if --all fails */
     raft_player_wake(line->player);
+
     int code;
     if (condition != NULL) {
         code = sim_until(line->player, condition, message, sizeof message);
     } else {
         code = sim_until_quiet(line->player) ? EXIT_DONE : EXIT_FALSE;
     }
+
     if (code != EXIT_DONE) {
         return fail(line, code, "%s%s", message,
                     code == EXIT_USAGE ? " (raftctl help wait lists the conditions)" : "");
     }
+
     return print_position(line, condition != NULL && message[0] != '\0' ? message : NULL);
 }
 
@@ -177,6 +191,7 @@ static int run_step(struct sim_line *line, char **words)
         (strcmp(option, "--all") == 0 && words[2] == NULL)) {
         return step_until(line, words[2]);
     }
+
     bool is_back = strcmp(option, "--back") == 0;
     const char *number = words[is_back ? 2 : 1];
     uint64_t count = 1;
@@ -186,14 +201,17 @@ static int run_step(struct sim_line *line, char **words)
         return fail(line, EXIT_USAGE,
                     "usage: step [--back] [N], step --until CONDITION, step --all");
     }
+
     if (is_back && position == 0) {
         return fail(line, EXIT_FALSE, "this is the beginning");
     }
+
     if (is_back) {
         /* An earlier position is always reached. */
         (void)raft_player_go(line->player, position > count ? position - count : 0);
         return print_position(line, NULL);
     }
+
     raft_player_wake(line->player);
     /* Stops at a breakpoint, but not before the first event, while text is still empty. */
     for (; count > 0 && (text[0] == '\0' || raft_player_hit(line->player) == NULL); count--) {
@@ -204,6 +222,7 @@ static int run_step(struct sim_line *line, char **words)
                         failure != NULL ? failure : "nothing more happens: this is the end");
         }
     }
+
     return print_position(line, text);
 }
 
@@ -213,6 +232,7 @@ static int run_go(struct sim_line *line, char **words)
     uint64_t ms;
     const char *place = words[1] != NULL ? words[1] : "";
     bool is_reached = true;
+
     if (strcmp(place, "start") == 0) {
         raft_player_begin(line->player);
     } else if (strcmp(place, "end") == 0) {
@@ -225,10 +245,12 @@ static int run_go(struct sim_line *line, char **words)
         return fail(line, EXIT_USAGE,
                     "go where? To a position (120), a time up to an hour (104ms), start, end");
     }
+
     if (!is_reached) {
         return fail(line, EXIT_FALSE, "too far: the last position is %" PRIu64,
                     raft_player_position(line->player));
     }
+
     return print_position(line, NULL);
 }
 
@@ -240,6 +262,7 @@ static void describe_found(struct raft_player *player, enum raft_player_mark mar
     struct raft_node_status status;
     struct raft_sim *sim = raft_player_world(player); /* NULL before the first node */
     raft_id leader = sim != NULL ? raft_sim_leader(sim) : 0;
+
     text[0] = '\0';
     if (mark == RAFT_PLAYER_COMMIT && sim != NULL) {
         raft_sim_counts(sim, &counts);
@@ -260,25 +283,30 @@ static int run_next_or_previous(struct sim_line *line, char **words)
     } marks[] = {{"election", RAFT_PLAYER_ELECTION},
                  {"commit", RAFT_PLAYER_COMMIT},
                  {"comment", RAFT_PLAYER_COMMENT}};
+
     bool is_forward = strcmp(words[0], "next") == 0;
     for (size_t i = 0; words[1] != NULL && i < sizeof marks / sizeof marks[0]; i++) {
         if (strcmp(words[1], marks[i].name) != 0) {
             continue;
         }
+
         if (is_forward) {
             raft_player_wake(line->player);
         }
+
         if (raft_player_seek(line->player, marks[i].mark, is_forward)) {
             char found[RAFT_PLAYER_TEXT];
             describe_found(line->player, marks[i].mark, found, sizeof found);
             return print_position(line, found[0] != '\0' ? found : NULL);
         }
+
         const char *ahead = marks[i].mark == RAFT_PLAYER_COMMENT
                                 ? "after this"
                                 : "within the next minute of the cluster's time";
         return fail(line, EXIT_FALSE, "no %s %s", marks[i].name,
                     is_forward ? ahead : "before this");
     }
+
     return fail(line, EXIT_USAGE, "usage: %s election|commit|comment", words[0]);
 }
 
@@ -287,10 +315,12 @@ static int run_freeze_or_thaw(struct sim_line *line, char **words)
     if (words[1] != NULL) {
         return run_as_story_command(line, words); /* It freezes or thaws only some nodes. */
     }
+
     line->goes = strcmp(words[0], "freeze") != 0;
     if (line->goes) {
         raft_player_wake(line->player);
     }
+
     (void)fprintf(line->out, "time %s, rate %g\n", line->goes ? "goes on" : "stands", line->rate);
     return EXIT_DONE;
 }
@@ -303,6 +333,7 @@ static int run_rate(struct sim_line *line, char **words)
     if (is_malformed || !(rate >= 0.0001 && rate <= 100)) {
         return fail(line, EXIT_USAGE, "a rate is 0.0001 to 100: 0.01 is a hundredth of real time");
     }
+
     line->rate = rate;
     /* Repeats the present state, which prints it with the new rate. */
     return run_freeze_or_thaw(line, (char *[]){line->goes ? "thaw" : "freeze", NULL});
@@ -319,19 +350,23 @@ static int run_held(struct sim_line *line, char **words)
         print_messages_in_flight(line);
         return EXIT_DONE;
     }
+
     const char *number = words[2] != NULL ? strrchr(words[2], '.') : NULL;
     if (number != NULL) { /* "n2.7" */
         number++;
     } else if (words[2] != NULL && words[2][0] == 'm') { /* "m7" */
         number = words[2] + 1;
     }
+
     for (size_t i = 0; number != NULL && i < sizeof fates / sizeof fates[0]; i++) {
         if (strcmp(words[1], fates[i].word) != 0) {
             continue;
         }
+
         (void)snprintf(command, sizeof command, "%s m%.20s", fates[i].story_command, number);
         return run_command(line, command);
     }
+
     return fail(line, EXIT_USAGE, "usage: held [deliver|drop|copy n2.7]");
 }
 
@@ -343,6 +378,7 @@ static void print_messages_in_flight(struct sim_line *line)
     if (count == 0) {
         (void)fprintf(line->out, "no message is on its way\n");
     }
+
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_sim_flight *flight = &flights[i];
         char when[40] = "held";
@@ -350,6 +386,7 @@ static void print_messages_in_flight(struct sim_line *line)
             (void)snprintf(when, sizeof when, "in %.3f ms",
                            (double)(flight->at - raft_sim_now(sim)) / 1000);
         }
+
         (void)fprintf(line->out, "n%u.%-6" PRIu64 " from n%-3u %-14s %s\n", flight->to,
                       flight->number, flight->from, when, flight->text);
     }
@@ -364,10 +401,12 @@ static int run_log(struct sim_line *line, char **words)
     uint64_t life;
     const struct raft_shm *shm = raft_player_table(line->player, &life);
     (void)words;
+
     for (raft_id id = 1; sim != NULL && id <= raft_sim_nodes(sim); id++) {
         (void)raft_shm_node_read(shm, id - 1, &node); /* Zeros: it has no log. */
         raft_index first = node.last > TERMS_MAX ? node.last - TERMS_MAX + 1 : 1;
         uint32_t count = raft_sim_log_part(sim, id, first, terms, TERMS_MAX);
+
         (void)fprintf(line->out, "n%-3u %s", id, first > 1 ? ".." : "");
         for (uint32_t i = 0; i < count; i++) {
             (void)fprintf(line->out, "%s %" PRIu64, first + i == node.commit + 1 ? " |" : "",
@@ -375,6 +414,7 @@ static int run_log(struct sim_line *line, char **words)
         }
         (void)fprintf(line->out, "%s\n", first + count == node.commit + 1 ? " |" : "");
     }
+
     return EXIT_DONE;
 }
 
@@ -384,14 +424,17 @@ static int run_branch(struct sim_line *line, char **words)
     uint64_t number = 0;
     struct raft_player_branch branch;
     uint32_t count = raft_player_branches(line->player, &present);
+
     if (words[1] != NULL &&
         (!raft_text_number(words[1], &number) || number < 1 || number > count)) {
         return fail(line, EXIT_NO_SUCH, "no branch %s: there are 1 to %u", words[1], count);
     }
+
     if (number != 0) {
         raft_player_switch(line->player, (uint32_t)number);
         return print_position(line, NULL);
     }
+
     for (uint32_t i = 1; i <= count; i++) {
         raft_player_branch(line->player, i, &branch);
         if (i == present) {
@@ -402,6 +445,7 @@ static int run_branch(struct sim_line *line, char **words)
                           branch.next != NULL ? branch.next : "");
         }
     }
+
     return EXIT_DONE;
 }
 
@@ -410,11 +454,13 @@ static int run_save(struct sim_line *line, char **words)
     if (words[1] == NULL) {
         return fail(line, EXIT_USAGE, "usage: save FILE");
     }
+
     FILE *out = new_file(words[1]);
     bool good = out != NULL && raft_player_save(line->player, out);
     if (out == NULL || fclose(out) != 0 || !good) {
         return fail(line, EXIT_FALSE, "cannot write %s: %s", words[1], strerror(errno));
     }
+
     (void)fprintf(line->out, "saved: raftctl sim --story %s --top opens it\n",
                   raft_quote_word(words[1]).text);
     return EXIT_DONE;
@@ -428,6 +474,7 @@ static int run_help(struct sim_line *line, char **words)
         (void)snprintf(usage, sizeof usage, "%s %s", verbs[i].name, verbs[i].usage);
         (void)fprintf(line->out, "%-34s %s\n", usage, verbs[i].help);
     }
+
     (void)fprintf(line->out, "\nChanges: kill, put, partition, member and others as for a real "
                              "cluster, and all\ncommands of raftctl-story(7).\n");
     return EXIT_DONE;
@@ -457,12 +504,14 @@ static int print_position(struct sim_line *line, const char *what)
                       failure != NULL ? failure : hit->text);
         return EXIT_DONE;
     }
+
     const char *last = raft_player_last_command(line->player);
     bool is_next = what == NULL && last == NULL;
     if (is_next) {
         raft_player_next_text(line->player, next, sizeof next);
         what = next;
     }
+
     (void)fprintf(line->out, "#%" PRIu64 " %.3f ms %s%s\n", raft_player_position(line->player),
                   (double)raft_player_time(line->player) / 1000, is_next ? "next: " : "",
                   what != NULL ? what : last);

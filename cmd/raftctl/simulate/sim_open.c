@@ -26,12 +26,14 @@ static void exit_after_crash(const char *file, int line, const char *text)
 {
     end_without_memory(text);
     top_screen_abandon();
+
     (void)fflush(stdout); /* Earlier output comes first. */
     fprintf(stderr, "raftctl: sim: crashed: %s:%d: %s\n", file, line, text);
     if (current_player != NULL) {
         fprintf(stderr, "  look:    the same command with --at %" PRIu64 "   (just before it)\n",
                 raft_player_position(current_player));
     }
+
     _exit(EXIT_CRASHED);
 }
 
@@ -49,12 +51,14 @@ int sim_check_opened(const struct call *call)
     bool is_top = options_given(options, "top");
     bool has_several_views = is_svg + is_top + options_given(options, "report") > 1;
     bool has_svg_option = options_given(options, "count") || options_given(options, "part");
+
     if (has_several_views || (options_given(options, "at") && !is_svg && !is_top) ||
         (has_svg_option && !is_svg)) {
         return complain(call, EXIT_USAGE,
                         "only one of --top, --svg and --report; --at needs --top or --svg, --count "
                         "needs --svg, and so does --part");
     }
+
     return EXIT_DONE;
 }
 
@@ -66,6 +70,7 @@ int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial)
     raft_sim_trial_note(trial, note, sizeof note);
     (void)snprintf(story, sizeof story, "seed %" PRIu64 " %s\n", trial->seed, note);
     (void)snprintf(name, sizeof name, "seed %" PRIu64, trial->seed);
+
     return sim_open_story(call, story, name, NULL);
 }
 
@@ -76,10 +81,12 @@ int sim_open_replay(const struct call *call, const char *path)
     if (realpath(path, full) == NULL) {
         return complain(call, EXIT_FALSE, "%s: cannot read it: %s", path, strerror(errno));
     }
+
     /* Appends the path as one word, quoted if needed. */
     if (!raft_spec_program_append(story, sizeof story, full) || strlen(story) >= RAFT_PLAYER_TEXT) {
         return complain(call, EXIT_FALSE, "%s: its full path is too long: move the file", path);
     }
+
     append(story, sizeof story, "\n");
     return sim_open_story(call, story, path, NULL);
 }
@@ -96,9 +103,11 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
         (void)raft_assert_set_hook(former_hook);
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
+
     if (message[0] != '\0') {
         say(call, "%s:%s", name, message); /* The story has failed, but can be shown. */
     }
+
     current_player = player;
     int code = EXIT_DONE;
     const char *slash = strrchr(name, '/');
@@ -106,6 +115,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
     const char *svg = options_text(&call->options, "svg", NULL);
     const char *page = options_text(&call->options, "report", NULL);
     bool has_position = options_given(&call->options, "at");
+
     if (page != NULL) {
         code = report_sim(call, player, guest, title, page);
     } else if (has_position && !raft_player_go(player, position)) {
@@ -119,6 +129,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
         }
         code = sim_top_run(call, player, title);
     }
+
     sim_warn_always(call, raft_player_unchecked(player));
     raft_player_close(&player);
     current_player = NULL;

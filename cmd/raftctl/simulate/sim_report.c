@@ -46,6 +46,7 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
         print_object(json);
         return;
     }
+
     const struct raft_sim_counts *counts = &result->counts;
     double virtual_s = (double)result->at / 1e6;
     printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx), %" PRIu64
@@ -54,9 +55,11 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
            trial->nodes == 1 ? "" : "s", virtual_s, real_s, virtual_s / real_s, counts->answered,
            counts->answered == 1 ? "" : "s", counts->elections, counts->elections == 1 ? "" : "s",
            counts->crashes, counts->crashes == 1 ? "" : "es", result->hash);
+
     if (call->verbose) {
         printf("  world:   %s\n", result->world);
     }
+
     if (result->verdict != RAFT_SIM_OK) {
         print_failure(trial, result, choices);
     }
@@ -75,6 +78,7 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
     if (result->verdict == RAFT_SIM_NOT_LIVE) {
         sum->not_live++;
     }
+
     sum->virtual_s += (double)result->at / 1e6;
     sum->hash = raft_hash_u64(sum->hash, result->hash);
     sum->counts.steps += result->counts.steps;
@@ -84,6 +88,7 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
     sum->counts.answered += result->counts.answered;
     sum->counts.refused += result->counts.refused;
     sum->counts.unknown += result->counts.unknown;
+
     if (result->verdict != RAFT_SIM_OK) {
         raft_json_add(sum->failures, NULL, describe(trial, result, NULL));
     }
@@ -107,6 +112,7 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
         print_object(json);
         return;
     }
+
     printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " held, %" PRIu64 " unsafe, %" PRIu64
            " not live; %.2f simulated hours in %.1f s (%.0fx)\n",
            first, last, sum->ok, sum->unsafe, sum->not_live, sum->virtual_s / 3600, sum->real_s,
@@ -116,6 +122,7 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
            sum->counts.answered, sum->counts.answered == 1 ? "" : "s", sum->counts.elections,
            sum->counts.elections == 1 ? "" : "s", sum->counts.crashes,
            sum->counts.crashes == 1 ? "" : "es", sum->hash);
+
     struct raft_json *failures = sum->failures; /* With --json, print_object() frees them. */
     raft_json_free(&failures);
 }
@@ -129,12 +136,14 @@ static void print_failure(const struct raft_sim_trial *trial, const struct raft_
     raft_sim_trial_command(trial, command, sizeof command);
     printf("  checker: %s\n  broken:  %s\n  after:   %.3f s\n", result->checker, result->sentence,
            (double)result->at / 1e6);
+
     if (trial->replay == NULL) {
         printf("  replay:  %s\n", command);
     } else {
         raft_text_format(command, sizeof command, "raftctl sim --replay %s",
                          raft_quote_word(choices).text);
     }
+
     printf("  look:    %s --top --at %" PRIu64 "   (just before it)\n", command, result->events);
     if (choices != NULL) {
         printf("  choices: raftctl sim --replay %s\n", raft_quote_word(choices).text);
@@ -148,6 +157,7 @@ static struct raft_json *describe(const struct raft_sim_trial *trial,
     struct raft_json *json = new_object("raftctl.sim/1", NULL);
     bool is_ok = result->verdict == RAFT_SIM_OK;
     raft_sim_trial_command(trial, command, sizeof command);
+
     sim_report_add_seed(json, "seed", trial->seed);
     raft_json_add_count(json, "nodes", trial->nodes);
     raft_json_add_string(json, "verdict", raft_sim_verdict_name(result->verdict));
@@ -159,6 +169,7 @@ static struct raft_json *describe(const struct raft_sim_trial *trial,
     raft_json_add_string(json, "world", result->world);
     raft_json_add_string(json, "replay", trial->replay == NULL ? command : NULL);
     raft_json_add_string(json, "choices", choices);
+
     return json;
 }
 
@@ -181,6 +192,7 @@ void sim_report_add_seed(struct raft_json *json, const char *key, uint64_t seed)
         raft_json_add_count(json, key, seed);
         return;
     }
+
     (void)snprintf(text, sizeof text, "%" PRIu64, seed);
     raft_json_add_string(json, key, text);
 }

@@ -36,6 +36,7 @@ static bool find_folder(char *folder, size_t bytes)
     if (!raft_process_program(program, sizeof program)) {
         return false;
     }
+
     const char *program_folder = dirname(program);
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         int used = snprintf(folder, bytes, "%s%s", program_folder, places[i]);
@@ -43,6 +44,7 @@ static bool find_folder(char *folder, size_t bytes)
             return true;
         }
     }
+
     return false;
 }
 
@@ -56,6 +58,7 @@ static void find_story(const char *name, char *path, size_t bytes)
         !find_folder(folder, sizeof folder)) {
         return;
     }
+
     int used = snprintf(path, bytes, "%s/%s%s", folder, name, has_suffix(name) ? "" : suffix);
     if (used < 0 || (size_t)used >= bytes || access(path, R_OK) != 0) {
         (void)snprintf(path, bytes, "%s", name);
@@ -78,6 +81,7 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_FALSE, "%s",
                         message);
     }
+
     return EXIT_DONE;
 }
 
@@ -90,6 +94,7 @@ int sim_read_story(const struct call *call, const char *name, char **text)
                         "%s: cannot read it: %s (raftctl sim --story lists the stories of raftctl)",
                         name, strerror(errno));
     }
+
     return sim_read_text(call, path, STORY_BYTES_MAX, text);
 }
 
@@ -97,6 +102,7 @@ void sim_warn_always(const struct call *call, const char *text)
 {
     struct call loud = *call;
     loud.quiet = false;
+
     if (text[0] != '\0') {
         call_warn(&loud, "%s", text);
     }
@@ -111,6 +117,7 @@ static void read_title(const char *path, char *title, size_t bytes)
     size_t used = 0;
     FILE *file = fopen(path, "re");
     memset(title, 0, bytes);
+
     while (file != NULL && fgets(line, sizeof line, file) != NULL && line[0] == '#' &&
            strchr(title, '.') == NULL && used < bytes) {
         line[strcspn(line, "\n")] = '\0';
@@ -120,10 +127,12 @@ static void read_title(const char *path, char *title, size_t bytes)
     if (file != NULL) {
         (void)fclose(file); /* It was only read. */
     }
+
     char *end = strstr(title, ". ");
     if (end != NULL) {
         end[1] = '\0';
     }
+
     if (strlen(title) > TEXT_COLUMNS) { /* Cuts it after a word, and adds " ..". */
         char *blank = title + TEXT_COLUMNS - 3;
         while (blank > title && *blank != ' ') {
@@ -148,6 +157,7 @@ int sim_stories_list(const struct call *call, bool is_for_shell)
         return complain(call, EXIT_FALSE,
                         "the stories of raftctl are not installed: --story wants a file");
     }
+
     for (int i = 0; i < count; i++) {
         char path[2 * PATH_MAX];
         char title[2 * LINE_BYTES];
@@ -155,6 +165,7 @@ int sim_stories_list(const struct call *call, bool is_for_shell)
         (void)snprintf(path, sizeof path, "%s/%s", folder, name);
         read_title(path, title, sizeof title);
         name[strlen(name) - (sizeof suffix - 1)] = '\0';
+
         if (is_for_shell) {
             puts(name);
         } else {
@@ -162,6 +173,7 @@ int sim_stories_list(const struct call *call, bool is_for_shell)
         }
         free(entries[i]);
     }
+
     free(entries);
     return EXIT_DONE;
 }
@@ -178,19 +190,23 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     if (code != EXIT_DONE) {
         return code;
     }
+
     struct raft_player *player = raft_player_open(text, message, sizeof message);
     free(text);
     if (player == NULL) {
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
+
     if (message[0] != '\0') {
         say(call, "%s:%s", name, message); /* It has failed; the page ends there. */
     }
     sim_warn_always(call, raft_player_unchecked(player));
+
     record_sim_play(&sim, player);
     const char *slash = strrchr(name, '/');
     struct raft_json *list = record_sim_json(&sim, slash != NULL ? slash + 1 : name, bytes_max);
     raft_json_extend(recordings, list);
+
     record_sim_free(&sim);
     raft_player_close(&player);
     return EXIT_DONE;
@@ -204,6 +220,7 @@ int sim_stories_report(struct call *call, const char *page)
                         "several stories need --report FILE; for one: --story %s%s", call->argv[0],
                         sim_is_story(call->argv[0]) ? "" : "; a PROGRAM stands after --");
     }
+
     struct raft_json *recordings = raft_json_array();
     size_t count = (size_t)call->argc + (story_option != NULL ? 1 : 0);
     int code = story_option != NULL
@@ -212,9 +229,11 @@ int sim_stories_report(struct call *call, const char *page)
     for (int i = 0; i < call->argc && code == EXIT_DONE; i++) {
         code = record_story(call, call->argv[i], RECORDING_BYTES / count, recordings);
     }
+
     if (code != EXIT_DONE) {
         raft_json_free(&recordings);
         return code;
     }
+
     return report_save_recordings(call, recordings, "Raft, played", page);
 }

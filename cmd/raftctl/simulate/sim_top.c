@@ -56,8 +56,10 @@ int sim_top_run(const struct call *call, struct raft_player *player, const char 
                                 .run = queue_line,
                                 .work = work};
     struct raft_top_options options = {.source = &source, .no_colour = !call->colour};
+
     setenv("TZ", "UTC0", 1); /* The clock of the world begins at 00:00:00. */
     tzset();
+
     int code = raft_top_run(&options);
     free(top->output);
     free(top);
@@ -70,13 +72,17 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     uint64_t table_version;
     const struct raft_shm *shm = raft_player_table(top->line.player, &table_version);
     struct raft_sim *sim = raft_player_world(top->line.player);
+
+    /* The player has replaced its table, so the events are read again from the first one. */
     if (table_version != top->table_version) {
         top_model_forget(model);
         top->cursor = (struct raft_shm_cursor){.next = 1};
         top->table_version = table_version;
     }
+
     sim_view_read(top->line.player, &model->view);
     model->gone = false;
+
     const char *comment = raft_player_comment(top->line.player);
     (void)snprintf(model->caption, sizeof model->caption, "%s", comment != NULL ? comment : "");
     model->failure[0] = '\0';
@@ -84,12 +90,14 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
         (void)snprintf(model->failure, sizeof model->failure, "%s: %s", raft_sim_failure_check(sim),
                        raft_player_finding(top->line.player));
     }
+
     read_events(top, shm, model);
     if (sim != NULL) {
         show_as_frozen(!top->line.goes, &model->view);
         read_logs(sim, needs, model);
         read_messages_in_flight(sim, &model->details);
     }
+
     top_model_update(model, raft_player_time(top->line.player) * 1000);
     top->has_changed = false;
 }
@@ -109,10 +117,12 @@ static void read_events(struct sim_top *top, const struct raft_shm *shm, struct 
 {
     struct raft_shm_event event;
     raft_time begin = raft_shm_now(shm) - raft_player_time(top->line.player);
+
     while (raft_shm_event_next(shm, &top->cursor, &event)) {
         event.real = event.time > begin ? (event.time - begin) * 1000 : 0;
         top_model_event(model, &event);
     }
+
     model->is_in_gap = top->cursor.lost > 0;
 }
 
@@ -132,6 +142,7 @@ static void read_messages_in_flight(struct raft_sim *sim, struct top_details *de
     uint32_t count = raft_sim_flights(sim, flights, FLIGHTS_MAX);
     details->held_more = count > TOP_HELD_MAX ? 1 : 0;
     details->held_count = count > TOP_HELD_MAX ? TOP_HELD_MAX : count;
+
     for (uint32_t i = 0; i < details->held_count; i++) {
         struct top_held *held = &details->held[i];
         *held = (struct top_held){.node = flights[i].to};
@@ -157,6 +168,7 @@ static bool queue_line(void *context, const char *line, char *message, size_t me
         (void)snprintf(message, message_bytes, "%d commands wait already", LINES_MAX);
         return false;
     }
+
     (void)snprintf(top->waiting[top->waiting_count++], TOP_COMMAND_BYTES, "%s", line);
     return true;
 }
@@ -169,23 +181,28 @@ static bool work(void *context, struct top_outcome *outcome)
         let_time_pass(top);
         return false;
     }
+
     if (!top->has_started) {
         top->has_started = true;
         *outcome = (struct top_outcome){.command = top->waiting[0]};
         return true;
     }
+
     memcpy(top->command, top->waiting[0], sizeof top->command);
     top->waiting_count--;
     memmove(top->waiting[0], top->waiting[1], top->waiting_count * sizeof top->waiting[0]);
+
     free(top->output);
     top->output = NULL;
     top->line.out = open_memstream(&top->output, &top->output_bytes);
     ASSERT(top->line.out != NULL);
     int code = sim_line_run(&top->line, top->command);
     (void)fclose(top->line.out); /* A failed allocation only loses text. */
+
     top->has_started = false;
     top->has_changed = true;
     top->clock_ms = 0;
+
     /* After a failure, shows only the output of the command that failed. */
     size_t first = (size_t)top->line.failure_at;
     *outcome =
@@ -202,22 +219,29 @@ static void let_time_pass(struct sim_top *top)
 {
     struct raft_player *player = top->line.player;
     uint64_t now_ms = raft_clock_ms();
+
+    /* While time stands, real time must not add up, or the cluster would jump ahead when it goes
+     * on. */
     if (!top->line.goes || top->clock_ms == 0) {
         top->clock_ms = now_ms;
         top->time = (double)raft_player_time(player);
         return;
     }
+
     top->time += (double)(now_ms - top->clock_ms) * 1000 * top->line.rate;
     top->clock_ms = now_ms;
+
     for (int i = 0; i < STEPS_AT_ONCE && (double)raft_player_next_time(player) <= top->time; i++) {
         if (!raft_player_next(player)) {
             break;
         }
+
         top->has_changed = true;
         if (raft_player_hit(player) != NULL) {
             top->line.goes = false;
             return;
         }
     }
+
     top->line.goes = raft_player_next_time(player) != UINT64_MAX; /* else nothing is left */
 }

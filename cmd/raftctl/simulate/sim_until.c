@@ -23,6 +23,7 @@ void sim_view_read(struct raft_player *player, struct raft_view *view)
     uint64_t unused_life;
     struct raft_sim *sim = raft_player_world(player);
     raft_view_read(raft_player_table(player, &unused_life), view);
+
     if (sim != NULL) {
         raft_story_correct_view(sim, view);
     }
@@ -38,6 +39,7 @@ static bool check_condition(void *context)
     while (raft_shm_event_next(shm, &search->cursor, &event)) {
         raft_condition_event(search->condition, &event);
     }
+
     sim_view_read(search->player, &search->view);
     return raft_condition_holds(search->condition, &search->view);
 }
@@ -48,11 +50,13 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
     static struct search search; /* large */
     search = (struct search){.player = player, .cursor = {.next = 1}};
     sim_view_read(player, &search.view);
+
     enum raft_error error = raft_condition_parse(1, &condition, search.view.seq, &search.condition,
                                                  message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_condition_check(search.condition, &search.view, message, message_bytes);
     }
+
     int code = error == RAFT_OK ? EXIT_DONE : EXIT_USAGE;
     if (error == RAFT_OK && !check_condition(&search) &&
         !raft_player_find(player, check_condition, &search)) {
@@ -60,11 +64,13 @@ int sim_until(struct raft_player *player, const char *condition, char *message,
         (void)snprintf(message, message_bytes,
                        "not true within the next minute of the cluster's time");
     }
+
     /* After a success, message is a warning that the condition names a missing node, or empty. */
     if (code == EXIT_DONE &&
         !raft_condition_lacks_node(search.condition, &search.view, message, message_bytes)) {
         message[0] = '\0';
     }
+
     raft_condition_free(&search.condition);
     return code;
 }

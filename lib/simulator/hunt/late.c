@@ -30,17 +30,21 @@ static void write_late_acks(struct story_writer *writer)
     raft_id first = writer->order[0];
     raft_id late = writer->order[1];
     uint32_t rest = nodes >= 5 ? 2 : 1; /* The nodes from this place on are a majority. */
+
     raft_hunt_step(writer, "elect n%u", first);
     raft_hunt_run(writer, 10);
+
     raft_hunt_step(writer, "partition n%u,n%u", first, late);
     if (raft_hunt_below(writer, 3) != 0) { /* Else they come in time, and it must forget them. */
         raft_hunt_step(writer, "hold n%u>n%u append_reply", late, first);
     }
     write_burst(writer, raft_hunt_names(writer, 0, 1).text, 4);
     raft_hunt_run(writer, writer->beat_ms + 10);
+
     raft_hunt_step(writer, "elect n%u voters=%s\nheal\nask leader? write", writer->order[rest],
                    raft_hunt_names(writer, rest + 1, nodes).text);
     raft_hunt_run(writer, 2 * writer->beat_ms + 10);
+
     raft_hunt_step(writer, "elect n%u\npartition %s\ncut n%u>n%u", first,
                    raft_hunt_names(writer, 0, nodes / 2 + 1).text, first, late);
     raft_hunt_put(writer, "leader?");
@@ -58,6 +62,7 @@ static void write_late_votes(struct story_writer *writer)
         raft_hunt_run(writer, 10);
         raft_hunt_step(writer, "cut n%u>*", id);
     }
+
     raft_hunt_step(writer, "clock n%u +%" PRIu64 "ms", id, 3 * writer->timeout_ms);
 }
 
@@ -66,6 +71,7 @@ static void write_late_link(struct story_writer *writer)
 {
     uint32_t from = raft_hunt_below(writer, 2);
     raft_hunt_step(writer, "hold n%u>n%u", writer->order[from], writer->order[1 - from]);
+
     for (uint32_t i = 0, terms = 2 + raft_hunt_below(writer, 2); i < terms; i++) {
         raft_hunt_step(writer, "elect n%u", writer->order[i % 2 * 2]);
         raft_hunt_put(writer, "leader?");
@@ -80,9 +86,11 @@ void raft_hunt_late_messages(struct story_writer *writer)
     for (unsigned round = 0; round < LATE_ROUNDS; round++) {
         raft_hunt_shuffle(writer);
         kinds[raft_hunt_below(writer, sizeof kinds / sizeof kinds[0])](writer);
+
         raft_hunt_run(writer, 5);
         raft_hunt_step(writer, "release *>*");
         raft_hunt_run(writer, 2 * writer->beat_ms + 10);
+
         raft_hunt_heal(writer);
         raft_hunt_run(writer, 2 * writer->beat_ms + 10);
     }
@@ -92,6 +100,7 @@ void raft_hunt_late_messages(struct story_writer *writer)
 static void write_return(struct story_writer *writer, const char *who)
 {
     raft_hunt_heal(writer);
+
     if (writer->plan->nodes > 1 && raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER) &&
         raft_hunt_chance(writer, 50)) {
         raft_hunt_step(writer, "link *>%s delay=%" PRIu64 "ms", who, 4 * writer->beat_ms);
@@ -110,15 +119,19 @@ static void write_return(struct story_writer *writer, const char *who)
 static void write_empty_logs(struct story_writer *writer, uint32_t interval)
 {
     raft_hunt_shuffle(writer);
+
     raft_hunt_step(writer, "elect n%u", writer->order[1]);
     raft_hunt_put(writer, "leader?");
     raft_hunt_run(writer, writer->beat_ms + 10);
+
     raft_hunt_cut_off(writer, raft_hunt_names(writer, 0, 1).text);
     write_burst(writer, "leader?", 2 * interval - (raft_hunt_chance(writer, 75) ? 2 : 1));
     raft_hunt_run(writer, 2 * writer->beat_ms + 10);
+
     if (raft_hunt_chance(writer, 33)) {
         raft_hunt_restart(writer, "all");
     }
+
     raft_hunt_step(writer, "elect n%u", writer->order[raft_hunt_chance(writer, 66) ? 0 : 2]);
 }
 
@@ -128,9 +141,11 @@ static void write_needless_snapshot(struct story_writer *writer, uint32_t interv
 {
     raft_hunt_step(writer, "elect n%u", writer->order[1]);
     raft_hunt_run(writer, 3 * writer->beat_ms);
+
     raft_hunt_step(writer, "cut n%u>*", writer->order[0]);
     write_burst(writer, "leader?", interval + raft_hunt_below(writer, interval));
     raft_hunt_run(writer, 2 * writer->beat_ms + 10);
+
     raft_hunt_step(writer, "elect n%u", writer->order[0]);
 }
 
@@ -140,38 +155,48 @@ void raft_hunt_lagging_nodes(struct story_writer *writer)
 {
     uint32_t every = writer->plan->snapshot_every;
     uint32_t interval = every == 0 ? INTERVAL_DEFAULT : MIN(every, INTERVAL_MAX);
+
     if (writer->can_elect && raft_hunt_chance(writer, 66)) {
         write_empty_logs(writer, interval);
     }
+
     if (raft_hunt_chance(writer, 30)) {
         raft_hunt_bad_links(writer);
     }
+
     for (unsigned round = 0; round < LAG_ROUNDS; round++) {
         raft_hunt_shuffle(writer);
         if (writer->can_elect && raft_hunt_chance(writer, 25)) {
             write_needless_snapshot(writer, interval);
             continue;
         }
+
         const struct story_word behind = raft_hunt_names(writer, 0, 1);
         raft_hunt_cut_off(writer, behind.text);
         write_burst(writer, behind.text, 1 + raft_hunt_below(writer, 2 * interval));
+
         if (writer->can_elect) {
             raft_hunt_step(writer, "elect n%u voters=!%s", writer->order[1], behind.text);
         } else {
             raft_hunt_step(writer, "until lead");
         }
+
         raft_hunt_put(writer, "leader?");
         write_burst(writer, "leader?", 1 + interval / 2 + raft_hunt_below(writer, interval));
         raft_hunt_run(writer, 2 * writer->beat_ms + 10);
+
         if (raft_hunt_chance(writer, 75)) {
             write_return(writer, behind.text);
         }
+
         if (raft_hunt_chance(writer, 50)) {
             raft_hunt_restart(writer, raft_hunt_chance(writer, 50) ? behind.text : "all");
         }
+
         if (writer->can_elect && raft_hunt_chance(writer, 50)) {
             raft_hunt_step(writer, "elect %s", behind.text);
         }
+
         raft_hunt_ask(writer, "leader?");
         raft_hunt_run(writer, writer->beat_ms + 10);
     }

@@ -16,10 +16,12 @@ static void plan_crash(struct story_writer *writer, const char *command, const c
     char words[64] = "";
     uint32_t bound = bounds[raft_hunt_below(writer, call == RAFT_FILE_WRITE ? 4 : 3)];
     uint32_t skip = raft_hunt_below(writer, bound);
+
     raft_text_append(words, sizeof words, "%s --before %s", who, raft_file_call_word(call));
     if (skip > 0) {
         raft_text_append(words, sizeof words, " --skip=%u", skip);
     }
+
     raft_hunt_crash(writer, command, words);
 }
 
@@ -50,17 +52,21 @@ static void write_round(struct story_writer *writer)
     if (raft_hunt_chance(writer, writer->plan->tears_writes ? 75 : 25)) {
         leave_behind(writer, who.text);
     }
+
     bool hits_sync = raft_hunt_chance(writer, writer->plan->cuts_power ? 70 : 30);
     bool hits_all = raft_hunt_chance(writer, 30);
     plan_crash(writer, "restart", hits_all ? "all" : who.text,
                hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
+
     if (raft_hunt_chance(writer, 25)) {
         raft_hunt_restart(writer, who.text);
     }
+
     for (unsigned i = 0; i < 3; i++) {
         raft_hunt_put(writer, "leader?");
         raft_hunt_run(writer, writer->beat_ms + 10);
     }
+
     raft_hunt_step(writer, "until lead");
 }
 
@@ -74,6 +80,7 @@ static struct raft_hunt_plan choose_kind_of_crashes(struct story_writer *writer)
     } else if (plan.cuts_power) {
         plan.faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_CRASH);
     }
+
     return plan;
 }
 
@@ -82,15 +89,18 @@ void raft_hunt_crashes_in_saves(struct story_writer *writer)
     const struct raft_hunt_plan *given = writer->plan;
     struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
     writer->plan = &plan;
+
     if (raft_hunt_chance(writer, 75)) { /* Otherwise the first save is hit. */
         raft_hunt_step(writer, "until lead");
         raft_hunt_put(writer, "leader?");
         raft_hunt_run(writer, writer->beat_ms + 10);
     }
+
     plan_rare_crashes(writer);
     for (unsigned round = 0; round < ROUNDS; round++) {
         write_round(writer);
     }
+
     writer->plan = given;
 }
 
@@ -109,20 +119,24 @@ static void write_needed_round(struct story_writer *writer)
     uint32_t interval = writer->plan->snapshot_every;
     raft_id leader = writer->order[0];
     const struct story_word crashed = raft_hunt_names(writer, 1, 2);
+
     raft_hunt_step(writer, "elect n%u voters=!leader?\npartition %s", leader,
                    raft_hunt_names(writer, 0, nodes / 2 + 1).text);
     write_entries(writer, 3); /* The rules allow a log's end to be miscounted by one. */
+
     for (enum raft_file_call call = RAFT_FILE_OPEN; call < RAFT_FILE_CALL_END; call++) {
         if (raft_hunt_chance(writer, call == RAFT_FILE_SYNC ? 30 : 70)) {
             plan_crash(writer, "kill", crashed.text, call);
         }
     }
     write_entries(writer, interval <= INTERVAL_MAX ? 3 + interval : 3);
+
     raft_hunt_step(writer, "heal\npartition isolate n%u\nstart all", leader);
     bool campaigns = raft_hunt_chance(writer, 50);
     raft_hunt_step(writer, "elect n%u voters=!n%u\nheal", writer->order[campaigns ? 1 : nodes - 1],
                    leader);
     raft_hunt_step(writer, "verify");
+
     raft_hunt_restart(writer, crashed.text);
     raft_hunt_step(writer, "elect %s voters=!leader?\nverify", crashed.text);
 }
@@ -132,9 +146,11 @@ void raft_hunt_crashed_nodes_needed(struct story_writer *writer)
     const struct raft_hunt_plan *given = writer->plan;
     struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
     writer->plan = &plan;
+
     for (unsigned round = 0; round < NEEDED_ROUNDS; round++) {
         raft_hunt_shuffle(writer);
         write_needed_round(writer);
     }
+
     writer->plan = given;
 }

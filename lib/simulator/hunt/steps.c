@@ -71,10 +71,12 @@ void raft_hunt_ask(struct story_writer *writer, const char *who)
         raft_hunt_put(writer, who);
         return;
     }
+
     if (raft_hunt_chance(writer, 15) && writer->plan->has_cas) {
         raft_hunt_step(writer, "ask %s cas key=%d", who, CAS_KEY);
         return;
     }
+
     const char *what = raft_hunt_chance(writer, 50) ? "read" : "write";
     raft_hunt_step(writer, "ask %s %s%s", who, what, raft_hunt_chance(writer, 25) ? " key=2" : "");
 }
@@ -88,16 +90,20 @@ void raft_hunt_bad_links(struct story_writer *writer)
 {
     char *bad_links = writer->bad_links;
     char qualities[64] = "";
+
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_LOSS) && raft_hunt_chance(writer, 50)) {
         raft_text_append(qualities, sizeof qualities, " loss=5%%");
     }
+
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_DUPLICATE) && raft_hunt_chance(writer, 50)) {
         raft_text_append(qualities, sizeof qualities, " dup=20%%");
     }
+
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER) && raft_hunt_chance(writer, 70)) {
         raft_time most = raft_hunt_chance(writer, 70) ? writer->beat_ms : writer->timeout_ms;
         raft_text_append(qualities, sizeof qualities, " jitter=%" PRIu64 "ms", most / 2 + 1);
     }
+
     if (qualities[0] != '\0') {
         (void)snprintf(bad_links, sizeof writer->bad_links, "link all%s", qualities);
         raft_hunt_step(writer, "%s", bad_links);
@@ -110,6 +116,7 @@ void raft_hunt_crash(struct story_writer *writer, const char *command, const cha
      * steps with and without power cuts. */
     bool crashes = raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH);
     bool is_plain = crashes && (writer->plan->seed + writer->restarts++) % 3 == 0;
+
     if (writer->plan->cuts_power && !is_plain) {
         bool is_torn = writer->plan->tears_writes && writer->plan->seed % 4 != 0;
         raft_hunt_step(writer, "%s %s --power%s", command, who, is_torn ? " --torn" : "");

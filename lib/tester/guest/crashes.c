@@ -21,6 +21,7 @@ static void add_line(char lines[RAFT_GUEST_TEXT], raft_id id, const char *text)
         const char *second = lines + strcspn(lines, "\n") + 1;
         memmove(lines, second, strlen(second) + 1);
     }
+
     raft_text_append(lines, RAFT_GUEST_TEXT, "n%u: %s\n", id, text);
 }
 
@@ -32,19 +33,26 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
     if (raft_sim_failure(guest->sim) != NULL) {
         return;
     }
+
+    /* The sectors that a torn write keeps depend only on the seed, the node and its life, so a
+     * replay keeps the same ones. */
     uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, guest->sim->options.seed), id);
     raft_random_seed(&random, raft_hash_u64(seed, guest->list[id - 1].process->lives));
     raft_virtual_cut(guest->cluster, id - 1, is_torn ? &random : NULL, &loss);
+
     if (loss.unchecked_files > 0) {
         raft_text_format(guest->report.unchecked_files, sizeof guest->report.unchecked_files, "%s",
                          loss.unchecked);
     }
+
     if (!loss.is_blind) {
         guest->report.cuts++;
     }
+
     if (loss.text[0] != 0) {
         raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", loss.text);
     }
+
     if (loss.files > 0) {
         guest->report.situations[RAFT_SITUATION_DATA_LOST]++;
         add_line(guest->report.losses, id, loss.text);
@@ -58,6 +66,7 @@ void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file
         crashes->calls = 0;
         return;
     }
+
     crashes->calls |= 1U << crash->before;
     crashes->planned[crash->before] = *crash;
 }
@@ -69,13 +78,16 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
     if (call >= RAFT_FILE_CALL_END || (crashes->calls >> call & 1) == 0) {
         return;
     }
+
     if (crashes->planned[call].skip > 0) {
         crashes->planned[call].skip--;
         return;
     }
+
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
+
     node->process->killed = true;
     raft_sim_process_die(node->process);
 }
@@ -85,6 +97,7 @@ void raft_guest_note_crash(void *context, raft_id id, char *text, size_t bytes)
     struct raft_guest *guest = context;
     const struct raft_disk_moment moment = raft_virtual_moment(guest->cluster, id - 1);
     raft_disk_moment_text(&moment, text, bytes);
+
     if (text[0] != '\0' && raft_sim_failure(guest->sim) == NULL) {
         add_line(guest->report.crashes, id, text);
     }
@@ -98,9 +111,11 @@ void raft_guest_finish_crash(void *context, raft_id id)
     if (node->crashes.due_life != node->process->lives) { /* A breakpoint has killed it. */
         return;
     }
+
     if (crash->kind != RAFT_FAULT_CRASH) {
         raft_guest_cut_power(guest, id, crash->kind == RAFT_FAULT_TORN);
     }
+
     if (crash->restarts) {
         raft_sim_start(guest->sim, id);
     }

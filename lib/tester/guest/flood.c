@@ -34,12 +34,14 @@ static bool note_news(struct raft_guest_flood *flood, raft_id to,
 {
     bool is_new = message->term > flood->term;
     flood->term = MAX(flood->term, message->term);
+
     if (message->type == RAFT_MESSAGE_APPEND) {
         bool *has_place = &flood->has_place[to - 1][message->append.prev_index % RAFT_GUEST_PLACES];
         is_new |= message->append.commit > flood->commit || !*has_place;
         flood->commit = MAX(flood->commit, message->append.commit);
         *has_place = true;
     }
+
     return is_new;
 }
 
@@ -53,6 +55,7 @@ static void report_flood(struct raft_guest *guest)
             most = id;
         }
     }
+
     flood->is_found = true;
     sim->suspect = most;
     raft_sim_fail(sim, &raft_check_liveness,
@@ -65,6 +68,7 @@ static void report_flood(struct raft_guest *guest)
 static void note_place(struct raft_guest_refusals *refusals, const struct raft_message *append)
 {
     raft_index prev = append->append.prev_index;
+
     if (append->term != refusals->term || prev < refusals->lowest) {
         *refusals = (struct raft_guest_refusals){.term = append->term, .lowest = prev};
     }
@@ -80,10 +84,12 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
         *refusals = (struct raft_guest_refusals){.term = 0};
         return;
     }
+
     if (refusals->count == 0 || sim->now - refusals->since > REFUSALS_US) {
         refusals->count = 0;
         refusals->since = sim->now;
     }
+
     /* A burst of requests may cause many refusals, but not for a second. */
     if (++refusals->count >= limit && sim->now - refusals->since >= SECOND &&
         flood->has_acceptance) {
@@ -106,22 +112,27 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
     if (limit == 0) {
         limit = FLOOD_PER_PEER * (raft_sim_nodes(sim) - 1);
     }
+
     if (sim->now - flood->second >= SECOND) {
         flood->second = sim->now;
         memset(flood->has_place, 0, raft_sim_nodes(sim) * sizeof flood->has_place[0]);
         raft_guest_note_progress(guest);
     }
+
     if (note_news(flood, node->adapter.id, message)) {
         raft_guest_note_progress(guest);
     }
+
     flood->count++;
     if (message->type == RAFT_MESSAGE_APPEND || message->type == RAFT_MESSAGE_SNAPSHOT) {
         flood->requests[node->adapter.id - 1]++;
     }
     guest->report.idle_messages = MAX(guest->report.idle_messages, flood->count);
+
     if (!guest->report.has_entry || raft_sim_failure(sim) != NULL) {
         return; /* Without a known entry, progress cannot be seen. */
     }
+
     bool is_from_peer = message->from != node->adapter.id && message->from >= 1 &&
                         message->from <= raft_sim_nodes(sim);
     if (flood->count >= limit) {

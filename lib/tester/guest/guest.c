@@ -41,9 +41,11 @@ static bool answers_init(struct raft_guest *guest)
     struct raft_sim *sim = raft_sim_create(&options);
     raft_sim_host(sim, &guest->nodes);
     raft_sim_start(sim, 1);
+
     /* init_end is the deadline for the answer; the answer sets it to 0. */
     while (guest->list[0].init_end != 0 && raft_sim_step(sim, UINT64_MAX - 1)) {
     }
+
     raft_sim_destroy(&sim);
     return guest->list[0].init_end == 0;
 }
@@ -56,6 +58,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
     if (cluster == NULL) {
         return NULL;
     }
+
     struct raft_guest *guest = raft_calloc(1, sizeof *guest);
     guest->nodes = (struct raft_sim_guest){.maker = {&raft_guest_kind, guest},
                                            .begin = begin_world,
@@ -66,10 +69,12 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                            .finish_crash = raft_guest_finish_crash};
     guest->cluster = cluster;
     guest->given = names;
+
     /* Some programs need the key "id" in messages, and some refuse it. So `init` is tried with the
      * key, and the key stays if the program answers. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
+
     return guest;
 }
 
@@ -110,11 +115,13 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
     struct raft_live_result result = {.judged = 0};
     bool needs_log = check != RAFT_LIVE_ELECTION && check != RAFT_LIVE_VOTES;
     why[0] = 0;
+
     if (guest->live == NULL || check == RAFT_LIVE_SELF ||
         (check == RAFT_LIVE_STATE_MACHINE && guest->has_compared) ||
         raft_guest_unread(guest, check, why, why_bytes)) {
         return;
     }
+
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
     const char *lack = "";
     if (!guest->report.has_leader) {
@@ -126,6 +133,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
     } else if (needs_log && result.judged == 0) {
         lack = "no entry was read on two nodes";
     }
+
     (void)snprintf(why, why_bytes, "%s", lack);
 }
 
@@ -185,10 +193,12 @@ static void report_notice(struct raft_adapter *adapter, uint32_t kind, const cha
     for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
         guest_of(adapter)->list[i].adapter.noticed |= UINT64_C(1) << kind;
     }
+
     char *skipped = guest_of(adapter)->report.skipped;
     if (kind == RAFT_ADAPTER_SKIPPED && strstr(skipped, text) == NULL) {
         raft_text_append(skipped, RAFT_GUEST_TEXT, "%s\n", text);
     }
+
     add_notice(adapter, text, "");
 }
 
@@ -228,12 +238,14 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
 {
     struct raft_guest_lead *first = &guest_of(adapter)->leads[adapter->led % RAFT_GUEST_TERMS];
     char text[128];
+
     if (first->term == adapter->led && first->id != adapter->id) {
         (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", first->id, adapter->id,
                        (unsigned long long)adapter->led);
         stop_with_verdict(adapter, VERDICT(ONE_LEADER, adapter->led, {adapter->id, id}),
                           adapter->id, text, first->line);
     }
+
     first->term = adapter->led;
     first->id = adapter->id;
     raft_adapter_newest(adapter, first->line, sizeof first->line);
@@ -261,10 +273,12 @@ static void compare_applied(struct raft_adapter *adapter,
     struct raft_program_verdict verdict;
     struct raft_program_applied reported;
     char text[400];
+
     raft_guest_note_report((struct raft_guest_node *)adapter, message);
     if (!raft_rules_read_applied(adapter->facts, message, &reported)) {
         return;
     }
+
     struct raft_program_applied *first = &guest->applied[reported.index % RAFT_GUEST_APPLIED];
     char *line = guest->applied_lines[reported.index % RAFT_GUEST_APPLIED];
     if (first->node == 0 || first->index != reported.index) {
@@ -272,6 +286,7 @@ static void compare_applied(struct raft_adapter *adapter,
         raft_adapter_newest(adapter, line, sizeof guest->applied_lines[0]);
         return;
     }
+
     guest->has_compared |= first->node != reported.node;
     raft_live_program(guest->live, guest->has_compared);
     raft_id id = raft_rules_compare_applied(first, &reported, &verdict, text, sizeof text);
@@ -286,6 +301,7 @@ static void end_world(struct raft_guest *guest)
         raft_adapter_finish(&guest->list[i].adapter);
         free(guest->list[i].waiting);
     }
+
     raft_adapter_parsed_clear(&guest->parsed);
     raft_live_destroy(&guest->live);
     raft_json_free(&guest->report.verdict);
@@ -303,9 +319,11 @@ static void begin_world(void *context, struct raft_sim *sim)
                                                   .applied = compare_applied,
                                                   .count = count_situation,
                                                   .broken = stop_at_rule};
+
     struct raft_guest *guest = context;
     end_world(guest);
     raft_virtual_reset(guest->cluster);
+
     guest->sim = sim;
     guest->names = *guest->given;
     guest->report = (struct raft_guest_report){.names = &guest->names};
@@ -320,6 +338,7 @@ static void begin_world(void *context, struct raft_sim *sim)
     memset(&guest->flood, 0, sizeof guest->flood);
     memset(guest->leads, 0, sizeof guest->leads);
     memset(guest->applied, 0, sizeof guest->applied);
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         struct raft_guest_node *node = &guest->list[id - 1];
         node->guest = guest;
@@ -384,8 +403,10 @@ static void compare_leader_log(void *context, enum raft_role from, enum raft_rol
     if (to != RAFT_ROLE_LEADER) {
         return;
     }
+
     node->guest->report.has_leader = true;
     raft_facts_status(node->adapter.facts, &status);
+
     for (raft_index index = status.first;
          raft_facts_entries(node->adapter.facts, index, index, &entry, 1) == 1; index++) {
         compare_entry(node, &entry, term);
@@ -411,10 +432,12 @@ static void note_appended(void *context, const struct raft_entry *entry)
     while (seen->chain.count + 1 < entry->index && seen->chain.count < LOG_MAX) {
         raft_chain_push(&seen->chain, (struct raft_chain_entry){.term = 0});
     }
+
     raft_guest_note_progress(node->guest);
     node->guest->report.has_entry |= entry->term != 0;
     node->guest->report.has_logged_read |=
         entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != NULL;
+
     compare_entry(node, entry, 0);
 }
 
@@ -426,6 +449,7 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
                                               .term = entry->term,
                                               .digest = digest,
                                               .present = node->term};
+
     node->guest->report.has_commit |= entry->term != 0;
     raft_live_apply(node->guest->live, &applied);
 }
@@ -450,6 +474,7 @@ static void measure_timing(struct raft_guest_node *node, bool outgoing,
         }
         report->silence_max = MAX(report->silence_max, silence);
     }
+
     raft_id first_peer = node->adapter.id == 1 ? 2 : 1; /* Heartbeats are measured on one link. */
     if (outgoing && message->type == RAFT_MESSAGE_APPEND && message->to == first_peer) {
         raft_time gap = node->led == message->term ? now - node->appended : 0;
@@ -457,6 +482,7 @@ static void measure_timing(struct raft_guest_node *node, bool outgoing,
         node->appended = now;
         node->led = message->term;
     }
+
     if (outgoing || message->type == RAFT_MESSAGE_APPEND) {
         node->heard = now;
     }
@@ -466,6 +492,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 {
     struct raft_guest_node *node = context;
     measure_timing(node, outgoing, message);
+
     if (outgoing) {
         node->told.has_sent = true;
     } else {

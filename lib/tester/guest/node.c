@@ -43,10 +43,12 @@ bool raft_guest_write(struct raft_adapter *adapter, struct raft_span line)
     if (node->waiting_from == node->waiting_bytes) {
         node->waiting_from = node->waiting_bytes = 0;
     }
+
     size_t used = node->waiting_bytes;
     if (used + line.bytes >= WAITING_MAX) {
         return false;
     }
+
     node->waiting =
         raft_array_reserve(node->waiting, &node->waiting_capacity, used + line.bytes + 1, 1);
     memcpy(node->waiting + used, line.data, line.bytes);
@@ -62,6 +64,7 @@ void raft_guest_print(struct raft_adapter *adapter, struct raft_span line)
     if (line.bytes == 0 || (sim->guest->printed == NULL && !raft_sim_traces(sim, RAFT_SIM_WHY))) {
         return;
     }
+
     raft_text_escape(line, text, sizeof text);
     raft_sim_trace(sim, RAFT_SIM_WHY, adapter->id, "prints: %s", text);
     if (sim->guest->printed != NULL) {
@@ -77,6 +80,7 @@ static void report_end(struct raft_guest_node *node)
     const struct raft_virtual_end *end = raft_virtual_end(guest->cluster, id - 1);
     char how[200];
     char text[RAFT_VIRTUAL_TEXT + 16];
+
     bool is_signaled = end->cause == RAFT_VIRTUAL_SIGNALED;
     bool has_ended_itself = is_signaled || end->cause == RAFT_VIRTUAL_EXITED;
     enum raft_guest_stop stop = has_ended_itself ? RAFT_GUEST_ENDED : RAFT_GUEST_REFUSED;
@@ -85,6 +89,7 @@ static void report_end(struct raft_guest_node *node)
     } else if (end->cause >= RAFT_VIRTUAL_NO_PROGRAM) { /* The errors are last in the enum. */
         stop = RAFT_GUEST_FAILED;
     }
+
     /* Python waits for its other threads, so its main thread may have failed in an earlier turn. */
     bool has_failed_earlier =
         node->main_error[0] != 0 && strstr(guest->errors, RAFT_ADAPTER_THREAD_ERROR) != NULL;
@@ -92,6 +97,7 @@ static void report_end(struct raft_guest_node *node)
                              is_signaled ? end->number : 0, how, sizeof how);
     bool has_errors = has_ended_itself && guest->errors[0] != 0;
     (void)snprintf(text, sizeof text, "n%u: %s", id, has_errors ? how : end->text);
+
     if (has_errors && raft_sim_failure(guest->sim) == NULL) {
         (void)snprintf(guest->report.errors, sizeof guest->report.errors, "%.*s",
                        RAFT_GUEST_TEXT - 1, guest->errors);
@@ -99,6 +105,7 @@ static void report_end(struct raft_guest_node *node)
     if (raft_sim_failure(guest->sim) == NULL) {
         guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
     }
+
     raft_guest_stop(guest, stop, "program", text);
 }
 
@@ -109,6 +116,7 @@ static void read_output(struct raft_guest_node *node)
     struct raft_virtual_output output;
     size_t used = 0;
     guest->errors[0] = 0;
+
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
         if (output.is_stderr) {
             bool fits = used + output.line.bytes + 2 <= sizeof guest->errors;
@@ -121,6 +129,7 @@ static void read_output(struct raft_guest_node *node)
             raft_guest_print(&node->adapter, output.line);
             continue;
         }
+
         raft_sim_hash_add(guest->sim,
                           raft_hash_words(output.time, output.line.data, output.line.bytes));
         if (!node->process->dead && raft_sim_failure(guest->sim) == NULL &&
@@ -129,6 +138,7 @@ static void read_output(struct raft_guest_node *node)
         }
         raft_guest_judge(guest);
     }
+
     const char *error = raft_adapter_main_error(guest->errors);
     if (error != NULL) {
         raft_text_format(node->main_error, sizeof node->main_error, "%.*s",
@@ -144,6 +154,7 @@ uint32_t raft_guest_read_stacks(struct raft_guest_node *node)
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
         raft_guest_stacks_read(&stacks, output.line.data);
     }
+
     raft_guest_stacks_write(&stacks, node->adapter.id, guest->report.stacks,
                             sizeof guest->report.stacks);
     return stacks.count;
@@ -159,9 +170,11 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
                                            .stops_at_line = true,
                                            .stops_before = node->crashes.calls};
     bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
+
     if (raft_virtual_end(node->guest->cluster, node->adapter.id - 1)->cause == RAFT_VIRTUAL_SPINS) {
         (void)raft_guest_read_stacks(node); /* Any number of them helps. */
     }
+
     read_output(node);
     if (!is_alive) {
         report_end(node);
@@ -170,6 +183,7 @@ static void run_turn(struct raft_guest_node *node, struct raft_span line)
     } else if (node->crashes.calls != 0 && can_run(node)) {
         raft_guest_crash_if_due(node);
     }
+
     node->process->is_due_valid = false; /* Its next timer may have changed. */
 }
 
@@ -196,6 +210,7 @@ static void pass_line(struct raft_guest_node *node)
     const char *line = node->waiting + node->waiting_from;
     const char *end = memchr(line, '\n', node->waiting_bytes - node->waiting_from);
     struct raft_span plain = {line, (size_t)(end - line)};
+
     char *text = node->guest->has_ids ? raft_program_add_id(plain, ++node->guest->id) : NULL;
     node->waiting_from += plain.bytes + 1;
     run_turn(node, text != NULL ? (struct raft_span){text, strlen(text)} : plain);
@@ -226,13 +241,17 @@ static struct raft_node *create(void *context, const struct raft_node_options *o
     struct raft_guest *guest = context;
     struct raft_guest_node *node = &guest->list[options->core.id - 1];
     struct raft_node_options fixed = *options;
+
+    /* A program is always told the same timers. The T= of a story only sets its time limits. */
     fixed.core.election_timeout = RAFT_GUEST_ELECTION_TIMEOUT;
     fixed.core.heartbeat_interval = RAFT_GUEST_HEARTBEAT;
+
     if (node->wipes != node->process->facts->wipes) { /* wiped since its last start */
         node->wipes = node->process->facts->wipes;
         raft_virtual_wipe(guest->cluster, options->core.id - 1);
         raft_adapter_finish(&node->adapter);
     }
+
     struct raft_node *base = raft_adapter_open(&node->adapter, &fixed, ports);
     raft_guest_observe(node);
     return base;
@@ -248,24 +267,29 @@ static enum raft_error start(struct raft_node *base, raft_time now)
         .now = now * NS_PER_US,
         .switch_odds = seed % SWITCH_SHARE == 0 ? SWITCH_ODDS : 0};
     const struct raft_program_promise promised = adapter->promised;
+
     struct raft_json *init = raft_adapter_init(adapter->id, &adapter->options, RAFT_VIRTUAL_FOLDER);
     if (node->guest->sim->guest_options.has_slow_service) {
         raft_json_add_string(init, "service", "slow");
     }
+
     node->waiting_from = node->waiting_bytes = 0;
     node->init_end = now + INIT_US;
     node->begin = now + (node->process->lives == 1 ? life.seed % STAGGER_US : 0);
     node->heard = node->begin;
     node->told = (struct raft_guest_told){.applied = 0};
     node->guest->errors[0] = node->main_error[0] = 0;
+
     (void)raft_adapter_send(adapter, 0, &init); /* The queue is empty, so it fits. */
     enum raft_error error = raft_adapter_start(adapter, &promised, now);
     if (can_run(node) && !raft_virtual_start(node->guest->cluster, adapter->id - 1, &life)) {
         report_end(node);
     }
+
     if (can_run(node) && node->begin == now) {
         run(base);
     }
+
     return error;
 }
 
@@ -276,6 +300,7 @@ static void destroy(struct raft_node *base)
     struct raft_audit_node *seen = node->process->facts;
     raft_adapter_stop(&node->adapter);
     raft_virtual_kill(node->guest->cluster, node->adapter.id - 1);
+
     seen->disk.term = seen->term;
     seen->disk.vote = node->adapter.promised.term == seen->term ? node->adapter.promised.vote : 0;
     raft_chain_copy(&seen->disk.chain, &seen->chain, seen->chain.count);
@@ -292,12 +317,14 @@ static raft_time find_timer(const struct raft_node *base)
     const struct raft_guest_node *node = (const struct raft_guest_node *)base;
     uint64_t ns = raft_virtual_due(node->guest->cluster, node->adapter.id - 1);
     raft_time due = ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
+
     if (awaits_init(node)) {
         return node->begin;
     }
     if (has_input(node)) {
         return node->adapter.now;
     }
+
     return node->init_end != 0 && node->init_end < due ? node->init_end : due;
 }
 
@@ -305,6 +332,7 @@ static void run(struct raft_node *base)
 {
     struct raft_guest_node *node = as_guest_node(base);
     char text[160];
+
     if (awaits_init(node)) {
         node->begin = UINT64_MAX; /* ends awaits_init() */
         pass_line(node);
@@ -313,6 +341,7 @@ static void run(struct raft_node *base)
     } else if (can_run(node)) {
         run_turn(node, (struct raft_span){0});
     }
+
     if (node->init_end != 0 && node->adapter.now >= node->init_end) {
         (void)snprintf(text, sizeof text,
                        "n%u has not answered init in 10 s: print init_ok with in_reply_to %d and a "

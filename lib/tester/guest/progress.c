@@ -50,6 +50,7 @@ static void compare_states(const struct raft_guest *guest, char *text, size_t by
     uint32_t count = 0;
     uint32_t leaders = 0;
     bool has_one_term = true;
+
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         const struct raft_guest_node *node = &guest->list[i];
         if (node->process->node != NULL && node->told.has_state) {
@@ -58,6 +59,7 @@ static void compare_states(const struct raft_guest *guest, char *text, size_t by
             has_one_term &= node->told.term == running[0]->told.term;
         }
     }
+
     for (uint32_t i = 0; i < count && (leaders != 1 || !has_one_term); i++) {
         raft_text_append(text, bytes, "%s n%u (%" PRId64 ", %s)",
                          i == 0 ? "GetState() does not show one term and one leader:" : ",",
@@ -71,11 +73,13 @@ void raft_guest_progress(void *context, struct raft_sim_progress *progress)
     const struct raft_guest *guest = context;
     raft_id leader = raft_sim_leader(guest->sim);
     progress->has_reports = guest->has_reports;
+
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         progress->applied[i] = guest->list[i].told.applied;
         progress->stored[i] =
             leader != 0 ? raft_facts_stored(guest->list[leader - 1].adapter.facts, i + 1) : 0;
         progress->has_acks |= progress->stored[i] != 0;
     }
+
     compare_states(guest, progress->disagreement, sizeof progress->disagreement);
 }

@@ -18,17 +18,20 @@ static const char *after_last(const char *text, char separator)
 
 static void close_stack(struct raft_guest_stacks *stacks)
 {
+    /* Threads with the same state and frames share one line. */
     uint32_t i = 0;
     while (i < stacks->count && (strcmp(stacks->list[i].frames, stacks->open.frames) != 0 ||
                                  strcmp(stacks->list[i].state, stacks->open.state) != 0)) {
         i++;
     }
+
     if (i < stacks->count) {
         stacks->list[i].threads++;
     } else if (i < RAFT_GUEST_STACKS && stacks->open.frames_count > 0) {
         stacks->open.threads = 1;
         stacks->list[stacks->count++] = stacks->open;
     }
+
     stacks->open = (struct raft_guest_stack){.threads = 0};
 }
 
@@ -46,6 +49,7 @@ static void read_go_frame(struct raft_guest_stack *stack, char *function, const 
     char place[WORD_BYTES] = "";
     const char *file = after_last(line, '/');
     char *arguments = strrchr(function, '(');
+
     if (arguments == NULL ||
         raft_program_matches("*/raftctl/lab/* */raftctl/main.go* */labrpc/*", line) ||
         raft_program_matches(
@@ -54,6 +58,7 @@ static void read_go_frame(struct raft_guest_stack *stack, char *function, const 
             function)) {
         return;
     }
+
     *arguments = '\0';
     const char *name = strchr(after_last(after_last(function, '/'), ')'), '.');
     raft_text_append(place, sizeof place, "%.*s", (int)strcspn(file, " "), file);
@@ -67,6 +72,9 @@ void raft_guest_stacks_read(struct raft_guest_stacks *stacks, const char *line)
     char place[WORD_BYTES];
     char number[12];
     char state[sizeof stack->state];
+
+    /* Python prints `  File "raft.py", line 12 in run`, and Java "\tat Raft.run(Raft.java:12)". Go
+     * prints the function in one line, and its place in the next. */
     if (line[0] == '\0') {
         close_stack(stacks);
     } else if (sscanf(line, "goroutine %*[^[][%39[^],]", state) == 1 ||
@@ -85,6 +93,7 @@ void raft_guest_stacks_read(struct raft_guest_stacks *stacks, const char *line)
                !raft_program_matches("java.* jdk.* sun.* com.sun.*", function)) {
         add_frame(stack, after_last(function, '.'), place);
     }
+
     (void)snprintf(stacks->previous, sizeof stacks->previous, "%s", line);
 }
 
@@ -92,6 +101,7 @@ void raft_guest_stacks_write(struct raft_guest_stacks *stacks, uint32_t id, char
                              size_t bytes)
 {
     close_stack(stacks);
+
     for (uint32_t i = 0; i < stacks->count; i++) {
         const struct raft_guest_stack *stack = &stacks->list[i];
         raft_text_append(text, bytes, stack->state[0] != '\0' ? "n%u [%s] " : "n%u ", id,
