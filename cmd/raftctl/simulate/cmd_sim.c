@@ -149,6 +149,19 @@ static struct current_run {
     const struct raft_sim_result *result;
 } current_run;
 
+/* What the arguments ask for. A text is NULL if its option is not given. */
+struct sim_request {
+    const char *story; /* "" = list those of raftctl */
+    const char *replay;
+    const char *seeds;
+    const char *from;
+    bool is_shown;  /* --top, --svg or --report */
+    bool is_search; /* see sim_is_search() */
+};
+
+static bool is_one_story(const struct call *call);
+static int check_request(const struct call *call, const struct sim_request *request);
+static int run_request(struct call *call, const struct sim_request *request);
 static int run_trials(struct call *call, struct raft_sim_trial *trial, const char *replay,
                       const char *seeds);
 static int read_trial(struct call *call, struct raft_sim_trial *trial);
@@ -167,61 +180,121 @@ static void report_crash(const char *file, int line, const char *text);
 
 static int run_sim(struct call *call)
 {
-    struct raft_sim_trial trial = {.nodes = 0};
     const struct options *options = &call->options;
-    const char *story = options_text(options, "story", NULL);
-    const char *replay = options_text(options, "replay", NULL);
-    const char *seeds = options_text(options, "seeds", NULL);
-    const char *from = options_text(options, "from", NULL);
-    bool is_shown = sim_is_opened(call); /* --top, --svg or --report */
-    bool is_search = sim_is_search(call);
+    struct sim_request request = {
+        .story = options_text(options, "story", NULL),
+        .replay = options_text(options, "replay", NULL),
+        .seeds = options_text(options, "seeds", NULL),
+        .from = options_text(options, "from", NULL),
+        .is_shown = sim_is_opened(call),
+        .is_search = sim_is_search(call),
+    };
     report_check_name(call, options_text(options, "report", ""), "");
-    /* Outside a search, the arguments are stories. A single one after "--" is played, unless
-     * --story or --report is given. Otherwise they go into a report. */
-    if (call->argc == 1 && options->plain == 0 && !is_search && story == NULL &&
-        !options_given(options, "report")) {
-        story = call->argv[0];
-    } else if (call->argc > 0 && !is_search) {
-        call_warn_ignored(call, "a story",
-                          WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
-        return sim_stories_report(call, options_text(options, "report", NULL));
+
+    /* Outside a search, the arguments are stories. One is played; otherwise they share a page. */
+    if (call->argc > 0 && !request.is_search) {
+        if (!is_one_story(call)) {
+            call_warn_ignored(call, "a story",
+                              WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
+            return sim_stories_report(call, options_text(options, "report", NULL));
+        }
+        request.story = call->argv[0];
     }
-    bool has_seed = options_typed(options, "seed"); /* RAFTCTL_SEED is only a default. */
-    if ((story != NULL) + (replay != NULL) + (seeds != NULL) + (from != NULL) + has_seed > 1) {
+
+    int code = check_request(call, &request);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return run_request(call, &request);
+}
+
+/* Is the only argument after "--", without --story and --report? */
+static bool is_one_story(const struct call *call)
+{
+    if (call->argc != 1 || call->options.plain != 0) {
+        return false;
+    }
+    return !options_given(&call->options, "story") && !options_given(&call->options, "report");
+}
+
+/* Counts the options that say what is played. */
+static int count_sources(const struct call *call, const struct sim_request *request)
+{
+    /* RAFTCTL_SEED is only a default. */
+    int count = options_typed(&call->options, "seed") ? 1 : 0;
+
+    const char *const others[] = {request->story, request->replay, request->seeds, request->from};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        if (others[i] != NULL) {
+            count++;
+        }
+    }
+    return count;
+}
+
+static bool has_json_answer(const struct call *call, const struct sim_request *request)
+{
+    if (!request->is_search) {
+        return request->story == NULL && request->from == NULL && !request->is_shown;
+    }
+
+    if (!request->is_shown) {
+        return true;
+    }
+
+    /* One story or seed is opened, and gives no result. With many seeds, --report only names the
+     * page of a finding. */
+    bool is_one_seed = options_given(&call->options, "seed") && request->seeds == NULL;
+    return request->story == NULL && !is_one_seed;
+}
+
+static int check_request(const struct call *call, const struct sim_request *request)
+{
+    if (count_sources(call, request) > 1) {
         return complain(call, EXIT_USAGE,
                         "only one of --seed, --seeds, --replay, --story and --from");
     }
-    bool uses_seed = options_given(options, "seed") && seeds == NULL;
-    bool lacks_json = is_search ? is_shown && (story != NULL || uses_seed)
-                                : story != NULL || from != NULL || is_shown;
-    if (lacks_json && call->json) {
+
+    if (call->json && !has_json_answer(call, request)) {
         return complain(call, EXIT_USAGE, "a story has no answer in JSON: leave --json out");
     }
-    if (is_shown && !is_search && (seeds != NULL || options_given(options, "minimise"))) {
+
+    bool has_many_runs = request->seeds != NULL || options_given(&call->options, "minimise");
+    if (request->is_shown && has_many_runs && !request->is_search) {
         return complain(call, EXIT_USAGE,
                         "--top, --svg and --report want one --seed, --replay, --story or --from");
     }
-    if (sim_check_opened(call) != EXIT_DONE) {
-        return EXIT_USAGE;
-    }
-    if (is_search) {
+
+    return sim_check_opened(call);
+}
+
+static int run_request(struct call *call, const struct sim_request *request)
+{
+    if (request->is_search) {
         return sim_search_run(call);
     }
-    if (story != NULL) {
-        return story[0] == '\0' ? sim_stories_list(call, false) : run_story(call, story);
+    if (request->story != NULL && request->story[0] == '\0') {
+        return sim_stories_list(call, false);
     }
-    if (from != NULL) {
-        return run_from(call, from);
+    if (request->story != NULL) {
+        return run_story(call, request->story);
     }
+    if (request->from != NULL) {
+        return run_from(call, request->from);
+    }
+
+    struct raft_sim_trial trial = {.nodes = 0};
     int code = read_trial(call, &trial);
     if (code != EXIT_DONE) {
         return code;
     }
-    if (is_shown && replay == NULL) {
+
+    /* run_replay() opens a choice log, after it has checked the file. */
+    if (request->is_shown && request->replay == NULL) {
         call_warn_ignored(call, "--top, --svg and --report", "choices");
         return sim_open_trial(call, &trial);
     }
-    return run_trials(call, &trial, replay, seeds);
+    return run_trials(call, &trial, request->replay, request->seeds);
 }
 
 /* Runs a choice log, a range of seeds or one seed. report_crash() reports a failed assertion. */

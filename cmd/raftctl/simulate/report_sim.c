@@ -77,47 +77,67 @@ static void add_check(struct raft_json *checks, const char *name, const char *wh
     raft_json_add_string(json, "text", why_unchecked);
 }
 
-/* Lists the failed checker, if any, and then all others. For a user's program it lists none as
- * held, because its messages may not show enough for a check. */
+/* Adds the likely causes of a finding in a user's program, and the messages that show it. */
+static void add_explanation(struct raft_json *json, struct raft_player *player,
+                            const struct raft_guest *guest)
+{
+    char causes[RAFT_GUEST_TEXT] = "";
+    raft_guest_causes(guest, causes, sizeof causes);
+    raft_json_add_string(json, "causes", causes);
+
+    if (raft_player_world(player)->audit->broken->subject != RAFT_CHECK_LIVENESS) {
+        sim_report_add_messages(json, raft_guest_report(guest)->verdict);
+        return;
+    }
+
+    /* No message proves a lack of progress, so the last ones of the stuck node are shown. */
+    struct raft_json *exchange = raft_guest_exchange(guest);
+    sim_report_add_messages(json, exchange);
+    raft_json_free(&exchange);
+}
+
+static void add_broken_check(struct raft_json *checks, const char *name, const char *text,
+                             struct raft_player *player, const struct raft_guest *guest)
+{
+    const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
+    struct raft_json *json = raft_json_add_object(checks, NULL);
+    raft_json_add_string(json, "name", name);
+    raft_json_add_string(json, "state", "broken");
+    raft_json_add_string(json, "text", text);
+    raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
+
+    if (guest != NULL && raft_player_finding(player) != NULL) {
+        add_explanation(json, player, guest);
+    } else {
+        raft_json_add_string(json, "causes", "");
+        sim_report_add_messages(json, proof);
+    }
+}
+
+/* Lists the failed checker, if any, and then all others. */
 static struct raft_json *list_checks(struct raft_player *player, const struct raft_guest *guest)
 {
     struct raft_json *checks = raft_json_array();
     const char *failed; /* the name of the checker */
     raft_time time;
     const char *text = raft_player_verdict(player, &failed, &time);
-
     if (text != NULL) {
-        const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
-        struct raft_json *json = raft_json_add_object(checks, NULL);
-        raft_json_add_string(json, "name", failed);
-        raft_json_add_string(json, "state", "broken");
-        raft_json_add_string(json, "text", text);
-        raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
+        add_broken_check(checks, failed, text, player, guest);
+    }
 
-        char causes[RAFT_GUEST_TEXT] = "";
-        if (guest != NULL && raft_player_finding(player) != NULL) {
-            raft_guest_causes(guest, causes, sizeof causes);
+    /* For a user's program none is listed as held: its messages may not show enough for a check. */
+    if (guest != NULL) {
+        if (raft_player_unchecked(player)[0] != '\0') {
+            add_check(checks, "safety", ended_early);
         }
-        raft_json_add_string(json, "causes", causes);
-
-        bool stands_still =
-            guest != NULL && raft_player_finding(player) != NULL &&
-            raft_player_world(player)->audit->broken->subject == RAFT_CHECK_LIVENESS;
-        struct raft_json *exchange = stands_still ? raft_guest_exchange(guest) : NULL;
-        sim_report_add_messages(json, stands_still ? exchange : proof);
-        raft_json_free(&exchange);
+        return checks;
     }
 
-    if (guest != NULL && raft_player_unchecked(player)[0] != '\0') {
-        add_check(checks, "safety", ended_early);
-    }
-
-    for (uint32_t i = 0; guest == NULL && raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
             add_check(checks, raft_check_list[i]->name, explain_unchecked(player, i));
         }
     }
-
     return checks;
 }
 

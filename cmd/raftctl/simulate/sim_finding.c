@@ -211,27 +211,54 @@ static void shrink_and_save(struct sim_search *search, const char *story,
     free(seed_story);
 }
 
+static bool can_shrink(const struct sim_search *search)
+{
+    if (!sim_is_finding(search->worst.verdict) || search->is_interrupted) {
+        return false;
+    }
+
+    /* Our Raft runs in this process, so a replay of its crash would end raftctl. */
+    return search->guest != NULL || search->worst.verdict != SIM_CRASHED;
+}
+
+/* Then the search passes, and its summary names the runs that were cut short. */
+static bool have_most_held(const struct sim_search *search)
+{
+    return !search->lacks_first_seed && search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT];
+}
+
+/* A program whose elections were not seen may have no Raft at all, and must not pass. */
+static void refuse_pass_without_election(struct sim_search *search)
+{
+    struct sim_run *worst = &search->worst;
+    if (worst->verdict != SIM_HELD || search->counts.elections != 0) {
+        return;
+    }
+
+    worst->verdict = SIM_UNSEEN;
+    append(worst->text, sizeof worst->text,
+           "no election was seen in the messages, so only the answers were checked and no rule "
+           "of Raft; see MESSAGES in man raftctl-own-nodes");
+}
+
 void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding)
 {
     *finding = (struct sim_finding){.found_after = sim_report_clock() - search->begin};
-    struct sim_run *worst = &search->worst;
-    bool would_crash_raftctl = search->guest == NULL && worst->verdict == SIM_CRASHED;
+    (void)fflush(stdout); /* The seeds that have failed come first. */
+
+    /* Ctrl-C ends only the shrinking: the story is still saved. */
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     (void)sigaction(SIGINT, &action, NULL);
-    (void)fflush(stdout); /* The seeds that have failed come first. */
-    if (sim_is_finding(worst->verdict) && !search->is_interrupted && !would_crash_raftctl) {
+
+    struct sim_run *worst = &search->worst;
+    if (can_shrink(search)) {
         shrink_and_save(search, story, finding);
-    } else if (worst->verdict == SIM_CUT && !search->lacks_first_seed &&
-               search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT]) {
-        /* At least half of the runs have held. The summary mentions the others. */
+    } else if (worst->verdict == SIM_CUT && have_most_held(search)) {
         *worst = (struct sim_run){.seed = worst->seed, .verdict = SIM_HELD};
     }
+
     search->is_interrupted = raft_guest_is_interrupted;
-    if (search->guest != NULL && worst->verdict == SIM_HELD && search->counts.elections == 0 &&
-        !search->is_interrupted) {
-        worst->verdict = SIM_UNSEEN;
-        append(worst->text, sizeof worst->text,
-               "no election was seen in the messages, so only the answers were checked and no rule "
-               "of Raft; see MESSAGES in man raftctl-own-nodes");
+    if (search->guest != NULL && !search->is_interrupted) {
+        refuse_pass_without_election(search);
     }
 }

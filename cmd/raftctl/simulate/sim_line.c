@@ -183,38 +183,29 @@ static int step_until(struct sim_line *line, const char *condition)
     return print_position(line, condition != NULL && message[0] != '\0' ? message : NULL);
 }
 
-static int run_step(struct sim_line *line, char **words)
+static int step_back(struct sim_line *line, uint64_t count)
 {
-    char text[RAFT_PLAYER_TEXT] = "";
-    const char *option = words[1] != NULL ? words[1] : "";
-    if ((strcmp(option, "--until") == 0 && words[2] != NULL) ||
-        (strcmp(option, "--all") == 0 && words[2] == NULL)) {
-        return step_until(line, words[2]);
-    }
-
-    bool is_back = strcmp(option, "--back") == 0;
-    const char *number = words[is_back ? 2 : 1];
-    uint64_t count = 1;
     uint64_t position = raft_player_position(line->player);
-    bool has_extra_word = !is_back && words[1] != NULL && words[2] != NULL;
-    if ((number != NULL && !raft_text_number(number, &count)) || has_extra_word) {
-        return fail(line, EXIT_USAGE,
-                    "usage: step [--back] [N], step --until CONDITION, step --all");
-    }
-
-    if (is_back && position == 0) {
+    if (position == 0) {
         return fail(line, EXIT_FALSE, "this is the beginning");
     }
 
-    if (is_back) {
-        /* An earlier position is always reached. */
-        (void)raft_player_go(line->player, position > count ? position - count : 0);
-        return print_position(line, NULL);
-    }
+    /* An earlier position is always reached. */
+    (void)raft_player_go(line->player, position > count ? position - count : 0);
+    return print_position(line, NULL);
+}
 
+static int step_forward(struct sim_line *line, uint64_t count)
+{
+    char text[RAFT_PLAYER_TEXT] = "";
     raft_player_wake(line->player);
-    /* Stops at a breakpoint, but not before the first event, while text is still empty. */
-    for (; count > 0 && (text[0] == '\0' || raft_player_hit(line->player) == NULL); count--) {
+
+    for (uint64_t i = 0; i < count; i++) {
+        /* Stops at a breakpoint, but not before the first event, while text is still empty. */
+        if (text[0] != '\0' && raft_player_hit(line->player) != NULL) {
+            break;
+        }
+
         raft_player_next_text(line->player, text, sizeof text);
         if (!raft_player_next(line->player)) {
             const char *failure = raft_player_failure(line->player);
@@ -224,6 +215,38 @@ static int run_step(struct sim_line *line, char **words)
     }
 
     return print_position(line, text);
+}
+
+/* Reads the last words of a command: none, which means 1, or one number. */
+static bool read_count(char **words, uint64_t *count)
+{
+    *count = 1;
+    if (words[0] == NULL) {
+        return true;
+    }
+    return words[1] == NULL && raft_text_number(words[0], count);
+}
+
+/* "step", "step 5", "step --back 5", "step --until leader" or "step --all" */
+static int run_step(struct sim_line *line, char **words)
+{
+    const char *option = words[1] != NULL ? words[1] : "";
+    if (strcmp(option, "--until") == 0 && words[2] != NULL) {
+        return step_until(line, words[2]);
+    }
+    if (strcmp(option, "--all") == 0 && words[2] == NULL) {
+        return step_until(line, NULL);
+    }
+
+    uint64_t count;
+    if (strcmp(option, "--back") == 0 && read_count(&words[2], &count)) {
+        return step_back(line, count);
+    }
+    if (read_count(&words[1], &count)) {
+        return step_forward(line, count);
+    }
+
+    return fail(line, EXIT_USAGE, "usage: step [--back] [N], step --until CONDITION, step --all");
 }
 
 static int run_go(struct sim_line *line, char **words)

@@ -59,78 +59,111 @@ static void examine(struct sim_search *search, enum sim_verdict verdict)
     }
 }
 
-static void count_situations(const struct sim_search *search, const struct raft_sim *sim,
-                             uint64_t counts[RAFT_SITUATION_COUNT])
+/* Copies what the world and its clients have counted. */
+static void read_world(struct raft_story *story, struct sim_run *run)
 {
+    const struct raft_sim *sim = story->sim;
+    const struct raft_story_asked *asked = raft_story_asked(story);
+    run->counts = (struct sim_counts){
+        .time = sim->elapsed,
+        .packets = sim->counts.packets,
+        .elections = sim->counts.elections,
+        .crashes = sim->counts.crashes,
+        .requests = asked->count,
+        .kept = raft_acked_count(&asked->acked, RAFT_ACKED_KEPT),
+        .unread = raft_acked_count(&asked->acked, RAFT_ACKED_UNREAD),
+        .caught_up = asked->catch_ups > 0 ? 1 : 0,
+        .sizes = UINT64_C(1) << raft_sim_nodes(sim),
+        .slow = sim->guest_options.has_slow_service ? 1 : 0,
+        .hash = sim->hash,
+    };
+
+    /* For a program, read_guest() replaces these. */
+    run->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
+    run->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
+
+    run->has_absent = asked->has_absent;
+    run->has_cas = asked->has_cas;
+    run->has_leader_answered = asked->has_leader_answered;
+}
+
+/* Copies what the guest has counted, and what it could not check. */
+static void read_guest(const struct raft_guest *guest, struct sim_run *run)
+{
+    const struct raft_guest_report *report = raft_guest_report(guest);
+    run->counts.cuts = report->cuts;
+    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
+        run->counts.situations[i] = report->situations[i];
+    }
+
+    append(run->unchecked_files, sizeof run->unchecked_files, "%s", report->unchecked_files);
+    append(run->skipped, sizeof run->skipped, "%s", report->skipped);
+    for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
+        (void)raft_guest_unread(guest, i, run->unread[i], sizeof run->unread[i]);
+    }
+}
+
+/* Writes the verdict of a world in which a checker has failed. */
+static void read_failure(struct sim_search *search, const struct raft_sim *sim, struct sim_run *run)
+{
+    run->subject = sim->audit->broken->subject;
+    run->verdict = find_verdict(search, run->subject);
+    append(run->checker, sizeof run->checker, "%s", raft_sim_failure_check(sim));
+
+    /* The offset `finding` skips the time and the checker's name. */
+    const char *sentence = raft_sim_failure(sim) + sim->audit->finding;
     if (search->guest == NULL) {
-        counts[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
-        counts[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
+        append(run->text, sizeof run->text, "%s", sentence);
         return;
     }
-    for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
-        counts[i] = raft_guest_report(search->guest)->situations[i];
+
+    const struct raft_guest_report *report = raft_guest_report(search->guest);
+    run->rule = report->rule;
+
+    /* The program may have stopped because virtual time has denied it a file or a call. Then it
+     * is not accused. */
+    const char *denied = raft_guest_denied(search->guest);
+    if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
+        run->verdict = SIM_REFUSED;
+        append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
+    }
+
+    if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
+        append(run->text, sizeof run->text, "no node has sent a message to another node; ");
+    }
+    append(run->text, sizeof run->text, "%s", sentence);
+
+    /* Before examine(), only a program that spins has stacks. They are its explanation. */
+    if (report->stacks[0] != '\0') {
+        append(run->text, sizeof run->text, "\n%s", report->stacks);
+    } else if (search->is_examined && sim_is_finding(run->verdict)) {
+        examine(search, run->verdict);
     }
 }
 
 /* Writes the counts and the verdict of the story to `run`, and frees the story. */
 static void end_story(struct sim_search *search, struct raft_story *story, struct sim_run *run)
 {
-    const struct raft_sim *sim = story->sim;
     *run =
         (struct sim_run){.seed = story->options.seed, .line = story->line, .tries = story->tries};
-    if (sim != NULL) {
-        run->counts = (struct sim_counts){.time = sim->elapsed,
-                                          .packets = sim->counts.packets,
-                                          .elections = sim->counts.elections,
-                                          .crashes = sim->counts.crashes,
-                                          .requests = raft_story_asked(story)->count,
-                                          .hash = sim->hash};
-        const struct raft_acked *acked = &raft_story_asked(story)->acked;
-        run->counts.kept = raft_acked_count(acked, RAFT_ACKED_KEPT);
-        run->counts.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
-        run->counts.caught_up = raft_story_asked(story)->catch_ups > 0;
-        run->counts.sizes = UINT64_C(1) << raft_sim_nodes(sim);
-        run->counts.slow = sim->guest_options.has_slow_service ? 1 : 0;
-        run->counts.cuts = search->guest != NULL ? raft_guest_report(search->guest)->cuts : 0;
-        if (search->guest != NULL) {
-            append(run->unchecked_files, sizeof run->unchecked_files, "%s",
-                   raft_guest_report(search->guest)->unchecked_files);
-            append(run->skipped, sizeof run->skipped, "%s",
-                   raft_guest_report(search->guest)->skipped);
-        }
-        count_situations(search, sim, run->counts.situations);
-        run->has_absent = raft_story_asked(story)->has_absent;
-        run->has_cas = raft_story_asked(story)->has_cas;
-        run->has_leader_answered = raft_story_asked(story)->has_leader_answered;
-        for (enum raft_live_check i = 0; search->guest != NULL && i < RAFT_LIVE_COUNT; i++) {
-            (void)raft_guest_unread(search->guest, i, run->unread[i], sizeof run->unread[i]);
-        }
-    }
     append(run->unchecked, sizeof run->unchecked, "%s", story->unchecked);
+
+    /* A story has no world until one of its commands needs one. */
+    const struct raft_sim *sim = story->sim;
+    if (sim != NULL) {
+        read_world(story, run);
+    }
+    if (sim != NULL && search->guest != NULL) {
+        read_guest(search->guest, run);
+    }
+
     if (sim != NULL && raft_sim_failure(sim) != NULL) {
-        run->subject = sim->audit->broken->subject;
-        run->verdict = find_verdict(search, run->subject);
-        run->rule = search->guest != NULL ? raft_guest_report(search->guest)->rule : 0;
-        append(run->checker, sizeof run->checker, "%s", raft_sim_failure_check(sim));
-        const char *denied = raft_guest_denied(search->guest);
-        if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
-            run->verdict = SIM_REFUSED;
-            append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
-        }
-        if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
-            append(run->text, sizeof run->text, "no node has sent a message to another node; ");
-        }
-        /* The offset `finding` skips the time and the checker's name. */
-        append(run->text, sizeof run->text, "%s", raft_sim_failure(sim) + sim->audit->finding);
-        if (search->guest != NULL && raft_guest_report(search->guest)->stacks[0] != '\0') {
-            append(run->text, sizeof run->text, "\n%s", raft_guest_report(search->guest)->stacks);
-        } else if (search->guest != NULL && search->is_examined && sim_is_finding(run->verdict)) {
-            examine(search, run->verdict);
-        }
+        read_failure(search, sim, run);
     } else if (story->why[0] != '\0') {
         run->verdict = SIM_FAILED;
         append(run->text, sizeof run->text, "%s", story->why);
     }
+
     raft_story_finish(story);
 }
 

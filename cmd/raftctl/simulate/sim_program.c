@@ -47,41 +47,95 @@ bool sim_is_search(const struct call *call)
 
 /* -- options ----------------------------------------------------------------------------------- */
 
-/* Returns the message for the first options that do not fit together, or NULL. */
-static const char *find_conflict(const struct call *call)
+enum nodes_kind { NODES_BUILT_IN, NODES_PROGRAM, NODES_LAB };
+
+/* What the arguments ask a search to play. */
+struct search_request {
+    enum nodes_kind nodes;
+    bool is_story;
+    bool has_many_seeds;
+};
+
+static struct search_request read_request(const struct call *call)
 {
     const struct options *options = &call->options;
-    bool is_lab = options_given(options, "lab");
-    bool is_story = options_given(options, "story") || (options->argc > 0 && !has_program(call));
-    bool is_many = options_given(options, "seeds") || options_given(options, "for");
-    if (options->plain > 0) { /* words before `--` */
-        return "a PROGRAM stands after --, and a story for it after --story";
+    struct search_request request = {
+        .nodes = NODES_BUILT_IN,
+        .is_story = options_given(options, "story"),
+        .has_many_seeds = options_given(options, "seeds") || options_given(options, "for"),
+    };
+
+    if (options_given(options, "lab")) {
+        request.nodes = NODES_LAB;
+    } else if (has_program(call)) {
+        request.nodes = NODES_PROGRAM;
+    } else if (options->argc > 0) { /* All words after `--` are stories. */
+        request.is_story = true;
     }
-    if (is_lab && options->argc > 0) {
+    return request;
+}
+
+/* Returns the message for an option that the kind of nodes does not allow, or NULL. */
+static const char *find_nodes_conflict(const struct options *options,
+                                       const struct search_request *request)
+{
+    bool is_built_in = request->nodes == NODES_BUILT_IN;
+    if (request->nodes == NODES_LAB && options->argc > 0) {
         return "--lab makes the program itself: leave out the words after --";
     }
-    if (has_program(call) && options_given(options, "without")) {
+    if (options_given(options, "without") && !is_built_in) {
         return "--without names checkers of raftctl's own nodes; all rules hold for a PROGRAM";
     }
-    if (!has_program(call) && options_given(options, "fields")) {
+    if (options_given(options, "fields") && is_built_in) {
         return "--fields needs a PROGRAM";
     }
-    if ((is_story || !has_program(call)) && options_given(options, "snapshot-every")) {
+    if (options_given(options, "snapshot-every") && (is_built_in || request->is_story)) {
         return "--snapshot-every needs a PROGRAM; a story has snapshot=N in its first line";
     }
-    if ((is_lab || !has_program(call)) && options_given(options, "folder")) {
+    if (options_given(options, "folder") && request->nodes != NODES_PROGRAM) {
         return "--folder needs a PROGRAM";
     }
-    if (is_story && (is_many || options_given(options, "nodes") || options_given(options, "time") ||
-                     options_given(options, "faults"))) {
-        return "a story has its own nodes and faults: leave out --seeds, --for, --nodes, --time "
-               "and --faults";
+    return NULL;
+}
+
+/* The same for an option that does not fit a story, one seed, or many seeds. */
+static const char *find_runs_conflict(const struct options *options,
+                                      const struct search_request *request)
+{
+    if (request->is_story) {
+        bool describes_runs = request->has_many_seeds || options_given(options, "nodes") ||
+                              options_given(options, "time") || options_given(options, "faults");
+        if (describes_runs) {
+            return "a story has its own nodes and faults: leave out --seeds, --for, --nodes, "
+                   "--time and --faults";
+        }
+        return NULL;
     }
-    bool is_one_run = !is_many && (is_story || options_given(options, "seed"));
-    if ((options_given(options, "top") || options_given(options, "svg")) && !is_one_run) {
+
+    if (options_given(options, "seed") && !request->has_many_seeds) {
+        return NULL;
+    }
+
+    /* --report is allowed here: it names the page of a finding. */
+    if (options_given(options, "top") || options_given(options, "svg")) {
         return "--top and --svg want one --seed or --story";
     }
     return NULL;
+}
+
+/* Returns the message for the first options that do not fit together, or NULL. */
+static const char *find_conflict(const struct call *call)
+{
+    if (call->options.plain > 0) { /* words before `--` */
+        return "a PROGRAM stands after --, and a story for it after --story";
+    }
+
+    const struct search_request request = read_request(call);
+    const char *conflict = find_nodes_conflict(&call->options, &request);
+    if (conflict != NULL) {
+        return conflict;
+    }
+    return find_runs_conflict(&call->options, &request);
 }
 
 static int check_options(const struct call *call)

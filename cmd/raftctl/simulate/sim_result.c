@@ -7,15 +7,12 @@
 #include <signal.h>
 #include <string.h>
 
+#include "simulate/sim_hints.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
 
 enum { ERROR_LINES = 30 };
-
-#define FOLDER_HINT                                                                                \
-    "each node runs in its own empty folder: open your files by their whole path, or add "         \
-    "--folder ."
 
 static const struct {
     const char *json;
@@ -51,7 +48,7 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
     } else if (text[bytes] != '\0') {
-        (void)fprintf(stderr, "  hint: %s\n", raft_spec_module_hint(text, FOLDER_HINT));
+        (void)fprintf(stderr, "  hint: %s\n", raft_spec_module_hint(text, SIM_FOLDER_HINT));
     }
     return code;
 }
@@ -106,51 +103,28 @@ static bool has_lost_state(const struct sim_run *run)
            raft_adapter_rule(run->rule - 1)->check == RAFT_LIVE_PROMISES;
 }
 
-/* Prints likely causes, and how to leave out faults that the program does not handle yet. */
-static void print_hints(const struct sim_search *search, const char *story)
+static struct sim_clues gather_clues(const struct sim_search *search)
 {
     const struct sim_run *run = &search->worst;
-    if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
-        printf("  hint:    a node must send request_vote when its election timer runs out; see man "
-               "raftctl-own-nodes\n");
-    } else if (search->failed_without_faults && run->verdict == SIM_NOT_LIVE &&
-               search->missing_step != NULL) {
-        printf("  hint:    %s; see man raftctl-own-nodes\n", search->missing_step);
-    } else if (search->failed_without_faults && run->verdict == SIM_CRASHED &&
-               strcasestr(find_report(search)->errors, "no such file") != NULL) {
-        printf("  hint:    " FOLDER_HINT "\n");
+    const struct raft_guest_report *report = find_report(search);
+    struct sim_clues clues = {
+        .is_silent = run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest),
+        .has_wrong_answer = run->subject == RAFT_CHECK_ANSWERS,
+        .has_lost_state = has_lost_state(run),
+        .has_ended_in_restart = report->has_ended_in_restart,
+        .has_file = search->has_file || raft_guest_has_file(search->guest),
+        .has_crashed_in_save = find_crashes(search)[0] != '\0',
+        .has_lost_data = find_losses(search)[0] != '\0',
+        .has_logged_read = report->has_logged_read,
+    };
+
+    if (search->failed_without_faults && run->verdict == SIM_NOT_LIVE) {
+        clues.missing_step = search->missing_step;
     }
-    bool bad_answer = run->subject == RAFT_CHECK_ANSWERS;
-    bool lost_state = has_lost_state(run);
-    bool has_file = search->has_file || raft_guest_has_file(search->guest);
-    const char *killed = strstr(story, "\nkill ");
-    bool restarts = strstr(story, "\nrestart ") || (killed && strstr(killed, "\nstart "));
-    if (!has_file && (restarts || (killed && (bad_answer || lost_state)))) {
-        printf("  hint:    if the program stores nothing yet, add --faults all,-crash\n");
+    if (search->failed_without_faults && run->verdict == SIM_CRASHED) {
+        clues.lacks_input_file = strcasestr(report->errors, "no such file") != NULL;
     }
-    /* Shrinking may keep a crash only for its timing. So a save is blamed only if the finding
-     * shows that data is missing or damaged. */
-    bool blames_save = lost_state || find_report(search)->has_ended_in_restart;
-    bool is_torn = blames_save && strstr(story, " --torn") != NULL;
-    if (blames_save && !is_torn && strstr(story, " --before ") != NULL &&
-        find_crashes(search)[0] != '\0') {
-        printf("  hint:    a crash can come between any two calls of a save: append to the file, "
-               "or write a new one, fsync it, and then rename it\n");
-    }
-    if (is_torn) {
-        printf("  hint:    a torn write leaves old bytes or zeros in some sectors: at the start, "
-               "drop the last save if it is damaged\n");
-    } else if ((blames_save || bad_answer) && find_losses(search)[0] != '\0') {
-        printf("  hint:    flush and fsync a file before a message or a rename relies on it; "
-               "--faults all,-power leaves power cuts out\n");
-    }
-    if (bad_answer && !find_report(search)->has_logged_read &&
-        (strstr(story, "\nclock ") || strstr(story, "\nelect "))) {
-        printf("  hint:    if reads rely on a lease, add --faults all,-clock\n");
-    }
-    if (bad_answer && (strstr(story, " dup=") || strstr(story, "=duplicate"))) {
-        printf("  hint:    if copies of a request are not removed, add --faults all,-duplicate\n");
-    }
+    return clues;
 }
 
 static void print_finding(const struct sim_search *search, const struct sim_finding *finding)
@@ -177,7 +151,8 @@ static void print_finding(const struct sim_search *search, const struct sim_find
         return;
     }
     if (search->guest != NULL) {
-        print_hints(search, finding->story);
+        const struct sim_clues clues = gather_clues(search);
+        sim_print_hints(&clues, finding->story);
     }
     printf("%u step%s show%s it%s%s\n", finding->steps, finding->steps == 1 ? "" : "s",
            finding->steps == 1 ? "s" : "", finding->path[0] != '\0' ? ": " : "", finding->path);
@@ -254,26 +229,39 @@ void sim_print_unstarted(const struct sim_search *search)
     }
 }
 
-int sim_print_result(const struct sim_search *search, const struct sim_finding *finding)
+/* Says why there is no verdict, and how to play that run again. */
+static void print_no_verdict(const struct sim_search *search)
 {
     const struct sim_run *worst = &search->worst;
+    (void)sim_refuse(search, worst->verdict, worst->text);
+
+    /* These two are not about one seed. */
+    if (search->failed_without_faults || worst->verdict == SIM_UNSEEN) {
+        return;
+    }
+
+    char command[2 * PATH_MAX];
+    sim_write_command(search, worst->seed, command, sizeof command);
+    say(search->call, "this was the run of --seed %" PRIu64, worst->seed);
+    say(search->call, "Again: %s", command);
+}
+
+int sim_print_result(const struct sim_search *search, const struct sim_finding *finding)
+{
+    enum sim_verdict verdict = search->worst.verdict;
     if (search->call->json) {
         print_json(search, finding);
-    } else if (sim_is_finding(worst->verdict)) {
+    } else if (sim_is_finding(verdict)) {
         print_finding(search, finding);
     }
-    if (worst->verdict != SIM_HELD && !sim_is_finding(worst->verdict)) {
-        (void)sim_refuse(search, worst->verdict, worst->text);
-        if (!search->failed_without_faults && worst->verdict != SIM_UNSEEN) {
-            char command[2 * PATH_MAX];
-            sim_write_command(search, worst->seed, command, sizeof command);
-            say(search->call, "this was the run of --seed %" PRIu64, worst->seed);
-            say(search->call, "Again: %s", command);
-        }
+
+    if (verdict != SIM_HELD && !sim_is_finding(verdict)) {
+        print_no_verdict(search);
     } else if (!search->call->json && !search->failed_without_faults) {
         sim_print_summary(search);
     }
-    return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[worst->verdict].code;
+
+    return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[verdict].code;
 }
 
 int sim_print_story_result(const struct sim_search *search, const char *name)

@@ -7,7 +7,7 @@
  * 1. sim_first_runs.c measures the program's timers.
  * 2. sim_search.c plays seeds on all cores, each with sim_play.c. sim_count.c sums them up.
  * 3. sim_finding.c settles the verdict, and shrinks and saves a finding.
- * 4. sim_result.c and sim_summary.c print the result. They only read it.
+ * 4. sim_result.c, sim_hints.c and sim_summary.c print the result. They only read it.
  * A file calls only those that are declared after it below.
  *
  * A finding is a run that shows a bug. A run "holds" if it shows none. "Our Raft" is raftctl's own.

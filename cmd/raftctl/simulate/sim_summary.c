@@ -282,42 +282,76 @@ static void print_unfinished(const struct sim_search *search, const char *title,
     (void)putchar('\n');
 }
 
-void sim_print_summary(const struct sim_search *search)
+/* Prints ", 1 crash" or ", 2 crashes". */
+static void print_count(uint64_t count, const char *one, const char *several)
+{
+    printf(", %" PRIu64 " %s", count, count == 1 ? one : several);
+}
+
+/* Prints the rest of the first line: " with 3 nodes: 4.5 virtual seconds in 0.2 s, ..". */
+static void print_totals(const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
-    uint64_t failed = counts->runs - search->verdicts[SIM_HELD] - search->verdicts[SIM_CUT];
-    double minutes = (double)counts->time / 60e6;
-    if (failed > 0) {
-        printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, counts->runs);
-    } else {
-        printf("%sNo finding in %" PRIu64 " run%s", search->is_interrupted ? "Interrupted. " : "",
-               counts->runs, counts->runs == 1 ? "" : "s");
-    }
     printf(" with");
     print_sizes(search);
-    printf(" node%s: %.1f virtual %s in %.1f s, %" PRIu64 " request%s, %" PRIu64
-           " election%s, %" PRIu64 " crash%s",
-           search->plan.nodes == 1 ? "" : "s", minutes < 2 ? minutes * 60 : minutes,
-           minutes < 2 ? "seconds" : "minutes", sim_report_clock() - search->begin,
-           counts->requests, counts->requests == 1 ? "" : "s", counts->elections,
-           counts->elections == 1 ? "" : "s", counts->crashes, counts->crashes == 1 ? "" : "es");
-    printf(counts->cuts > 0 ? ", %" PRIu64 " with a power cut.\n" : ".\n", counts->cuts);
-    if (failed == 0 && search->has_file && search->may_cut_power && !search->plan.cuts_power) {
+    printf(" node%s: ", search->plan.nodes == 1 ? "" : "s");
+
+    double minutes = (double)counts->time / 60e6;
+    if (minutes < 2) {
+        printf("%.1f virtual seconds", minutes * 60);
+    } else {
+        printf("%.1f virtual minutes", minutes);
+    }
+    printf(" in %.1f s", sim_report_clock() - search->begin);
+
+    print_count(counts->requests, "request", "requests");
+    print_count(counts->elections, "election", "elections");
+    print_count(counts->crashes, "crash", "crashes");
+    if (counts->cuts > 0) {
+        printf(", %" PRIu64 " with a power cut", counts->cuts);
+    }
+    puts(".");
+}
+
+/* Says why the pass of a program proves less than it seems to. */
+static void print_caveats(const struct sim_search *search)
+{
+    if (!search->has_file) {
+        puts("  but the nodes stored nothing in their data folders: a restart would lose all data");
+    } else if (search->may_cut_power && !search->plan.cuts_power) {
         puts("  but the program was not seen to sync its files: --faults all,power cuts the power");
     }
-    if (failed == 0 && search->guest != NULL && !search->has_file) {
-        puts("  but the nodes stored nothing in their data folders: a restart would lose all data");
-    }
-    if (failed == 0 && search->guest != NULL && counts->runs < FEW_RUNS) {
+
+    if (search->counts.runs < FEW_RUNS) {
         printf("  but little was tried: many bugs need hundreds of runs. Search longer with %s\n",
                options_given(&search->call->options, "seeds") ? "more --seeds" : "--for");
     }
-    if (failed == 0) {
-        print_checked(search);
-        print_unfinished(search, "Cut short for too much work", &search->cut_short);
-        print_unfinished(search, "Cut off by --for", &search->cut_off);
+}
+
+void sim_print_summary(const struct sim_search *search)
+{
+    uint64_t runs = search->counts.runs;
+    uint64_t failed = runs - search->verdicts[SIM_HELD] - search->verdicts[SIM_CUT];
+    if (failed > 0) {
+        printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, runs);
+        print_totals(search);
+        return;
     }
-    if (failed == 0 && options_given(&search->call->options, "report")) {
+
+    if (search->is_interrupted) {
+        printf("Interrupted. ");
+    }
+    printf("No finding in %" PRIu64 " run%s", runs, runs == 1 ? "" : "s");
+    print_totals(search);
+    if (search->guest != NULL) {
+        print_caveats(search);
+    }
+
+    print_checked(search);
+    print_unfinished(search, "Cut short for too much work", &search->cut_short);
+    print_unfinished(search, "Cut off by --for", &search->cut_off);
+
+    if (options_given(&search->call->options, "report")) {
         printf("No page was written: a search writes only that of a finding.\n");
     }
 }
