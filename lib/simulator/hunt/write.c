@@ -16,6 +16,7 @@ enum {
     ROUNDS = 12,
     SAVES_EVERY = 7,       /* One of so many seeds crashes a program inside its saves. */
     NEEDED_TURN = 3,       /* .. and the one with this remainder then needs the crashed node. */
+    TORN_SAVES_EVERY = 3,  /* SAVES_EVERY of a search with torn writes */
     RARE_SNAPSHOTS = 1000, /* an interval that few stories fill */
     ONE_OTHER = 0,         /* see write_replication(): the leader reaches one other node */
     ELECTION_EVENTS = 4,   /* the first ones of `awaited` in write_aimed_faults() */
@@ -59,46 +60,103 @@ static void write_head(struct story_writer *writer)
         plan->without);
 }
 
+/* Leaves out some faults. One fault can hide what another has caused: a restart repairs a wrong
+ * state in memory. */
+static void draw_fewer_faults(struct story_writer *writer, struct raft_hunt_plan *drawn)
+{
+    for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
+        if (!raft_hunt_chance(writer, 30)) {
+            continue;
+        }
+        drawn->faults &= ~(UINT64_C(1) << fault);
+
+        /* A power cut is a crash too. A search that has only power cuts keeps them. */
+        if (fault == RAFT_SIM_FAULT_CRASH && raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
+            drawn->cuts_power = false;
+        }
+    }
+}
+
+static void draw_snapshots(struct story_writer *writer, uint32_t interval,
+                           struct raft_hunt_plan *drawn)
+{
+    /* write_snapshot_overtakes() needs these. Such a seed has a slow service. */
+    if (writer->plan->draws_service && drawn->seed % 4 == 1) {
+        drawn->snapshot_every = 3;
+        drawn->snapshot_stagger = 10;
+        return;
+    }
+
+    drawn->snapshot_every = interval;
+    if (interval != 0 && interval != RARE_SNAPSHOTS) {
+        drawn->snapshot_stagger = raft_hunt_chance(writer, 50) ? interval - 1 : 0;
+    }
+}
+
 struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t seed)
 {
     static const uint32_t intervals[] = {0, 0, 3, 5, 20, RARE_SNAPSHOTS};
-    struct raft_hunt_plan drawn = *plan;
     struct story_writer writer = {.plan = plan};
     raft_random_seed(&writer.random, ~seed); /* The story draws other numbers. */
+
+    /* These are drawn even if the plan fixes them, so that the later draws stay the same. */
     bool has_five = raft_hunt_chance(&writer, 33);
     uint32_t interval = intervals[raft_hunt_below(&writer, sizeof intervals / sizeof intervals[0])];
-    /* One fault can hide what another has caused: a restart repairs a wrong state in memory. */
-    bool has_fewer_faults = raft_hunt_chance(&writer, 25) && plan->draws_faults;
-    for (uint32_t fault = 0; has_fewer_faults && fault < RAFT_SIM_FAULT_COUNT; fault++) {
-        if (!raft_hunt_chance(&writer, 30)) {
-            continue;
-        }
-        drawn.faults &= ~(UINT64_C(1) << fault);
-        if (fault == RAFT_SIM_FAULT_CRASH && raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH)) {
-            drawn.cuts_power = false;
-        }
-    }
+    bool has_fewer_faults = raft_hunt_chance(&writer, 25);
+
+    struct raft_hunt_plan drawn = *plan;
     drawn.seed = seed;
+    if (plan->draws_faults && has_fewer_faults) {
+        draw_fewer_faults(&writer, &drawn);
+    }
+
     if (plan->draws_five && has_five) {
         drawn.nodes = 5;
     } else if (plan->draws_four && seed % 4 == 0) {
         drawn.nodes = 4;
     }
+
     if (plan->draws_service) {
         drawn.has_slow_service = seed % 2 != 0;
     }
-    drawn.snapshot_every = plan->draws_snapshots ? interval : plan->snapshot_every;
-    if (plan->draws_snapshots && interval != 0 && interval != RARE_SNAPSHOTS) {
-        drawn.snapshot_stagger = raft_hunt_chance(&writer, 50) ? interval - 1 : 0;
-    }
-    if (plan->draws_snapshots && plan->draws_service && seed % 4 == 1) {
-        drawn.snapshot_every = 3; /* for write_snapshot_overtakes() */
-        drawn.snapshot_stagger = 10;
+    if (plan->draws_snapshots) {
+        draw_snapshots(&writer, interval, &drawn);
     }
     return drawn;
 }
 
-char *raft_hunt_write(const struct raft_hunt_plan *plan)
+/* Returns the last kind of story whose faults the plan allows. */
+static enum raft_hunt_kind find_last_kind(const struct story_writer *writer)
+{
+    if (!writer->can_elect) {
+        return RAFT_HUNT_LAGGING;
+    }
+    return raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER) ? RAFT_HUNT_LATE : RAFT_HUNT_SEESAW;
+}
+
+static enum raft_hunt_kind choose_kind(const struct story_writer *writer)
+{
+    const struct raft_hunt_plan *plan = writer->plan;
+    enum raft_hunt_kind last = find_last_kind(writer);
+    if (plan->kind != RAFT_HUNT_MIXED && plan->kind <= last) {
+        return plan->kind;
+    }
+
+    /* The seeds take the kinds in turn. Each cycle begins one later, so that a kind meets all that
+     * other remainders of the seed choose. */
+    return (enum raft_hunt_kind)(RAFT_HUNT_BLIND + (plan->seed + plan->seed / last) % last);
+}
+
+static bool can_crash_in_saves(const struct story_writer *writer)
+{
+    if (!writer->plan->has_files) {
+        return false;
+    }
+    return writer->plan->cuts_power || raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH);
+}
+
+/* Writes the main part of a story, with one of the generators. */
+static void write_faults(struct story_writer *writer)
 {
     static void (*const generators[RAFT_HUNT_KIND_COUNT])(struct story_writer *) = {
         [RAFT_HUNT_BLIND] = write_random_faults,
@@ -107,42 +165,49 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
         [RAFT_HUNT_SEESAW] = write_alternating_leaders,
         [RAFT_HUNT_LAGGING] = raft_hunt_lagging_nodes,
         [RAFT_HUNT_LATE] = raft_hunt_late_messages};
+    const struct raft_hunt_plan *plan = writer->plan;
+
+    if (can_crash_in_saves(writer)) {
+        /* Only a crash inside a save tears a write, so a search for those needs more of them. */
+        uint32_t saves_every = plan->tears_writes ? TORN_SAVES_EVERY : SAVES_EVERY;
+        if (plan->seed % saves_every == 0) {
+            raft_hunt_crashes_in_saves(writer);
+            return;
+        }
+
+        if (writer->can_elect && plan->seed % SAVES_EVERY == NEEDED_TURN) {
+            raft_hunt_crashed_nodes_needed(writer);
+            return;
+        }
+    }
+
+    generators[choose_kind(writer)](writer);
+}
+
+char *raft_hunt_write(const struct raft_hunt_plan *plan)
+{
+    ASSERT(plan->nodes >= 1 && plan->nodes <= RAFT_NODES_MAX);
+
     char *story = NULL;
     size_t bytes = 0;
     struct story_writer writer = {.plan = plan,
                                   .out = open_memstream(&story, &bytes),
                                   .timeout_ms = (plan->election_timeout + 999) / 1000,
                                   .beat_ms = (plan->heartbeat + 999) / 1000};
-    ASSERT(writer.out != NULL && plan->nodes >= 1 && plan->nodes <= RAFT_NODES_MAX);
+    ASSERT(writer.out != NULL);
     raft_random_seed(&writer.random, plan->seed);
-    write_head(&writer);
+
+    /* `elect` cuts links to choose the voters, and moves the clock of the candidate. */
     writer.can_elect = plan->nodes >= 3 && raft_hunt_allows(&writer, RAFT_SIM_FAULT_PARTITION) &&
                        raft_hunt_allows(&writer, RAFT_SIM_FAULT_CLOCK);
-    uint32_t kind = plan->kind;
-    uint32_t last =
-        raft_hunt_allows(&writer, RAFT_SIM_FAULT_REORDER) ? RAFT_HUNT_LATE : RAFT_HUNT_SEESAW;
-    if (!writer.can_elect) {
-        last = RAFT_HUNT_LAGGING;
-    }
-    if (kind == RAFT_HUNT_MIXED || kind > last) {
-        /* The seeds take the kinds in turn. Each cycle begins one later, so that a kind meets all
-         * that other remainders of the seed choose. */
-        kind = RAFT_HUNT_BLIND + (uint32_t)((plan->seed + plan->seed / last) % last);
-    }
-    bool restarts = plan->cuts_power || raft_hunt_allows(&writer, RAFT_SIM_FAULT_CRASH);
-    uint32_t saves_every = plan->tears_writes ? 3 : SAVES_EVERY; /* Only those crashes tear. */
-    bool crashes_in_saves = plan->has_files && restarts;
-    if (crashes_in_saves && plan->seed % saves_every == 0) {
-        raft_hunt_crashes_in_saves(&writer);
-    } else if (crashes_in_saves && writer.can_elect && plan->seed % SAVES_EVERY == NEEDED_TURN) {
-        raft_hunt_crashed_nodes_needed(&writer);
-    } else {
-        generators[kind](&writer);
-    }
+
+    write_head(&writer);
+    write_faults(&writer);
     write_checks(&writer);
     if (writer.can_elect) {
         raft_hunt_situations(&writer);
     }
+
     int closed = fclose(writer.out);
     ASSERT(closed == 0);
     return story;
