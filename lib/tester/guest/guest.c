@@ -460,31 +460,51 @@ static void note_term(void *context, raft_term from, raft_term to)
     ((struct raft_guest_node *)context)->term = to;
 }
 
-/* Measures the election timeout (the silence before a vote request) and the heartbeat interval. */
+/* Measures the election timeout: the silence before a request for votes. */
+static void measure_election_timeout(struct raft_guest_node *node)
+{
+    raft_time silence = node->adapter.now - node->heard;
+    if (silence < BURST_US) {
+        return;
+    }
+
+    struct raft_guest_report *report = &node->guest->report;
+    if (report->silences == 0 || silence < report->silence_min) {
+        report->silence_min = silence;
+    }
+    report->silence_max = MAX(report->silence_max, silence);
+    report->silences++;
+}
+
+/* Measures the time between two appends of one term, on one link. */
+static void measure_heartbeat(struct raft_guest_node *node, const struct raft_message *append)
+{
+    raft_id first_peer = node->adapter.id == 1 ? 2 : 1;
+    if (append->to != first_peer) {
+        return;
+    }
+
+    struct raft_guest_report *report = &node->guest->report;
+    if (node->led == append->term) {
+        report->heartbeat = MAX(report->heartbeat, node->adapter.now - node->appended);
+    }
+
+    node->appended = node->adapter.now;
+    node->led = append->term;
+}
+
 static void measure_timing(struct raft_guest_node *node, bool outgoing,
                            const struct raft_message *message)
 {
-    struct raft_guest_report *report = &node->guest->report;
-    raft_time now = node->adapter.now;
-    raft_time silence = now - node->heard;
-    if (outgoing && message->type == RAFT_MESSAGE_VOTE && silence >= BURST_US) {
-        bool is_shortest = report->silences++ == 0 || silence < report->silence_min;
-        if (is_shortest) {
-            report->silence_min = silence;
-        }
-        report->silence_max = MAX(report->silence_max, silence);
+    if (outgoing && message->type == RAFT_MESSAGE_VOTE) {
+        measure_election_timeout(node);
+    } else if (outgoing && message->type == RAFT_MESSAGE_APPEND) {
+        measure_heartbeat(node, message);
     }
 
-    raft_id first_peer = node->adapter.id == 1 ? 2 : 1; /* Heartbeats are measured on one link. */
-    if (outgoing && message->type == RAFT_MESSAGE_APPEND && message->to == first_peer) {
-        raft_time gap = node->led == message->term ? now - node->appended : 0;
-        report->heartbeat = MAX(report->heartbeat, gap);
-        node->appended = now;
-        node->led = message->term;
-    }
-
+    /* The program has probably started its election timer again. */
     if (outgoing || message->type == RAFT_MESSAGE_APPEND) {
-        node->heard = now;
+        node->heard = node->adapter.now;
     }
 }
 

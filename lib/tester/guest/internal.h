@@ -127,6 +127,10 @@ void raft_guest_note_progress(struct raft_guest *guest);
 /* Counts a message that a node has got. Stops the world at a flood. */
 void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message);
 
+/* standstill.c */
+/* Returns the likely causes of a lack of progress, one in each line; "" = none is known. */
+const char *raft_guest_standstill_causes(const struct raft_guest *guest);
+
 /* crashes.c. sim/guest.h describes the first four. */
 void raft_guest_cut_power(void *context, raft_id id, bool is_torn);
 void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file_crash *crash);

@@ -72,40 +72,57 @@ void raft_guest_print(struct raft_adapter *adapter, struct raft_span line)
     }
 }
 
+static enum raft_guest_stop find_stop(const struct raft_virtual_end *end)
+{
+    if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED) {
+        return RAFT_GUEST_ENDED;
+    }
+    if (end->cause == RAFT_VIRTUAL_OVERWORKED) {
+        return RAFT_GUEST_OVERWORKED;
+    }
+
+    /* The errors are last in the enum. */
+    return end->cause >= RAFT_VIRTUAL_NO_PROGRAM ? RAFT_GUEST_FAILED : RAFT_GUEST_REFUSED;
+}
+
+/* Describes the end of a program by its exit code or signal, and its stderr. */
+static void explain_end(const struct raft_guest_node *node, const struct raft_virtual_end *end,
+                        char *text, size_t bytes)
+{
+    /* Python waits for its other threads, so its main thread may have failed in an earlier turn. */
+    const char *errors = node->guest->errors;
+    if (node->main_error[0] != 0 && strstr(errors, RAFT_ADAPTER_THREAD_ERROR) != NULL) {
+        errors = node->main_error;
+    }
+
+    int signal = end->cause == RAFT_VIRTUAL_SIGNALED ? end->number : 0;
+    raft_adapter_explain_end(errors, end->number, signal, text, bytes);
+}
+
 /* Stops the world, because a life has ended or could not begin. */
 static void report_end(struct raft_guest_node *node)
 {
+    /* Only the first failure of a world is reported. */
     struct raft_guest *guest = node->guest;
-    raft_id id = node->adapter.id;
-    const struct raft_virtual_end *end = raft_virtual_end(guest->cluster, id - 1);
-    char how[200];
-    char text[RAFT_VIRTUAL_TEXT + 16];
-
-    bool is_signaled = end->cause == RAFT_VIRTUAL_SIGNALED;
-    bool has_ended_itself = is_signaled || end->cause == RAFT_VIRTUAL_EXITED;
-    enum raft_guest_stop stop = has_ended_itself ? RAFT_GUEST_ENDED : RAFT_GUEST_REFUSED;
-    if (end->cause == RAFT_VIRTUAL_OVERWORKED) {
-        stop = RAFT_GUEST_OVERWORKED;
-    } else if (end->cause >= RAFT_VIRTUAL_NO_PROGRAM) { /* The errors are last in the enum. */
-        stop = RAFT_GUEST_FAILED;
+    if (raft_sim_failure(guest->sim) != NULL) {
+        return;
     }
 
-    /* Python waits for its other threads, so its main thread may have failed in an earlier turn. */
-    bool has_failed_earlier =
-        node->main_error[0] != 0 && strstr(guest->errors, RAFT_ADAPTER_THREAD_ERROR) != NULL;
-    raft_adapter_explain_end(has_failed_earlier ? node->main_error : guest->errors, end->number,
-                             is_signaled ? end->number : 0, how, sizeof how);
-    bool has_errors = has_ended_itself && guest->errors[0] != 0;
-    (void)snprintf(text, sizeof text, "n%u: %s", id, has_errors ? how : end->text);
+    const struct raft_virtual_end *end = raft_virtual_end(guest->cluster, node->adapter.id - 1);
+    enum raft_guest_stop stop = find_stop(end);
+    guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
 
-    if (has_errors && raft_sim_failure(guest->sim) == NULL) {
+    char explanation[200];
+    const char *how = end->text;
+    if (stop == RAFT_GUEST_ENDED && guest->errors[0] != 0) {
+        explain_end(node, end, explanation, sizeof explanation);
+        how = explanation;
         (void)snprintf(guest->report.errors, sizeof guest->report.errors, "%.*s",
                        RAFT_GUEST_TEXT - 1, guest->errors);
     }
-    if (raft_sim_failure(guest->sim) == NULL) {
-        guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
-    }
 
+    char text[RAFT_VIRTUAL_TEXT + 16];
+    (void)snprintf(text, sizeof text, "n%u: %s", node->adapter.id, how);
     raft_guest_stop(guest, stop, "program", text);
 }
 

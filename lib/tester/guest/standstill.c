@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Explains a cluster without progress. diagnose() decides which kind of standstill it is. The kind
+ * chooses the likely causes, and the node whose stacks are shown.
+ *
+ * sim->suspect is the node that the failed check has named: one that does not catch up, or the
+ * target of a flood. A check that only got no answer names none.
+ */
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "guest/internal.h"
+#include "raft/known.h"
+
+enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to hang. */
+
+enum standstill_kind {
+    STANDSTILL_UNCLEAR,
+    STANDSTILL_FLOOD,
+    STANDSTILL_HANG, /* a node has fallen silent */
+    STANDSTILL_NO_LEADER,
+    STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
+    STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
+    STANDSTILL_KINDS
+};
+
+/* One in each line, the likeliest first. */
+static const char *const causes[STANDSTILL_KINDS] = {
+    [STANDSTILL_UNCLEAR] = "",
+    [STANDSTILL_FLOOD] =
+        "after a refusal the leader sends again at once, but nextIndex has not moved\n"
+        "the follower's hint is wrong, such as a place in its array after a snapshot\n"
+        "the leader sends a snapshot or entries again, although they were accepted",
+    [STANDSTILL_HANG] =
+        "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
+        "the thread or timer for elections and heartbeats has ended, or was never started",
+    [STANDSTILL_NO_LEADER] =
+        "the election timeout is not drawn anew, or a refused request for a vote resets it\n"
+        "votes are refused wrongly: votedFor stays in a new term, or the last index or term is "
+        "wrong",
+    [STANDSTILL_NOT_APPLIED] =
+        "a follower does not take its commit index from leaderCommit\n"
+        "a follower does not apply or report committed entries, or the thread for that is not "
+        "woken",
+    [STANDSTILL_NOT_REPLICATED] =
+        "after a refusal the leader does not lower nextIndex far enough\n"
+        "the leader sends no snapshot when it lacks the entries, or does not go on after it\n"
+        "the leader does not send again after a message was lost",
+};
+
+struct standstill {
+    enum standstill_kind kind;
+    raft_id stuck; /* the node whose threads may explain it; 0 = the messages do */
+};
+
+/* Returns for how long a running node has sent nothing; 0 if that is not suspicious. */
+static raft_time measure_silence(const struct raft_guest_node *node)
+{
+    /* A single node has no peer to send to. */
+    const struct raft_sim *sim = node->guest->sim;
+    if (node->process->node == NULL || raft_sim_nodes(sim) <= 1) {
+        return 0;
+    }
+
+    raft_time now = raft_sim_process_time(node->process);
+    if (now <= node->adapter.sent + SILENT_TIMEOUTS * sim->options.election_timeout) {
+        return 0;
+    }
+    return now - node->adapter.sent;
+}
+
+/* Returns the node that was the first to fall silent; 0 = none has. */
+static raft_id find_silent(const struct raft_guest *guest)
+{
+    raft_id found = 0;
+    raft_time longest = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        raft_time silence = measure_silence(&guest->list[id - 1]);
+        if (silence > longest) {
+            longest = silence;
+            found = id;
+        }
+    }
+    return found;
+}
+
+/* Was its newest reply to an append a refusal? Without any acceptance, replies may be misread. */
+static bool is_refusing(const struct raft_guest *guest, raft_id id)
+{
+    return guest->flood.has_acceptance && guest->flood.refusals[id - 1].count > 0;
+}
+
+/* Returns the running follower that has acknowledged least, if the leader has more. Otherwise
+ * returns one that refuses appends, or 0. */
+static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
+{
+    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
+    raft_id behind = leader;
+    raft_id refusing = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        if (id == leader || guest->list[id - 1].process->node == NULL) {
+            continue;
+        }
+
+        if (raft_facts_stored(facts, id) < raft_facts_stored(facts, behind)) {
+            behind = id;
+        }
+        if (is_refusing(guest, id)) {
+            refusing = id;
+        }
+    }
+
+    /* Until a leader gets its first acknowledgement, all nodes count as having nothing. */
+    return behind != leader ? behind : refusing;
+}
+
+/* Does the leader lack a majority for its newest entry, because a running follower stays behind? */
+static bool needs_follower(const struct raft_guest *guest, raft_id leader)
+{
+    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
+    uint32_t copies = 1;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        if (id == leader || guest->list[id - 1].process->node == NULL || is_refusing(guest, id)) {
+            continue;
+        }
+
+        if (raft_facts_stored(facts, id) >= raft_facts_stored(facts, leader)) {
+            copies++;
+        }
+    }
+
+    return 2 * copies <= raft_sim_nodes(guest->sim) && find_behind(guest, leader) != 0;
+}
+
+/* Has the suspect all entries that the leader has applied? */
+static bool has_entries_to_apply(const struct raft_guest *guest, raft_id leader)
+{
+    if (!guest->has_reports) {
+        return false;
+    }
+
+    const struct raft_guest_node *node = &guest->list[leader - 1];
+    return raft_facts_stored(node->adapter.facts, guest->sim->suspect) >= node->told.applied;
+}
+
+static struct standstill diagnose(const struct raft_guest *guest)
+{
+    if (guest->flood.is_found) {
+        return (struct standstill){.kind = STANDSTILL_FLOOD};
+    }
+
+    /* A node that hangs can also be why there is no leader, or why it stays behind. */
+    raft_id silent = find_silent(guest);
+    if (silent != 0) {
+        return (struct standstill){.kind = STANDSTILL_HANG, .stuck = silent};
+    }
+
+    raft_id leader = raft_sim_leader(guest->sim);
+    if (leader == 0) {
+        return (struct standstill){.kind = STANDSTILL_NO_LEADER};
+    }
+
+    /* The leader has not answered. One of its threads may hang while another one still sends. */
+    raft_id suspect = guest->sim->suspect;
+    if (suspect == 0) {
+        return (struct standstill){.kind = needs_follower(guest, leader) ? STANDSTILL_NOT_REPLICATED
+                                                                         : STANDSTILL_UNCLEAR,
+                                   .stuck = leader};
+    }
+
+    if (has_entries_to_apply(guest, leader)) {
+        return (struct standstill){.kind = STANDSTILL_NOT_APPLIED, .stuck = suspect};
+    }
+    return (struct standstill){.kind = STANDSTILL_NOT_REPLICATED};
+}
+
+const char *raft_guest_standstill_causes(const struct raft_guest *guest)
+{
+    return causes[diagnose(guest).kind];
+}
+
+struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
+{
+    raft_id leader = raft_sim_leader(guest->sim);
+    if (leader == 0) {
+        return NULL;
+    }
+
+    raft_id behind = guest->sim->suspect;
+    if (behind == 0) {
+        behind = find_behind(guest, leader);
+    }
+    if (behind == 0 || behind == leader) {
+        return NULL;
+    }
+
+    struct raft_json *proof = raft_json_object();
+    raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind,
+                              raft_json_add_array(proof, "messages"));
+    return proof;
+}
+
+/* Appends "n3 runs, last seen as leader in term 3, log up to 10, applied 8, silent for 12 s". */
+static void describe_node(const struct raft_guest_node *node, char *text, size_t bytes)
+{
+    if (node->process->node == NULL) {
+        raft_text_append(text, bytes, "n%u is down\n", node->adapter.id);
+        return;
+    }
+
+    struct raft_node_status status;
+    raft_facts_status(node->adapter.facts, &status);
+    raft_text_append(text, bytes, "n%u runs", node->adapter.id);
+    if (status.core.term != 0) {
+        raft_text_append(text, bytes, ", last seen as %s in term %" PRIu64,
+                         raft_role_name(status.core.role), status.core.term);
+    }
+    if ((status.unknown & RAFT_KNOWN_LOG) == 0) {
+        raft_text_append(text, bytes, ", log up to %" PRIu64, status.core.last);
+    }
+    if (node->guest->has_reports) {
+        raft_text_append(text, bytes, ", applied %" PRIu64, node->told.applied);
+    }
+
+    raft_time silence = measure_silence(node);
+    if (silence > 0) {
+        raft_text_append(text, bytes, ", silent for %.0f s", (double)silence / 1e6);
+    }
+    raft_text_append(text, bytes, "\n");
+}
+
+void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
+{
+    const struct standstill standstill = diagnose(guest);
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        describe_node(&guest->list[i], text, bytes);
+    }
+
+    if (standstill.stuck == 0) {
+        return;
+    }
+
+    /* The runtime prints the stacks of its threads when it is told to quit. */
+    raft_virtual_quit(guest->cluster, standstill.stuck - 1);
+    uint32_t stacks = raft_guest_read_stacks(&guest->list[standstill.stuck - 1]);
+
+    /* If its only thread still sends, it does not hang. */
+    if (stacks == 1 && standstill.kind != STANDSTILL_HANG) {
+        guest->report.stacks[0] = '\0';
+    }
+}
