@@ -305,12 +305,14 @@ static int run_trials(struct call *call, struct raft_sim_trial *trial, const cha
     current_run.trial = trial;
     current_run.minimise = options_text(&call->options, "minimise", NULL);
     current_run.replay = replay;
+
     raft_assert_hook former = raft_assert_set_hook(report_crash);
     if (replay != NULL) {
         code = run_replay(call, trial, replay);
     } else {
         code = seeds != NULL ? run_seeds(call, trial, seeds) : run_one(call, trial);
     }
+
     (void)raft_assert_set_hook(former);
     current_run = (struct current_run){.trial = NULL};
     return code;
@@ -325,11 +327,13 @@ static int read_trial(struct call *call, struct raft_sim_trial *trial)
     trial->seed = options_number(options, "seed", raft_random_system() >> 32);
     trial->churn = options_given(options, "churn");
     trial->fast_failover = options_given(options, "fast-failover");
+
     if (trial->time < RAFT_SIM_TRIAL_US_MIN) {
         return complain(call, EXIT_USAGE,
                         "--time: at least 10 s are needed, else nodes that were healed are not "
                         "given the time to do their work again");
     }
+
     if (!raft_sim_faults_parse(options_text(options, "faults", "all"), &trial->faults, wrong,
                                sizeof wrong)) {
         return complain(call, EXIT_USAGE, "--faults: %s", wrong);
@@ -338,11 +342,13 @@ static int read_trial(struct call *call, struct raft_sim_trial *trial)
                           sizeof wrong)) {
         return complain(call, EXIT_USAGE, "%s", wrong);
     }
+
     if (options_given(options, "trace")) {
         trial->topics = RAFT_SIM_MINIMISE_TOPICS;
         trial->line = print_line;
         trial->line_context = call->json ? stderr : stdout;
     }
+
     return EXIT_DONE;
 }
 
@@ -355,18 +361,22 @@ static int run_one(struct call *call, struct raft_sim_trial *trial)
     (void)snprintf(path, sizeof path, "sim-%" PRIu64 ".choices", trial->seed);
     current_run.path = options_text(&call->options, "choices", path);
     trial->record = &recording;
+
     double begin = sim_report_clock();
     raft_sim_trial_run(trial, &result);
     double seconds = sim_report_clock() - begin;
+
     int code = sim_report_exit(result.verdict);
     bool wants_choices = code != EXIT_DONE || options_given(&call->options, "choices");
     int write_code =
         wants_choices ? write_recording(call, &recording, current_run.path) : EXIT_DONE;
     bool is_saved = wants_choices && write_code == EXIT_DONE;
+
     sim_report_print(call, trial, &result, seconds, is_saved ? current_run.path : NULL);
     if (options_given(&call->options, "minimise")) {
         (void)shrink(call, trial, &recording, &result); /* It prints its own errors. */
     }
+
     raft_sim_recording_finish(&recording);
     return code != EXIT_DONE ? code : write_code;
 }
@@ -381,9 +391,11 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
     if (!sim_parse_range(range, &first, &last)) {
         return complain(call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
+
     current_run.result = &result;
     struct sim_sum sum = {.hash = RAFT_HASH_SEED, .failures = raft_json_array()};
     double begin = sim_report_clock();
+
     for (uint64_t i = 0; i <= last - first; i++) {
         trial->seed = first + i;
         double before = sim_report_clock();
@@ -394,8 +406,10 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
             (void)fflush(stdout);
         }
     }
+
     sum.real_s = sim_report_clock() - begin;
     sim_sum_print(call, &sum, first, last);
+
     if (sum.unsafe > 0) {
         return EXIT_VIOLATED;
     }
@@ -411,8 +425,10 @@ static int read_choices(struct call *call, struct raft_sim_trial *trial,
     if (code != EXIT_DONE) {
         return code;
     }
+
     enum raft_error error = raft_sim_trial_read(trial, recording, text, message, sizeof message);
     free(text);
+
     int failure_code = error == RAFT_VERSION ? EXIT_INCONCLUSIVE : EXIT_FALSE;
     return error == RAFT_OK ? EXIT_DONE : complain(call, failure_code, "%s:%s", path, message);
 }
@@ -422,21 +438,25 @@ static int run_replay(struct call *call, struct raft_sim_trial *trial, const cha
     struct raft_sim_recording recording = {0};
     struct raft_sim_result result = {.events = 0};
     call_warn_ignored(call, "--replay", WORLD_OPTIONS "time choices");
+
     int code = read_choices(call, trial, &recording, path);
     if (code != EXIT_DONE || sim_is_opened(call)) {
         raft_sim_recording_finish(&recording);
         return code == EXIT_DONE ? sim_open_replay(call, path) : code;
     }
+
     struct raft_sim_recording used = {0};
     current_run.result = &result;
     trial->replay = &recording;
     trial->record = current_run.minimise != NULL ? &used : NULL;
+
     double begin = sim_report_clock();
     raft_sim_trial_run(trial, &result);
     sim_report_print(call, trial, &result, sim_report_clock() - begin, path);
     if (options_given(&call->options, "minimise")) {
         (void)shrink(call, trial, &recording, &result); /* It prints its own errors. */
     }
+
     raft_sim_recording_finish(&used);
     raft_sim_recording_finish(&recording);
     return sim_report_exit(result.verdict);
@@ -455,31 +475,38 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
         say(call, "nothing to minimise: the run held");
         return EXIT_DONE;
     }
+
     (void)snprintf(minimise.checker, sizeof minimise.checker, "%s", result->checker);
     if (result->verdict == RAFT_SIM_UNSAFE) {
         minimise.trial.stop = 2 * result->at; /* A much later failure is another bug. */
     }
+
     say(call, "minimising: at most %d runs", SHRINK_RUNS);
     raft_sim_minimise_run(&minimise, recording);
+
     int code = write_recording(call, recording, target);
     if (code != EXIT_DONE) {
         return code;
     }
+
     (void)snprintf(path, sizeof path, "%s.txt", target);
     FILE *out = fopen(path, "w");
     if (out == NULL) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     traced.replay = recording;
     traced.record = NULL;
     traced.topics = RAFT_SIM_MINIMISE_TOPICS;
     traced.line = print_line;
     traced.line_context = out;
     raft_sim_trial_run(&traced, &again);
+
     (void)fprintf(out, "broken: %s\n", again.sentence); /* fclose() reports an error. */
     if (fclose(out) != 0) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     say(call,
         "minimised in %" PRIu64 " runs: %" PRIu64 " choices that are not 0 became %" PRIu64
         "; raftctl sim --replay %s, its story is %s",
@@ -496,6 +523,7 @@ static int run_story(struct call *call, const char *path)
     if (code == EXIT_DONE) {
         code = play_story(call, text, strcmp(path, "-") == 0 ? "stdin" : path);
     }
+
     free(text);
     return code;
 }
@@ -506,6 +534,7 @@ static int play_story(const struct call *call, const char *text, const char *nam
     if (sim_is_opened(call)) {
         return sim_open_story(call, text, name, NULL);
     }
+
     bool good = raft_story_play(text, stdout, message, sizeof message);
     (void)fflush(stdout); /* The message follows the trace that it is about. */
     if (good) {
@@ -519,6 +548,7 @@ static int run_from(struct call *call, const char *cluster)
 {
     call_warn_ignored(call, "--from", WORLD_OPTIONS RECORD_OPTIONS);
     char *story = sim_from(call, cluster);
+
     if (!options_given(&call->options, "top")) {
         size_t bytes = strlen(story) + 40;
         char *longer = raft_malloc(bytes);
@@ -527,6 +557,7 @@ static int run_from(struct call *call, const char *cluster)
         free(story);
         story = longer;
     }
+
     int code = play_story(call, story, cluster);
     free(story);
     return code;
@@ -550,21 +581,25 @@ static void report_crash(const char *file, int line, const char *text)
 {
     char command[1000];
     end_without_memory(text);
+
     if (current_run.replay != NULL) {
         raft_text_format(command, sizeof command, "raftctl sim --replay %s",
                          raft_quote_word(current_run.replay).text);
     } else {
         raft_sim_trial_command(current_run.trial, command, sizeof command);
     }
+
     (void)fflush(stdout); /* Earlier output comes first. */
     fprintf(stderr, "raftctl: sim: crashed: %s:%d: %s\n  replay:  %s\n", file, line, text, command);
     fprintf(stderr, "  look:    %s --top --at %" PRIu64 "   (just before it)\n", command,
             current_run.result->events + 1); /* The position also counts the seed. */
+
     if (current_run.trial->record != NULL && current_run.path != NULL &&
         sim_crash_write(current_run.trial->record, current_run.path)) {
         fprintf(stderr, "  choices: raftctl sim --replay %s\n",
                 raft_quote_word(current_run.path).text);
     }
+
     if (current_run.minimise != NULL && current_run.trial->record != NULL) {
         bool good =
             sim_crash_shrink(current_run.trial, current_run.trial->record, current_run.minimise);
@@ -573,5 +608,6 @@ static void report_crash(const char *file, int line, const char *text)
                      : "  it could not be minimised into %s\n",
                 raft_quote_word(current_run.minimise).text);
     }
+
     _exit(EXIT_CRASHED);
 }

@@ -25,6 +25,7 @@ static void count_unchecked(struct sim_search *search, const struct sim_run *run
         struct sim_unread *unread = &search->unread[check];
         const char *why = run->unread[check];
         char *text = search->unchecked[check];
+
         if (why[0] != '\0' && (unread->runs > 0 || text[0] == '\0')) {
             if (unread->runs == 0 || strcmp(why, unread->why) < 0) {
                 (void)snprintf(unread->why, sizeof unread->why, "%s", why);
@@ -34,6 +35,7 @@ static void count_unchecked(struct sim_search *search, const struct sim_run *run
             }
             unread->runs++;
         }
+
         if (unread->runs > 0) {
             text[0] = '\0';
             append(text, sizeof search->unchecked[check], "in %" PRIu64 " of %" PRIu64 " runs, %s",
@@ -66,21 +68,27 @@ static void add_skipped(struct sim_search *search, const struct sim_run *run)
 void sim_count(struct sim_search *search, const struct sim_run *run)
 {
     struct sim_counts *sum = &search->counts;
+
+    /* Of equally bad runs the lowest seed stays, so that the order of the runs does not matter. */
     int order = rank(run->verdict) - rank(search->worst.verdict);
     if (sum->runs == 0 || order > 0 || (order == 0 && run->seed < search->worst.seed)) {
         search->worst = *run;
     }
+
     if (run->verdict == SIM_CUT && search->cut_short.count < SIM_WORKERS_MAX) {
         search->cut_short.list[search->cut_short.count++] = run->seed;
     }
+
     search->verdicts[run->verdict]++;
     search->has_cas |= run->has_cas;
     sum->runs++;
+
     count_unchecked(search, run);
     add_skipped(search, run);
     if (strcmp(run->unchecked_files, search->unchecked_files) > 0) {
         memcpy(search->unchecked_files, run->unchecked_files, sizeof search->unchecked_files);
     }
+
     sum->time += run->counts.time;
     sum->packets += run->counts.packets;
     sum->elections += run->counts.elections;

@@ -49,6 +49,7 @@ static void play_within(struct sim_search *search, const char *story, double sec
     long us = 1 + (long)(seconds * 1e6);
     sigaction(SIGALRM, &action, NULL);
     setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
+
     sim_play(search, story, NULL, run);
     alarm(0);
     if (raft_guest_is_interrupted == SIGALRM) {
@@ -64,17 +65,21 @@ static bool still_fails(void *context, const char *story)
     struct sim_run run;
     char text[80] = "";
     double begin = sim_report_clock();
+
     /* The result is played twice more: for the verdict, and for the page. */
     double left = shrinking->end - begin - 2 * shrinking->play_seconds;
     shrinking->is_late = left <= 0;
     if (shrinking->is_late || raft_guest_is_interrupted) {
         return false;
     }
+
     append(text, sizeof text, "shrunk to %u lines, at most %.0f s more", search->worst.line,
            shrinking->end - begin);
     sim_show_progress(search, text);
+
     play_within(search, story, left, &run);
     run.seed = search->worst.seed;
+
     bool is_same = is_same_rule(&run, &search->worst);
     if (is_same) {
         search->worst = run;
@@ -92,12 +97,15 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
         .fails = still_fails, .context = shrinking, .played = search->worst.line};
     bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     struct sim_run again;
+
     finding->story = raft_hunt_shrink(&how, story);
     finding->steps = how.steps;
+
     sim_show_progress(search, "");
     if (shrinking->is_late || raft_guest_is_interrupted) {
         say(call, "the story may have needless steps: shrinking ended early");
     }
+
     FILE *trace = call->json ? stderr : stdout;
     search->is_examined = true;
     sim_play(search, finding->story, is_traced ? trace : NULL, &again);
@@ -110,12 +118,14 @@ static bool choose_names(const struct sim_search *search, struct sim_finding *fi
 {
     const char *page = options_text(&search->call->options, "report", NULL);
     struct stat about;
+
     for (unsigned i = 1; i <= FILES_MAX; i++) {
         char stem[SIM_STORY_PATH_BYTES - 10] = "";
         append(stem, sizeof stem, i > 1 ? "%s-%u" : "%s", search->name, i);
         (void)snprintf(finding->path, sizeof finding->path, "%s.story", stem);
         (void)snprintf(finding->page, sizeof finding->page, page != NULL ? "%s" : "%s.html",
                        page != NULL ? page : stem);
+
         if (lstat(finding->path, &about) != 0 &&
             (page != NULL || lstat(finding->page, &about) != 0)) {
             return true;
@@ -129,6 +139,7 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
 {
     struct call quiet = *search->call;
     char message[1024];
+
     size_t room = 3 * strlen(finding->story) + 1;
     char *story = raft_calloc(room, 1);
     unsigned count = 0;
@@ -136,15 +147,18 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
         int bytes = (int)strcspn(line, "\n") + 1;
         append(story, room, count++ < HEAD_LINES ? "%.*s" : "# %.*s%.*s", bytes, line, bytes, line);
     }
+
     struct raft_player *player =
         raft_player_open_guest(story, raft_guest_nodes(search->guest), message, sizeof message);
     quiet.quiet = true;
     bool is_written =
         player != NULL && !raft_guest_is_interrupted &&
         report_sim(&quiet, player, search->guest, finding->path, finding->page) == EXIT_DONE;
+
     if (is_written && raft_guest_is_interrupted) { /* The page may show only a part of the run. */
         (void)unlink(finding->page);
     }
+
     raft_player_close(&player);
     free(story);
     return is_written && !raft_guest_is_interrupted;
@@ -156,6 +170,7 @@ static void save(const struct sim_search *search, double play_seconds, struct si
     bool has_names = choose_names(search, finding);
     bool is_too_slow =
         2 * play_seconds > SHRINK_SECONDS && !options_given(&search->call->options, "report");
+
     if (is_too_slow) {
         say(search->call,
             "no page is written, because the story takes %.0f s; --report FILE writes one",
@@ -164,6 +179,7 @@ static void save(const struct sim_search *search, double play_seconds, struct si
     if (!has_names || is_too_slow || !write_page(search, finding)) {
         finding->page[0] = '\0';
     }
+
     append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
            search->words);
     FILE *out = has_names ? fopen(finding->path, "wxe") : NULL;
@@ -171,6 +187,7 @@ static void save(const struct sim_search *search, double play_seconds, struct si
         sim_print_lines(out, "# ", search->worst.text, 1);
         (void)fprintf(out, "# %.400s\n%s", finding->again, finding->story);
     }
+
     if (out == NULL || fclose(out) != 0) {
         (void)complain(search->call, EXIT_FALSE, "cannot write %s: %s", finding->path,
                        strerror(has_names ? errno : EEXIST));
@@ -186,11 +203,13 @@ static void shrink_and_save(struct sim_search *search, const char *story,
     double begin = sim_report_clock();
     double seconds = search->shrink_seconds > 0 ? search->shrink_seconds : SHRINK_SECONDS;
     struct shrinking shrinking = {.search = search, .end = begin + seconds};
+
     say(search->call,
         search->failed_without_faults ? "the run without faults fails"
                                       : "seed %" PRIu64
                                         " fails; shrinking its story for at most %g s",
         worst->seed, seconds);
+
     char *seed_story = story == NULL ? sim_write_seed(search, worst->seed) : NULL;
     shrinking.play_seconds = worst->seconds;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
@@ -198,6 +217,7 @@ static void shrink_and_save(struct sim_search *search, const char *story,
     if (seed_story != NULL && !may_be_cut) {
         story = seed_story;
     }
+
     bool has_story = story != NULL && story[0] != '\0';
     if (has_story && shrink(&shrinking, story, finding)) {
         save(search, shrinking.play_seconds, finding);
@@ -208,6 +228,7 @@ static void shrink_and_save(struct sim_search *search, const char *story,
         free(finding->story);
         finding->story = NULL;
     }
+
     free(seed_story);
 }
 

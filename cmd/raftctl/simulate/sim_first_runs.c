@@ -36,8 +36,10 @@ static raft_time measure_timeout(struct sim_search *search)
     append(story, sizeof story, "for $i in 1..%u\nuntil campaign within=2s\nend\n",
            SAMPLES * search->plan.nodes);
     sim_play(search, story, NULL, &run);
+
     raft_time half = report->silence_max / 2;
     raft_time timeout = report->silence_min > half ? report->silence_min : half;
+
     /* The first silence of each node proves nothing, because its first election may begin early. */
     raft_time least = report->silences > search->plan.nodes ? search->plan.heartbeat : FALLBACK_US;
     return timeout > least ? timeout : least;
@@ -51,14 +53,17 @@ static const char *find_missing_step(const struct sim_search *search, const stru
     if (run->has_leader_answered && (search->plan.nodes == 1 || report->has_commit)) {
         return NULL;
     }
+
     if (search->plan.nodes == 1 || report->has_commit) {
         return "a node must apply committed entries (in the lab: applyCh), and answer read and "
                "write";
     }
+
     if (report->has_entry) {
         return "no commit was seen: followers must confirm entries, and the leader must raise its "
                "commit index when a majority has them";
     }
+
     return report->has_leader ? "no log entry was seen: a leader must append each request to its "
                                 "log (in the lab: Start), and send it with append_entries"
                               : "no leader was seen: a candidate with the votes of a majority must "
@@ -74,11 +79,13 @@ static bool holds_without_limits(struct sim_search *search, const char *story)
     if (options_given(&search->call->options, "lab")) {
         return false; /* A lab needs neither, and Go is slow here with several processors. */
     }
+
     raft_virtual_lift_limits(search->program, true);
     search->guest = raft_guest_open(search->program, &search->names, &end);
     if (search->guest != NULL) {
         sim_play(search, story, NULL, &run);
     }
+
     raft_guest_close(&search->guest);
     raft_virtual_lift_limits(search->program, false);
     search->guest = limited_guest;
@@ -113,11 +120,15 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     struct sim_run run;
     struct sim_run again;
     sim_show_progress(search, "playing a run without faults");
+
     /* The alarm interrupts a program that is too slow: after a minute, or a longer --for. */
     uint64_t ms = options_number(&search->call->options, "for", 0);
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     sigaction(SIGALRM, &action, NULL);
     alarm((unsigned)((ms > SIM_FOR_DEFAULT_MS && ms < INT_MAX ? ms : SIM_FOR_DEFAULT_MS) / MS));
+
+    /* A run that holds must repeat exactly. One that fails may only lack what virtual time
+     * hides. */
     sim_play(search, story, NULL, &run);
     again = run;
     if (run.verdict == SIM_HELD) {
@@ -127,11 +138,13 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         again = run = (struct sim_run){.verdict = SIM_REFUSED, .text = RAFT_VIRTUAL_NEEDS_MORE};
     }
     alarm(0);
+
     note_files(search);
     search->missing_step = find_missing_step(search, &run);
     search->lacks_absent = run.verdict == SIM_HELD && !run.has_absent;
     sim_show_progress(search, "");
     sim_print_notices(search);
+
     /* If the first index of its log has proved unclear, keeps that: other runs may not show it. */
     if (raft_program_from_zero(report->names, "unknown")) {
         bool is_given = raft_program_from_zero(&search->names, "unknown");
@@ -140,6 +153,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
             sim_name_program(search);
         }
     }
+
+    /* Only the alarm sets this so far. */
     if (raft_guest_is_interrupted) {
         raft_guest_is_interrupted = 0;
         run = (struct sim_run){.verdict = SIM_REFUSED,
@@ -148,11 +163,13 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     } else if (run.counts.hash != again.counts.hash) {
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
     }
+
     if (run.verdict != SIM_HELD) {
         search->failed_without_faults = true;
         sim_count(search, &run);
         return false;
     }
+
     if (report->heartbeat >= MS) {
         plan->heartbeat = report->heartbeat / MS * MS;
     }
@@ -160,14 +177,17 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         plan->flood_per_peer =
             MAX(FLOOD_PER_PEER_MIN, FLOOD_FACTOR * report->idle_messages / (plan->nodes - 1));
     }
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         raft_guest_unchecked(search->guest, check, search->unchecked[check],
                              sizeof search->unchecked[check]);
     }
+
     bool has_votes = report->silences != 0;
     if (has_votes) {
         plan->election_timeout = measure_timeout(search);
     }
+
     if (search->call->verbose) {
         say(search->call, "%s: election timeout %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
             has_votes ? "measured" : "assumed", plan->election_timeout / MS, plan->heartbeat / MS);
@@ -186,6 +206,7 @@ static bool works_with(struct sim_search *search, uint32_t nodes, char *why, siz
     if (run.verdict == SIM_HELD || run.verdict == SIM_UNSAFE) {
         return true;
     }
+
     raft_text_format(why, why_bytes, "%.*s", (int)strcspn(run.text, "\n"), run.text);
     return false;
 }
@@ -195,6 +216,7 @@ static void try_more_nodes(struct sim_search *search)
     struct raft_hunt_plan *plan = &search->plan;
     plan->draws_four = works_with(search, 4, search->without_four, sizeof search->without_four);
     plan->draws_five = works_with(search, 5, search->without_five, sizeof search->without_five);
+
     if (!plan->draws_five) {
         call_warn(search->call,
                   "searching with %s nodes only, because a run with --nodes 5 fails: %s",
@@ -214,6 +236,7 @@ static bool answers_cas(struct sim_search *search, const char *steps_before)
            "nodes %u T=1s beat=250ms\nstart all\nverify\n%sask leader? cas\nrun for 1s\n",
            search->plan.nodes, steps_before);
     sim_play(search, story, NULL, &run);
+
     if (run.verdict == SIM_CRASHED) {
         raft_text_format(search->cas_crash, sizeof search->cas_crash, "%.*s",
                          (int)strcspn(run.text, "\n"), run.text);

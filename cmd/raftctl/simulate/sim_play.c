@@ -20,6 +20,7 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     story.guest = raft_guest_nodes(search->guest);
     story.out = out;
     story.seed_offset = search->seed_offset;
+
     if (out == NULL) {
         story.options.topics = 0;
     }
@@ -28,6 +29,7 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     } else if (out != NULL) {
         sim_limit_repeats(&story);
     }
+
     return &story;
 }
 
@@ -39,6 +41,7 @@ static enum sim_verdict find_verdict(const struct sim_search *search,
         [RAFT_GUEST_RUNS] = SIM_UNSAFE,     [RAFT_GUEST_BROKEN] = SIM_UNSAFE,
         [RAFT_GUEST_ENDED] = SIM_CRASHED,   [RAFT_GUEST_OVERWORKED] = SIM_CUT,
         [RAFT_GUEST_REFUSED] = SIM_REFUSED, [RAFT_GUEST_FAILED] = SIM_FAILED};
+
     if (subject == RAFT_CHECK_LIVENESS) {
         return SIM_NOT_LIVE;
     }
@@ -51,6 +54,7 @@ static void examine(struct sim_search *search, enum sim_verdict verdict)
     struct sim_details *details = &search->details;
     raft_json_free(&details->exchange);
     *details = (struct sim_details){.causes = ""};
+
     raft_guest_causes(search->guest, details->causes, sizeof details->causes);
     if (verdict == SIM_NOT_LIVE) {
         details->exchange = raft_guest_exchange(search->guest);
@@ -186,19 +190,23 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
     FILE *all = open_memstream(&text, &bytes);
     bool goes_on = true;
     ASSERT(all != NULL);
+
     for (uint64_t part = 0; goes_on && part < STORIES_PER_SEED_MAX; part++) {
         plan.seed = seed + (part << 40); /* far from the seeds of other runs */
         plan.is_sequel = part > 0;
         char *written = raft_hunt_write(&plan);
         const char *lines = part == 0 ? written : strchr(written, '\n') + 1;
+
         (void)fputs(lines, all); /* fclose() reports an error. */
         goes_on = raft_story_play_lines(story, lines) && story->sim->elapsed < search->time;
         free(written);
     }
+
     int closed = fclose(all);
     ASSERT(closed == 0);
     end_story(search, story, run);
     run->seconds = sim_report_clock() - begin;
+
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
         run->verdict = SIM_CUT; /* A generated story is valid, so it has hit a size limit. */
     }
@@ -211,6 +219,7 @@ char *sim_write_seed(struct sim_search *search, uint64_t seed)
     if (search->time != 0) {
         return sim_play_seed(search, seed, NULL, &unused);
     }
+
     struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
     plan.seed = seed;
     return raft_hunt_write(&plan);

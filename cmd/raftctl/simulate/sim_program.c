@@ -148,6 +148,7 @@ static int check_options(const struct call *call)
                             not_for_search[i]);
         }
     }
+
     const char *wrong = find_conflict(call);
     return wrong != NULL ? complain(call, EXIT_USAGE, "%s", wrong) : EXIT_DONE;
 }
@@ -163,6 +164,7 @@ static int read_plan(struct sim_search *search)
                               sizeof wrong)) {
         return complain(call, EXIT_USAGE, "--faults: %s", wrong);
     }
+
     plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->draws_four = plan->draws_five = !options_given(&call->options, "nodes");
@@ -171,18 +173,22 @@ static int read_plan(struct sim_search *search)
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
+
     plan->tears_writes = (list.named.kinds & RAFT_FAULT_BIT(TORN)) != 0;
     if (plan->tears_writes && plan->is_builtin_raft) {
         return complain(call, EXIT_USAGE, "--faults: %s",
                         raft_fault_refusal(RAFT_FAULT_TORN, RAFT_FAULT_IN_SIM_NODES));
     }
+
     plan->cuts_power = plan->tears_writes || (list.named.kinds & RAFT_FAULT_BIT(POWER)) != 0;
     /* The files of a lab are written by our Persister, so a cut would test only that. */
     search->may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 && has_program(call) &&
                             !options_given(&call->options, "lab");
+
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
     search->time = options_number(&call->options, "time", 0) * MS;
+
     search->named_faults = list.named.simulated;
     const struct raft_fault_set possible = {SEARCH_KINDS, RAFT_HUNT_FAULTS};
     if (raft_fault_list_excess(&list, possible) != NULL) {
@@ -194,6 +200,7 @@ static int read_plan(struct sim_search *search)
         call_warn(call, "--faults: a search has only these: %s,power,torn", wrong);
     }
     plan->faults = list.chosen.simulated & RAFT_HUNT_FAULTS;
+
     if (!raft_check_parse(options_text(&call->options, "without", "none"), &without, wrong,
                           sizeof wrong)) {
         return complain(call, EXIT_USAGE, "%s", wrong);
@@ -201,10 +208,12 @@ static int read_plan(struct sim_search *search)
     if (without != 0) {
         raft_check_text(without, plan->without, sizeof plan->without);
     }
+
     if (!raft_program_names_add(&search->names, options_text(&call->options, "fields", ""), wrong,
                                 sizeof wrong)) {
         return complain(call, EXIT_USAGE, "--fields: %s", wrong);
     }
+
     return EXIT_DONE;
 }
 
@@ -227,25 +236,31 @@ static int open_program(struct sim_search *search)
     char **argv = (char **)raft_calloc((size_t)options->argc + 2, sizeof *argv);
     int code = EXIT_DONE;
     memcpy((void *)argv, (const void *)options->argv, (size_t)options->argc * sizeof *argv);
+
     if (options_given(options, "lab")) {
         code = lab_build_cached(search->call, options_text(options, "lab", ""), lab);
         argv[0] = lab;
     }
+
     if (code != EXIT_DONE) {
         end_unstarted(search, SIM_FAILED, "the lab does not build");
     } else {
         const char *folder = options_text(options, "folder", NULL);
         search->program = raft_virtual_prepare(
             &(struct raft_virtual_options){.argv = argv, .folder = folder}, &end);
+
+        /* The program runs in turns with this process, which is faster on one core. */
         int core = sched_getcpu();
         sim_pin(core > 0 ? (size_t)core : 0);
         search->guest =
             search->program != NULL ? raft_guest_open(search->program, &search->names, &end) : NULL;
     }
+
     free((void *)argv);
     if (code != EXIT_DONE || search->guest != NULL) {
         return code;
     }
+
     /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
     end_unstarted(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
@@ -267,15 +282,19 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
         append(text, sizeof text, "it holds; trying seed %u of %u", search->seed_offset + 1,
                first.tries);
         sim_show_progress(search, text);
+
         sim_play(search, story, NULL, &run);
         if (run.verdict == SIM_HELD || sim_is_finding(run.verdict)) {
             sim_count(search, &run);
         }
     }
+
     sim_show_progress(search, "");
     if (sim_is_finding(run.verdict)) {
         say(search->call, "the story holds with seed=%" PRIu64 ", but not with seed=%" PRIu64 "%s",
             first.seed, run.seed, out != NULL ? ":" : "");
+
+        /* That try was silent. It is played again for its trace. */
         sim_play(search, story, out, &run);
         (void)fflush(stdout);
     }
@@ -291,6 +310,7 @@ static void demand_election(struct sim_search *search)
     if (run.counts.elections != 0) {
         return;
     }
+
     if (run.checker[0] != '\0' && run.verdict != SIM_NOT_LIVE) {
         append(text, sizeof text,
                "the story shows no election, and a run without faults has ended before one: %.*s",
@@ -300,6 +320,7 @@ static void demand_election(struct sim_search *search)
                "no election was seen in the messages, neither in the story nor in "
                "a run without faults; see MESSAGES in man raftctl-own-nodes");
     }
+
     if (search->worst.tries > 1) { /* The story has tries=K. */
         search->worst.verdict = SIM_UNSEEN;
         append(search->worst.text, sizeof search->worst.text, "%s", text);
@@ -313,6 +334,7 @@ static int run_story(struct sim_search *search, const char *name)
     struct sim_run run;
     char *story = NULL;
     search->is_examined = true;
+
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
         code = sim_open_story(search->call, story, name, search->guest);
@@ -322,16 +344,19 @@ static int run_story(struct sim_search *search, const char *name)
         (void)fflush(stdout); /* The messages follow the trace that they are about. */
         sim_print_notices(search);
         sim_count(search, &run);
+
         if (run.verdict == SIM_HELD) {
             try_other_seeds(search, story, out);
         }
         if (search->worst.verdict == SIM_HELD && search->counts.elections == 0) {
             demand_election(search);
         }
+
         sim_warn_unchecked(search);
         code = sim_print_story_result(search, name);
         sim_warn_always(search->call, search->worst.unchecked);
     }
+
     free(story);
     return code;
 }
@@ -356,7 +381,10 @@ static int run_seed(struct sim_search *search, uint64_t seed)
         sim_play_seed(search, seed, options_given(&call->options, "trace") ? trace : NULL, &run);
     append(name, sizeof name, "seed %" PRIu64, seed);
     sim_count(search, &run);
+
+    /* The trace was printed above, so the shrunk story does not print another one. */
     search->is_traced = true;
+
     int code = sim_is_opened(call) ? sim_open_story(call, story, name, search->guest)
                                    : sim_conclude(search, story);
     free(story);
@@ -373,12 +401,15 @@ static int run_seeds(struct sim_search *search)
     if (range != NULL && !sim_parse_range(range, &first, &last)) {
         return complain(search->call, EXIT_USAGE, "--seeds wants A..B, not %s", range);
     }
+
     if (search->guest != NULL && !sim_first_runs(search, first_story, sizeof first_story)) {
         return sim_conclude(search, first_story);
     }
+
     if (range == NULL && options_given(options, "seed") && !options_given(options, "for")) {
         return run_seed(search, first);
     }
+
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : SIM_FOR_DEFAULT_MS);
     /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
     sim_play_seeds(search, first, last - first + 1,
@@ -395,6 +426,7 @@ int sim_search_run(struct call *call)
     if (sched_getaffinity(0, sizeof search->cores, &search->cores) != 0) {
         CPU_SET(0, &search->cores);
     }
+
     sim_name_program(search);
     int code = check_options(call);
     if (code == EXIT_DONE) {
@@ -403,10 +435,12 @@ int sim_search_run(struct call *call)
     if (code == EXIT_DONE && has_program(call)) {
         code = open_program(search);
     }
+
     search->begin = sim_report_clock();
     if (code == EXIT_DONE) {
         code = story != NULL ? run_story(search, story) : run_seeds(search);
     }
+
     raft_guest_close(&search->guest);
     raft_virtual_release(&search->program);
     raft_json_free(&search->details.exchange);

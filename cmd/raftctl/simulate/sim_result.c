@@ -43,6 +43,7 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     const char *fields = options_text(&search->call->options, "fields", NULL);
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
+
     if (verdict == SIM_REFUSED || verdict == SIM_CUT) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
@@ -59,6 +60,7 @@ void sim_print_run(const struct sim_run *run)
            verdicts[run->verdict].word, (double)run->counts.time / 1e6, run->counts.packets,
            run->counts.hash, run->text[0] != '\0' ? "" : "\n");
     sim_print_lines(stdout, ": ", run->text, 1);
+
     char checks[256] = "";
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         if (run->unread[check][0] != '\0') {
@@ -135,9 +137,12 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
            verdicts[search->worst.verdict].word, finding->found_after);
     sim_print_lines(stdout, head, search->worst.text, 1);
+
+    /* A crash inside a save explains only lost state, or a finding without a rule of its own. */
     if (search->worst.rule == 0 || has_lost_state(&search->worst)) {
         sim_print_lines(stdout, "  crash:   ", find_crashes(search), UINT32_MAX);
     }
+
     sim_print_lines(stdout, "  lost:    ", find_losses(search), UINT32_MAX);
     sim_print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
     sim_print_lines(stdout, "  causes:  ", search->details.causes, ERROR_LINES);
@@ -147,13 +152,16 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     sim_print_lines(stdout, "  node:    ", search->details.nodes, ERROR_LINES);
     sim_print_lines(stdout, "  stack:   ", search->details.stacks, ERROR_LINES);
     sim_print_lines(stdout, "  stderr:  ", report->errors, ERROR_LINES);
+
     if (finding->story == NULL) {
         return;
     }
+
     if (search->guest != NULL) {
         const struct sim_clues clues = gather_clues(search);
         sim_print_hints(&clues, finding->story);
     }
+
     printf("%u step%s show%s it%s%s\n", finding->steps, finding->steps == 1 ? "" : "s",
            finding->steps == 1 ? "s" : "", finding->path[0] != '\0' ? ": " : "", finding->path);
     sim_print_lines(stdout, "    ", finding->story, UINT32_MAX);
@@ -183,10 +191,13 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     const struct sim_counts *counts = &search->counts;
     const struct raft_guest_report *report = find_report(search);
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
+
+    /* A run that held is no pass if it was interrupted, or if a wipe has ended its checks. */
     bool is_unchecked = search->worst.unchecked[0] != '\0';
     bool is_unsure = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
     enum sim_verdict verdict = is_unsure ? SIM_CUT : search->worst.verdict;
     raft_json_add_string(json, "verdict", verdicts[verdict].json);
+
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
     add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
@@ -196,11 +207,13 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     add_text(json, "stderr", report->errors);
     add_text(json, "crashed_at", find_crashes(search));
     add_text(json, "lost", find_losses(search));
+
     sim_report_add_seed(json, "seed", search->worst.seed);
     raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);
     add_text(json, "story", finding->path);
     add_text(json, "page", finding->page);
     add_text(json, "replay", finding->path[0] != '\0' ? finding->again : NULL);
+
     raft_json_add_count(json, "runs", counts->runs);
     raft_json_add_count(json, "held", is_unchecked ? 0 : search->verdicts[SIM_HELD]);
     raft_json_add_number(json, "virtual_seconds", (double)counts->time / 1e6);
@@ -214,6 +227,7 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     raft_json_add_count(json, "crashes", counts->crashes);
     raft_json_add_count(json, "power_cuts", counts->cuts);
     sim_report_add_hash(json, counts->hash);
+
     add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->cut_off);
     add_unfinished(raft_json_add_array(json, "cut_short"), search, &search->cut_short);
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
@@ -280,9 +294,11 @@ int sim_print_story_result(const struct sim_search *search, const char *name)
             " seed%s, but other timing can hide a bug; search again: raftctl sim%s",
             search->counts.runs, search->counts.runs == 1 ? "" : "s", search->words);
     }
+
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
         return complain(search->call, EXIT_FALSE, "%s:%u: %s", name, run->line, run->text);
     }
+
     return run->verdict == SIM_HELD || sim_is_finding(run->verdict)
                ? verdicts[run->verdict].code
                : sim_refuse(search, run->verdict, run->text);

@@ -60,9 +60,11 @@ static _Noreturn void run_worker(struct sim_search *search, const struct workers
     struct raft_virtual_end end;
     struct sim_run run = {.verdict = SIM_FAILED};
     sim_pin(core);
+
     if (search->program != NULL) { /* The inherited guest belongs to the parent. */
         search->guest = raft_guest_open(search->program, &search->names, &end);
     }
+
     bool is_open = search->program == NULL || search->guest != NULL;
     for (uint64_t i = workers->running; i < workers->seeds; i += workers->count) {
         if (is_open) {
@@ -70,10 +72,12 @@ static _Noreturn void run_worker(struct sim_search *search, const struct workers
         } else {
             append(run.text, sizeof run.text, "%s", end.text);
         }
+
         if (write(out, &run, sizeof run) != sizeof run || !is_open) {
             break;
         }
     }
+
     raft_guest_close(&search->guest);
     _exit(0);
 }
@@ -88,6 +92,7 @@ static bool start_worker(struct sim_search *search, struct workers *workers, siz
     if (pid < 0) {
         return false;
     }
+
     workers->pids[workers->running] = pid;
     workers->pipes[workers->running++] = (struct pollfd){.fd = fd, .events = POLLIN};
     return true;
@@ -96,11 +101,14 @@ static bool start_worker(struct sim_search *search, struct workers *workers, siz
 static bool start_workers(struct sim_search *search, struct workers *workers)
 {
     const cpu_set_t cores = search->cores;
+
+    /* One worker runs on each core, as far as the memory and the seeds allow. */
     uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     uint64_t most = memory / WORKER_BYTES < WORKERS_MAX ? 1 + memory / WORKER_BYTES : WORKERS_MAX;
     most = MIN(most, workers->seeds);
     workers->count =
         (uint32_t)((uint64_t)CPU_COUNT(&cores) < most ? (uint64_t)CPU_COUNT(&cores) : most);
+
     (void)fflush(NULL); /* Else a worker could print the buffered output again. */
     for (size_t core = 0; workers->running < workers->count; core++) {
         if (CPU_ISSET(core, &cores) && !start_worker(search, workers, core)) {
@@ -134,6 +142,7 @@ static void count_run(struct sim_search *search, struct workers *workers, uint32
 {
     workers->played[i]++;
     sim_count(search, run);
+
     bool is_listed = options_given(&search->call->options, "seeds") && run->verdict != SIM_HELD;
     if (!search->call->json && (search->call->verbose || is_listed)) {
         sim_show_progress(search, "");
@@ -157,6 +166,7 @@ static void read_worker(struct sim_search *search, struct workers *workers, uint
         append(run.text, sizeof run.text,
                "a process of raftctl ended while it played seed %" PRIu64, run.seed);
     }
+
     bool has_finished = !is_read && next >= workers->seeds;
     if (raft_guest_is_interrupted || has_finished) {
         return; /* After Ctrl-C a run does not count: its programs got the signal too. */
@@ -183,6 +193,7 @@ static double find_grace(const struct sim_search *search)
 
 static bool is_over(const struct sim_search *search, double seconds)
 {
+    /* Without any result there would be no verdict, so the first seed gets more time. */
     double limit = search->counts.runs > 0 ? seconds : seconds + find_grace(search);
     bool is_late = sim_report_clock() - search->begin >= limit;
     return raft_guest_is_interrupted ||
@@ -212,6 +223,7 @@ static void end_worker(struct sim_search *search, struct workers *workers, uint3
     (void)kill(workers->pids[i], SIGKILL); /* Its programs end with it. */
     while (waitpid(workers->pids[i], NULL, 0) < 0 && errno == EINTR) {
     }
+
     while (!sim_is_finding(search->worst.verdict) && !is_over(search, 0) &&
            poll(results, 1, 0) > 0 && (results->revents & POLLIN) != 0 &&
            read_run(results->fd, &run)) {
@@ -241,6 +253,7 @@ static void note_cut_off(struct sim_search *search, const struct workers *worker
         }
     }
     qsort(search->cut_off.list, search->cut_off.count, sizeof(uint64_t), compare_seeds);
+
     if (workers->played[0] == 0) {
         search->lacks_first_seed = true;
         search->worst = (struct sim_run){.seed = workers->first, .verdict = SIM_CUT};
@@ -259,6 +272,7 @@ void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, d
         append(run.text, sizeof run.text, "cannot start a process: %s", strerror(errno));
         sim_count(search, &run);
     }
+
     uint32_t started = workers.running;
     (void)signal(SIGINT, sim_note_interrupt);
     while (workers.running > 0 && !is_over(search, seconds)) {
@@ -266,17 +280,22 @@ void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, d
         if (poll(&workers.pipes[next], 1, POLL_MS) > 0) {
             read_worker(search, &workers, next);
         }
+
         if (sim_report_clock() >= shown + POLL_MS / 1000.0) {
             shown = sim_report_clock();
             show_progress(search, seconds);
         }
     }
+
     for (uint32_t i = 0; i < started; i++) {
         end_worker(search, &workers, i);
     }
+
+    /* If nothing else has ended the search, its time was up. */
     if (!sim_is_finding(search->worst.verdict) && !is_over(search, 0)) {
         note_cut_off(search, &workers);
     }
+
     search->is_interrupted = raft_guest_is_interrupted;
     sim_show_progress(search, "");
 }

@@ -29,6 +29,7 @@ static void name_seeds(const struct sim_search *search, const struct sim_unread 
     if (unread->runs == search->counts.runs) {
         return;
     }
+
     for (uint64_t i = 0; i < unread->runs && i < SIM_SEEDS_NAMED; i++) {
         append(text, bytes, "%s %" PRIu64, i == 0 ? "; seeds:" : ",", unread->seeds[i]);
     }
@@ -46,6 +47,7 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
         if (why[0] == '\0') {
             continue;
         }
+
         append(text, sizeof text, "%s%s", text[0] != '\0' ? ", " : "", raft_live_name(check));
         if (check + 1 == RAFT_LIVE_COUNT || strcmp(why, search->unchecked[check + 1]) != 0) {
             uint64_t runs = search->unread[check].runs;
@@ -53,6 +55,7 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
                 append(text, sizeof text, " (in %" PRIu64 " of %" PRIu64 " runs)", runs,
                        search->counts.runs);
             }
+
             char reason[2 * RAFT_LIVE_WHY_BYTES] = "";
             append(reason, sizeof reason, "%s", why);
             name_seeds(search, &search->unread[check], reason, sizeof reason);
@@ -71,15 +74,18 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
                        search->verdicts[SIM_CUT]);
         add_item(list, text, NULL);
     }
+
     if (search->worst.unchecked[0] != '\0') { /* In a program's story only a wipe ends checks. */
         add_item(list, "safety after wipe", NULL);
     }
+
     if (counts->unread > 0) {
         (void)snprintf(text, sizeof text, "%" PRIu64 " of the acknowledged writes", counts->unread);
         add_item(list, text, "no read of their keys was answered at the end");
     } else if (counts->kept == 0) {
         add_item(list, "lost writes", "no write of a new key was acknowledged");
     }
+
     if (counts->caught_up == 0) {
         add_item(list, "catching up", "no verify all has seen the progress of the nodes");
     }
@@ -92,6 +98,7 @@ static void add_skipped(const struct unchecked_list *list, const struct sim_sear
     for (const char *line = search->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
         append(why, sizeof why, "%s%.*s", why[0] != '\0' ? "; " : "", (int)(end - line), line);
     }
+
     if (why[0] != '\0') {
         add_item(list, "some steps of the lab's tester", why);
     }
@@ -132,6 +139,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, "all rules and answers (no run of the search has ended)", NULL);
         return list.texts;
     }
+
     if (left_out != 0) {
         raft_sim_faults_text(left_out, text + strlen(text), sizeof text - strlen(text));
         add_item(&list, text, NULL);
@@ -140,18 +148,22 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         (void)snprintf(text, sizeof text, "the checkers %s", search->plan.without);
         add_item(&list, text, NULL);
     }
+
     add_size(&list, search, 5, search->without_five);
     add_size(&list, search, 4, search->without_four);
     add_rules(&list, search);
     add_ends(&list, search);
     add_skipped(&list, search);
+
     if (search->unchecked_files[0] != '\0') {
         (void)snprintf(text, sizeof text, "the syncs of %s", search->unchecked_files);
         add_item(&list, text, NULL);
     }
+
     if (search->guest != NULL && search->lacks_absent) {
         add_item(&list, "reads of a missing key", "none was answered with error 20");
     }
+
     if (options_given(&search->call->options, "lab")) {
         add_item(&list, "the limits of the lab's tests",
                  "time, number and size of calls, size of the log");
@@ -160,9 +172,11 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     if (search->plan.draws_service && search->counts.slow == 0) {
         add_item(&list, "a slow service", "no run had service=slow");
     }
+
     if (search->plan.has_files && !search->plan.tears_writes) {
         add_item(&list, "torn writes", "--faults all,torn tries them");
     }
+
     if (search->guest != NULL) {
         add_cas(&list, search);
         add_item(&list,
@@ -173,6 +187,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         !options_given(&search->call->options, "lab")) {
         add_item(&list, has_reasons ? "a missing fsync" : "fsync", "no power was cut");
     }
+
     return list.texts;
 }
 
@@ -205,11 +220,13 @@ struct coverage sim_coverage(const struct sim_search *search)
     struct coverage coverage = {.counts = {0}};
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
+
     advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
     advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     if (search->guest == NULL) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
+
     advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
         search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
     if (!options_given(&search->call->options, "lab")) {
@@ -217,6 +234,7 @@ struct coverage sim_coverage(const struct sim_search *search)
                                                ? COVERAGE_NO_LOSS
                                                : "add --faults all,power";
     }
+
     return coverage;
 }
 
@@ -226,6 +244,7 @@ static void print_checked(const struct sim_search *search)
     bool is_verbose = search->call->verbose;
     struct raft_json *unchecked = sim_list_unchecked(search, is_verbose);
     size_t count = raft_json_count(unchecked);
+
     if (counts->kept > 0) {
         printf("Acknowledged writes found at the end: %" PRIu64 ".%s", counts->kept,
                counts->caught_up > 0 ? " " : "\n");
@@ -233,10 +252,12 @@ static void print_checked(const struct sim_search *search)
     if (counts->caught_up > 0) {
         printf("Runs in which all nodes were seen to catch up: %" PRIu64 ".\n", counts->caught_up);
     }
+
     if (counts->runs > 0) {
         const struct coverage coverage = sim_coverage(search);
         coverage_print(&coverage, "Tried", "Not tried");
     }
+
     for (size_t i = 0; i < count; i++) {
         (void)fputs(i == 0 || is_verbose ? "Not checked: " : "; ", stdout);
         raft_text_print(stdout, raft_json_string_at(unchecked, i));
@@ -248,6 +269,7 @@ static void print_checked(const struct sim_search *search)
         }
         (void)fputs(ending, stdout);
     }
+
     raft_json_free(&unchecked);
 }
 
@@ -258,6 +280,7 @@ static void print_sizes(const struct sim_search *search)
     if (left == 0) {
         left = UINT64_C(1) << search->plan.nodes;
     }
+
     for (const char *before = " "; left != 0;) {
         printf("%s%d", before, __builtin_ctzll(left));
         left &= left - 1;
@@ -272,10 +295,12 @@ static void print_unfinished(const struct sim_search *search, const char *title,
     if (seeds->count == 0) {
         return;
     }
+
     printf("%s, without a verdict:", title);
     for (uint32_t i = 0; i < seeds->count; i++) {
         printf("%s seed %" PRIu64, i == 0 ? "" : ",", seeds->list[i]);
     }
+
     sim_write_command(search, seeds->list[0], command, sizeof command);
     (void)fputs(". To play one: ", stdout);
     raft_text_print(stdout, command);

@@ -22,25 +22,30 @@ void sim_name_program(struct sim_search *search)
     const struct options *options = &search->call->options;
     (void)snprintf(search->name, sizeof search->name,
                    options_given(options, "lab") ? "lab" : "sim");
+
     char fields[sizeof search->words] = "";
     append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
     if (raft_program_from_zero(&search->names, "unknown")) { /* A replay may not learn it. */
         append(fields, sizeof fields, "%sfrom_zero=unknown", fields[0] != '\0' ? " " : "");
     }
+
     search->words[0] = '\0';
     if (fields[0] != '\0') {
         add_word(search, " --fields", fields);
     }
     search->fields_bytes = strlen(search->words);
+
     if (options_given(options, "lab")) {
         add_word(search, " --lab", options_text(options, "lab", ""));
     } else if (options_given(options, "folder")) {
         add_word(search, " --folder", options_text(options, "folder", ""));
     }
+
     for (int i = 0; i < options->argc; i++) {
         const char *slash = strrchr(options->argv[i], '/');
         const char *base = slash != NULL ? slash + 1 : options->argv[i];
         add_word(search, i == 0 ? " --" : "", options->argv[i]);
+
         if ((i == 0 || access(options->argv[i], F_OK) == 0) && strspn(base, plain) > 0 &&
             *base != '-') {
             (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain),
@@ -58,11 +63,13 @@ void sim_write_command(const struct sim_search *search, uint64_t seed, char *tex
                                              : "raftctl sim --for 1h --seeds %" PRIu64 "..%" PRIu64;
     text[0] = '\0';
     append(text, bytes, form, seed, seed);
+
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (options_given(options, names[i])) {
             append(text, bytes, " --%s %s", names[i],
                    raft_quote_word(options_text(options, names[i], "")).text);
         }
     }
+
     append(text, bytes, "%s", search->words);
 }

@@ -39,6 +39,7 @@ static void leave_stale_tail(struct story_writer *writer)
     raft_hunt_step(writer, "partition isolate n%u", old);
     write_entries(writer, old, 1 + raft_hunt_below(writer, 8));
     raft_hunt_run(writer, 5);
+
     raft_hunt_step(writer, "elect n%u voters=!n%u", writer->order[1], old);
 }
 
@@ -79,12 +80,15 @@ static void write_read_at_handover(struct story_writer *writer)
 {
     raft_id old = writer->order[0];
     raft_id next = writer->order[1];
+
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
     wait_for_event(writer, "confirm");
     raft_hunt_step(writer, "run for 1ms\ncut n%u>*", old);
     run_beats(writer, raft_hunt_below(writer, 2));
+
     raft_hunt_step(writer, "elect n%u voters=!n%u\nask all read key=%d", next, old, HANDOVER_KEY);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
     wait_for_event(writer, "commit");
     raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
@@ -98,6 +102,7 @@ static void write_overtaken_append(struct story_writer *writer)
     enum { BEATS = 3 }; /* The follower may refuse the first append that overtakes. */
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
+
     if (raft_hunt_chance(writer, 66)) { /* Without a commit, no snapshot covers the entries. */
         raft_hunt_step(writer, "hold *>n%u", leader);
     }
@@ -105,9 +110,11 @@ static void write_overtaken_append(struct story_writer *writer)
                    BEATS * writer->beat_ms + 20);
     write_entries(writer, leader, 1);
     wait_for_event(writer, "confirm");
+
     raft_hunt_step(writer, "heal");
     write_entries(writer, leader, 3); /* The rules allow a log's end to be miscounted by one. */
     run_beats(writer, BEATS);
+
     raft_hunt_step(writer, "hold n%u>*", leader); /* A cut would also lose the late append. */
     raft_hunt_run(writer, 20);
     raft_hunt_step(writer, "elect n%u voters=!n%u", follower, leader);
@@ -126,21 +133,26 @@ static void write_unequal_rivals(struct story_writer *writer)
 {
     raft_id better = writer->order[0];
     raft_id worse = writer->order[1];
+
     if (raft_hunt_chance(writer, 50)) {
         leave_stale_tail(writer);
         better = writer->order[1];
         worse = writer->order[0];
     }
+
     raft_hunt_step(writer, "partition isolate n%u", better);
     write_entries(writer, better, 1 + raft_hunt_below(writer, 3));
     raft_hunt_run(writer, 5);
+
     /* A third node gives all nodes the same term. It hears nothing, so it cannot win. */
     raft_hunt_step(writer, "partition one-way !n%u:all", writer->order[2]);
     start_campaign(writer, writer->order[2]);
+
     raft_hunt_step(writer, "heal\nhold *>n%u,n%u", better, worse);
     bool is_worse_first = raft_hunt_chance(writer, 75);
     start_campaign(writer, is_worse_first ? worse : better);
     start_campaign(writer, is_worse_first ? better : worse);
+
     raft_hunt_step(writer, "release n%u-n%u\nrelease *>*", better, worse);
     run_beats(writer, 1);
 }
@@ -153,8 +165,10 @@ static void write_commit_before_entries(struct story_writer *writer)
     leave_stale_tail(writer);
     write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
     run_beats(writer, 2);
+
     raft_hunt_step(writer, "break add before-process type=append node=n%u then=drop\nheal", stale);
     run_beats(writer, 4);
+
     raft_hunt_step(writer, "verify all\nelect n%u voters=!leader?", stale);
 }
 
@@ -164,10 +178,12 @@ static void write_unequal_snapshots(struct story_writer *writer)
 {
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
+
     raft_hunt_step(writer, "cut n%u>*", follower);
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
                    writer->plan->snapshot_every);
     run_beats(writer, 3);
+
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
         verify_without_minority(writer, 2);
     }
@@ -180,13 +196,16 @@ static void write_second_term(struct story_writer *writer)
     uint32_t nodes = writer->plan->nodes;
     raft_id first = writer->order[0];
     raft_id follower = writer->order[nodes - 1];
+
     raft_hunt_step(writer, "partition n%u,n%u", first, follower);
     write_entries(writer, first, 6);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "elect n%u voters=%s\npartition isolate n%u", writer->order[1],
                    raft_hunt_names(writer, 2, nodes - 1).text, follower);
     write_entries(writer, writer->order[1], 1);
     run_beats(writer, 3);
+
     raft_hunt_step(writer, "elect n%u voters=!n%u\npartition %s", first, writer->order[1],
                    raft_hunt_names(writer, 0, nodes / 2).text);
     write_entries(writer, first, 1);
@@ -199,13 +218,16 @@ static void write_old_replies(struct story_writer *writer)
 {
     raft_id old = writer->order[0];
     raft_id next = writer->order[1];
+
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "hold *>n%u", old);
     run_beats(writer, 1);
     raft_hunt_step(writer, "elect n%u voters=!n%u\nask n%u write key=%d", next, old, next,
                    HANDOVER_KEY);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "ask n%u read key=%d\nrun for 1ms", old, HANDOVER_KEY);
     raft_hunt_step(writer, "partition one-way n%u:all\nrelease *>*", old);
     raft_hunt_run(writer, 10);
@@ -216,15 +238,18 @@ static void write_old_replies(struct story_writer *writer)
 static void write_rival_cas(struct story_writer *writer)
 {
     raft_id old = writer->order[0];
+
     raft_hunt_step(writer, "ask n%u write key=%d", old, CAS_KEY);
     run_beats(writer, 1);
     raft_hunt_step(writer, "ask n%u cas key=%d count=2", old, CAS_KEY);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
     wait_for_event(writer, "confirm");
     raft_hunt_step(writer, "elect n%u voters=!n%u\nask all cas key=%d", writer->order[1], old,
                    CAS_KEY);
     run_beats(writer, 1);
+
     raft_hunt_step(writer, "ask n%u write key=%d", writer->order[1], CAS_KEY);
     run_beats(writer, 1);
     raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
@@ -238,6 +263,7 @@ static void write_equal_halves(struct story_writer *writer)
     raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, nodes / 2).text);
     write_entries(writer, writer->order[0], 1);
     run_beats(writer, 1);
+
     start_campaign(writer, writer->order[nodes - 1]);
     run_beats(writer, 1);
 }
@@ -250,12 +276,14 @@ static void write_snapshot_overtakes(struct story_writer *writer)
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
     uint32_t longest = plan->snapshot_every + (plan->nodes - 1) * plan->snapshot_stagger;
+
     raft_hunt_step(writer, "hold n%u>n%u append", leader, follower);
     raft_hunt_step(writer, "link n%u>n%u delay=%ums", leader, follower,
                    10 + raft_hunt_below(writer, 20));
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
                    2 * plan->snapshot_every);
     run_beats(writer, 2);
+
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY, longest);
     raft_hunt_step(writer, "until snapshot\nrelease *>*");
     run_beats(writer, 1);
@@ -266,6 +294,7 @@ static void write_round(struct story_writer *writer, void (*write)(struct story_
     /* Nodes with pre-vote give no vote while they hear their leader. */
     raft_hunt_step(writer, "elect n%u voters=!leader?\nheal", writer->order[0]);
     run_beats(writer, 2);
+
     write(writer);
     raft_hunt_step(writer, "verify all");
 }
@@ -287,6 +316,7 @@ void raft_hunt_situations(struct story_writer *writer)
         {write_unequal_rivals, RAFT_SIM_FAULT_REORDER},
         {write_commit_before_entries, RAFT_SIM_FAULT_LOSS},
     };
+
     /* The seeds take them in turn, so that a short search has each of them. */
     uint64_t seed = writer->plan->seed;
     raft_random_seed(&writer->random, seed); /* Changes of a generator leave these steps alone. */
@@ -295,22 +325,26 @@ void raft_hunt_situations(struct story_writer *writer)
         raft_hunt_shuffle(writer);
         write_round(writer, chosen->write);
     }
+
     if (writer->plan->nodes >= 5 && raft_hunt_chance(writer, 33)) {
         raft_hunt_shuffle(writer);
         write_round(writer, write_second_term);
     }
+
     bool reorders = raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER);
     if (writer->plan->snapshot_stagger != 0) {
         bool overtakes = writer->plan->has_slow_service && reorders;
         order_by_intervals(writer);
         write_round(writer, overtakes ? write_snapshot_overtakes : write_unequal_snapshots);
     }
+
     raft_hunt_shuffle(writer);
     if (writer->plan->nodes % 2 == 0) {
         write_round(writer, write_equal_halves);
     } else if (seed % 6 >= 3 && raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
         write_round(writer, write_restarted_leader);
     }
+
     if (seed % 6 == 1 && reorders) {
         write_round(writer, write_old_replies);
     } else if (seed % 6 == 2 && writer->plan->has_cas) {

@@ -35,6 +35,7 @@ static void write_head(struct story_writer *writer)
     const struct raft_hunt_plan *plan = writer->plan;
     bool lacks_pre_vote = plan->is_builtin_raft && raft_hunt_chance(writer, 75);
     bool sends_singly = plan->is_builtin_raft && raft_hunt_chance(writer, 50);
+
     char more[128] = "";
     if (plan->snapshot_every != 0) {
         raft_text_append(more, sizeof more, " snapshot=%u%s", plan->snapshot_every,
@@ -52,6 +53,7 @@ static void write_head(struct story_writer *writer)
     if (!plan->is_builtin_raft) { /* A race of threads may show with only 1 of 20 seeds. */
         raft_text_append(more, sizeof more, " tries=200");
     }
+
     raft_hunt_step(
         writer, "nodes %u T=%" PRIu64 "ms beat=%" PRIu64 "ms seed=%" PRIu64 "%s%s%s%s%s\nstart all",
         plan->nodes, writer->timeout_ms, writer->beat_ms, plan->seed, more,
@@ -221,8 +223,11 @@ static void duplicate_request(struct story_writer *writer)
                    "break add before-process type=other peer=all then=delay=%" PRIu64
                    "ms skip=1 count=1",
                    4 * writer->beat_ms);
+
     raft_hunt_step(writer, "ask !leader? write");
     raft_hunt_run(writer, 2 * writer->beat_ms);
+
+    /* The copy is delayed by four heartbeats, so this write comes between the two. */
     raft_hunt_step(writer, "ask leader? write");
     raft_hunt_run(writer, 4 * writer->beat_ms);
     raft_hunt_step(writer, "ask leader? read\nbreak rm all");
@@ -237,6 +242,7 @@ static void write_random_faults(struct story_writer *writer)
         raft_hunt_bad_links(writer);
     }
     raft_hunt_step(writer, "until lead");
+
     for (unsigned round = 0; round < ROUNDS / 2; round++) {
         for (unsigned i = 0; i < 6; i++) {
             const raft_time pauses[] = {1, 10, writer->beat_ms, writer->timeout_ms};
@@ -253,14 +259,17 @@ static void write_aimed_faults(struct story_writer *writer)
     static const char *const awaited[] = {"campaign", "vote",    "lead",  "lead",
                                           "append",   "confirm", "commit"};
     raft_hunt_step(writer, "until lead");
+
     if (!writer->plan->is_builtin_raft && writer->plan->nodes > 1 &&
         raft_hunt_allows(writer, RAFT_SIM_FAULT_DUPLICATE) && raft_hunt_chance(writer, 50)) {
         raft_hunt_run(writer, writer->beat_ms);
         duplicate_request(writer);
     }
+
     if (raft_hunt_chance(writer, 30)) {
         raft_hunt_bad_links(writer);
     }
+
     for (unsigned round = 0; round < ROUNDS; round++) {
         uint32_t event = raft_hunt_below(writer, sizeof awaited / sizeof awaited[0]);
         if (event < ELECTION_EVENTS) {
@@ -268,8 +277,10 @@ static void write_aimed_faults(struct story_writer *writer)
         } else {
             raft_hunt_put(writer, "leader?");
         }
+
         raft_hunt_step(writer, "until %s within=%" PRIu64 "ms", awaited[event],
                        event < ELECTION_EVENTS ? 3 * writer->timeout_ms : 2 * writer->beat_ms + 10);
+
         if (raft_hunt_chance(writer, 50)) {
             raft_hunt_ask(writer, "sender");
         }
@@ -282,6 +293,7 @@ static void write_rival_candidates(struct story_writer *writer)
 {
     raft_hunt_heal(writer);
     raft_hunt_run(writer, writer->beat_ms + 10);
+
     raft_hunt_step(writer, "clock %s +%" PRIu64 "ms\nuntil vote",
                    raft_hunt_names(writer, 0, 2).text, 3 * writer->timeout_ms);
     if (raft_hunt_chance(writer, 50)) {
@@ -297,6 +309,7 @@ static void write_replication(struct story_writer *writer, uint32_t burst_percen
     const uint32_t sizes[] = {1, 1, nodes / 2 + 1, nodes / 2 + 1, nodes, ONE_OTHER};
     uint32_t size = sizes[raft_hunt_below(writer, 6)]; /* of the leader's side */
     raft_id leader = writer->order[0];
+
     if (size == nodes) {
         raft_hunt_heal(writer);
     } else if (size == ONE_OTHER) {
@@ -304,6 +317,7 @@ static void write_replication(struct story_writer *writer, uint32_t burst_percen
     } else {
         raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, size).text);
     }
+
     if (raft_hunt_chance(writer, burst_percent)) {
         raft_hunt_step(writer, "ask n%u write key=%d count=%d", leader, BURST_KEY, BURST);
     } else if (raft_hunt_chance(writer, 60)) {
@@ -312,6 +326,7 @@ static void write_replication(struct story_writer *writer, uint32_t burst_percen
     if (raft_hunt_chance(writer, 20)) {
         raft_hunt_ask(writer, raft_hunt_any_node(writer).text);
     }
+
     if (size != 1 && raft_hunt_chance(writer, 30)) { /* Only one confirmation arrives. */
         raft_hunt_step(writer, "until confirm within=%" PRIu64 "ms\npartition one-way all:sender",
                        2 * writer->beat_ms + 10);
@@ -325,23 +340,28 @@ static void write_short_terms(struct story_writer *writer)
     uint32_t rivals_percent = raft_hunt_chance(writer, 33) ? 40 : 0;
     uint32_t restart_percent = raft_hunt_chance(writer, 50) ? 15 : 0;
     uint32_t burst_percent = raft_hunt_chance(writer, 25) ? 20 : 0;
+
     if (raft_hunt_chance(writer, 25)) {
         raft_hunt_bad_links(writer);
     }
+
     for (unsigned round = 0; round < ROUNDS; round++) {
         raft_id last_leader = writer->order[0];
         while (writer->order[0] == last_leader) {
             raft_hunt_shuffle(writer);
         }
+
         if (raft_hunt_chance(writer, rivals_percent)) {
             write_rival_candidates(writer);
             continue;
         }
+
         raft_hunt_step(writer, "elect n%u voters=%s", writer->order[0],
                        raft_hunt_names(writer, 1, writer->plan->nodes / 2 + 1).text);
         for (unsigned i = raft_hunt_chance(writer, 33) ? 2 : 1; i > 0; i--) {
             write_replication(writer, burst_percent);
         }
+
         if (raft_hunt_chance(writer, restart_percent)) {
             raft_hunt_restart(writer, raft_hunt_any_node(writer).text);
         }
@@ -365,6 +385,7 @@ static void write_term(struct story_writer *writer, raft_id leader, enum term_ki
         raft_hunt_run(writer, 5);
         return;
     }
+
     for (uint32_t i = 0; kind == QUIET && i < writer->plan->nodes / 2; i++) {
         raft_hunt_step(writer, "until confirm within=%" PRIu64 "ms", wait);
     }
@@ -373,6 +394,7 @@ static void write_term(struct story_writer *writer, raft_id leader, enum term_ki
     } else {
         raft_hunt_put(writer, "leader?");
     }
+
     raft_hunt_step(writer, "until commit within=%" PRIu64 "ms", wait);
 }
 
@@ -383,14 +405,17 @@ static void write_alternating_leaders(struct story_writer *writer)
     uint64_t style = writer->plan->seed / RAFT_HUNT_LATE % STYLES; /* one for each cycle of kinds */
     raft_hunt_shuffle(writer);
     struct story_word voters = raft_hunt_names(writer, 2, writer->plan->nodes);
+
     writer->has_backlog = style == WITH_BACKLOG;
     unsigned rounds = writer->has_backlog ? 2 + raft_hunt_below(writer, 2) : ROUNDS;
+
     for (unsigned round = 0; round < rounds; round++) {
         raft_id leader = writer->order[round % 2];
         enum term_kind kind = ISOLATED;
         if (!raft_hunt_chance(writer, 50)) {
             kind = raft_hunt_chance(writer, 50) ? QUIET : BUSY;
         }
+
         raft_hunt_step(writer, "elect n%u voters=%s", leader, voters.text);
         if (writer->has_backlog && round == 0) {
             raft_hunt_step(writer, "heal\nask n%u write key=%d count=%d", leader, BURST_KEY, BURST);
@@ -410,6 +435,7 @@ static void write_final_reads(struct story_writer *writer)
 {
     raft_hunt_step(writer, "verify all");
     raft_hunt_run(writer, 8 * writer->beat_ms);
+
     raft_hunt_shuffle(writer);
     for (uint32_t i = 0; i < writer->plan->nodes; i++) {
         raft_hunt_step(writer, "elect n%u%s", writer->order[i],
@@ -427,5 +453,6 @@ static void write_checks(struct story_writer *writer)
         raft_hunt_step(writer, "heal\nrun for %" PRIu64 "ms", 3 * writer->beat_ms);
         raft_hunt_step(writer, "kill leader?\nverify all\nstart all");
     }
+
     raft_hunt_step(writer, "verify all");
 }
