@@ -18,6 +18,8 @@
 enum { TIMEOUT_MS = 30000 };
 enum { RECHECK_NS = 20000000 }; /* A heartbeat confirms a leader without an event. */
 enum { KEEP_WAITING = -1 };     /* in place of an exit code */
+enum { FROZEN_MS = 2000 };      /* without a time limit, the wait ends if nothing moves this long */
+enum { RECENT_EVENTS = 500, WIDER = 8 }; /* see open_recent() */
 
 struct watch {
     struct call *call;
@@ -25,29 +27,41 @@ struct watch {
     uint64_t seq; /* of the command */
     uint64_t timeout_ms;
     uint64_t end_ms;
+    bool has_time_limit; /* the user has given one */
+    uint64_t moved_ms;   /* when the cluster was last seen to run or to make a step */
+    uint64_t moved_seq;
     struct raft_timeline timeline;
+    bool awaits_state;             /* the timeline begins with the next stored state */
     struct raft_leadership former; /* the leader at the command */
     size_t earlier_count;          /* failovers before the command */
     bool has_outage;               /* the leader has not worked at some time since */
 };
 
-/* The -t of `stop` is its grace period. */
-static uint64_t find_timeout_ms(const struct call *call)
+/* Returns false if the user has given no time limit. The -t of `stop` is its grace period. */
+static bool read_time_limit(const struct call *call, uint64_t *ms)
 {
-    const char *text = getenv("RAFTCTL_TIMEOUT");
-    uint64_t ms = TIMEOUT_MS;
+    *ms = TIMEOUT_MS;
     if (call->command != &command_stop && options_given(&call->options, "timeout")) {
-        return call_timeout(call, TIMEOUT_MS);
+        *ms = call_timeout(call, TIMEOUT_MS);
+        return true;
     }
-    if (text != NULL && text[0] != '\0' && !options_duration(text, 1000, &ms)) {
+
+    const char *text = getenv("RAFTCTL_TIMEOUT");
+    if (text == NULL || text[0] == '\0') {
+        return false;
+    }
+    if (!options_duration(text, 1000, ms)) {
         fatal(call, EXIT_USAGE, "RAFTCTL_TIMEOUT: \"%s\" is no time (30, 1.5s, 500ms, 2m)", text);
     }
-    return MIN(ms, UINT32_MAX);
+    *ms = MIN(*ms, UINT32_MAX);
+    return true;
 }
 
 void successor_check(const struct call *call)
 {
-    (void)find_timeout_ms(call); /* It only checks the value. */
+    uint64_t ms = 0;
+    (void)read_time_limit(call, &ms); /* It only checks the value. */
+
     if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
         fatal(call, EXIT_REFUSED,
               "--wait: these nodes do not show who leads (raftctl status says why); leave it out");
@@ -59,6 +73,15 @@ static void read_events(struct watch *watch, struct raft_archive *archive)
     const struct raft_failovers *failovers = &watch->timeline.failovers;
     struct raft_archive_item item;
     while (raft_archive_next(archive, &item)) {
+        if (watch->awaits_state) {
+            if (item.kind != RAFT_ARCHIVE_STATE) {
+                continue;
+            }
+            watch->awaits_state = false;
+            raft_timeline_gap(&watch->timeline, item.real);
+            item.is_after_gap = true;
+        }
+
         raft_timeline_item(&watch->timeline, &item);
         if (watch->timeline.seq <= watch->seq) {
             watch->former = failovers->succession.leader;
@@ -66,6 +89,43 @@ static void read_events(struct watch *watch, struct raft_archive *archive)
         }
         watch->has_outage |= watch->timeline.seq >= watch->seq && failovers->succession.is_out;
     }
+}
+
+/* Reads the run up to now, but only as far back as needed. The time of a failover depends on the
+ * events since the old leader's election. So it begins at an earlier and earlier stored state,
+ * until a whole failover lies between that state and the command. */
+static struct raft_archive *open_recent(struct watch *watch)
+{
+    struct raft_archive_source source = run_present(watch->call);
+
+    for (uint64_t events = RECENT_EVENTS;; events *= WIDER) {
+        source.since = watch->seq > events ? watch->seq - events : 0;
+        struct raft_archive *archive = raft_archive_open(&source);
+        watch->awaits_state = source.since != 0;
+        watch->has_outage = false;
+        raft_reading_begin(&watch->timeline.reading, watch->call->view);
+
+        read_events(watch, archive);
+        if (source.since == 0 || watch->earlier_count > 0) {
+            return archive;
+        }
+
+        raft_archive_close(&archive);
+        raft_timeline_free(&watch->timeline);
+        watch->timeline = (struct raft_timeline){.seq = 0};
+    }
+}
+
+/* No leader is elected while time stands still. Another process may thaw or step the cluster, so
+ * this is true only after a while without either. */
+static bool stays_frozen(struct watch *watch)
+{
+    const struct raft_view *view = watch->call->view;
+    if (!view->frozen || view->seq != watch->moved_seq) {
+        watch->moved_ms = raft_clock_ms();
+        watch->moved_seq = view->seq;
+    }
+    return raft_clock_ms() - watch->moved_ms >= FROZEN_MS;
 }
 
 /* A signal may end the leader at any later time. */
@@ -145,7 +205,7 @@ static void print_successor(const struct watch *watch)
 }
 
 /* Returns the exit code, or KEEP_WAITING. */
-static int decide(const struct watch *watch)
+static int decide(struct watch *watch)
 {
     struct call *call = watch->call;
     const struct raft_succession *succession = &watch->timeline.failovers.succession;
@@ -168,6 +228,10 @@ static int decide(const struct watch *watch)
     if (!may_elect(watch)) {
         call->view->leader = 0; /* The view keeps it for a timeout, and would explain only that. */
         code = complain(call, EXIT_NO_LEADER, "no leader can be elected");
+    } else if (!watch->has_time_limit && stays_frozen(watch)) {
+        return complain(call, EXIT_TIMEOUT,
+                        "no leader is elected while the cluster is frozen (raftctl thaw, then "
+                        "raftctl wait new-leader)");
     } else if (raft_clock_ms() >= watch->end_ms) {
         code = complain(call, EXIT_TIMEOUT, "no new leader within %.1f s",
                         (double)watch->timeout_ms / 1000);
@@ -181,19 +245,19 @@ static int decide(const struct watch *watch)
 int successor_wait(struct call *call, const struct raft_target *target)
 {
     struct watch *watch = raft_calloc(1, sizeof *watch);
-    const struct raft_archive_source source = run_present(call);
-    struct raft_archive *archive = raft_archive_open(&source);
     watch->call = call;
     watch->target = target;
     watch->seq = (uint64_t)raft_json_integer(call->answer, "seq", 0);
-    watch->timeout_ms = find_timeout_ms(call);
+    watch->has_time_limit = read_time_limit(call, &watch->timeout_ms);
+    watch->moved_ms = raft_clock_ms();
     watch->end_ms = raft_clock_ms() + watch->timeout_ms;
     raft_json_add_null(call->answer, "successor"); /* until there is one */
-    raft_reading_begin(&watch->timeline.reading, call->view);
-    (void)fflush(stdout); /* A failed write is reported at the end. */
+    (void)fflush(stdout);                          /* A failed write is reported at the end. */
     if (call->view->frozen) {
         say_frozen(call, "raftctl thaw lets time go on");
     }
+
+    struct raft_archive *archive = open_recent(watch);
     int code = KEEP_WAITING;
     while (code == KEEP_WAITING) {
         uint32_t bell = raft_shm_bell(call->shm);

@@ -4,6 +4,8 @@
  */
 #include "common/waiting.h"
 
+#include <sys/param.h>
+
 #include "archive/archive.h"
 #include "base/clock.h"
 #include "base/process.h"
@@ -193,6 +195,57 @@ bool waiting_test(struct call *call, struct raft_condition *condition,
     raft_archive_close(&record);
     call_refresh(call);
     return test_condition(condition, call->view, cursor);
+}
+
+/* Sleeps until the bell rings, time alone may change the condition, or the clock shows `end`. */
+static void sleep_until_change(const struct call *call, const struct raft_condition *condition,
+                               uint32_t bell, uint64_t end)
+{
+    uint64_t now = raft_clock_ns();
+    uint64_t ns = end > now ? end - now : 0;
+
+    raft_time deadline = MIN(call->view->changes_at, raft_condition_deadline(condition));
+    if (deadline != UINT64_MAX) {
+        uint64_t until_deadline = raft_shm_real_until(call->shm, deadline);
+        ns = MIN(ns, until_deadline);
+    }
+
+    (void)raft_shm_bell_wait(call->shm, bell, ns); /* The caller reads the clock. */
+}
+
+int waiting_watch(struct call *call, struct raft_condition *condition,
+                  struct raft_shm_cursor *cursor, uint64_t duration_ms)
+{
+    uint64_t end = raft_clock_ns() + duration_ms * 1000000;
+    struct exit_watcher *exit_watcher = duration_ms > 0 ? exit_watcher_start(&call->paths) : NULL;
+    int code = EXIT_DONE;
+
+    for (;;) {
+        /* The last test begins after the end, so that it covers the whole time. */
+        uint32_t bell = raft_shm_bell(call->shm);
+        bool is_last = raft_clock_ns() >= end;
+
+        /* A condition that is unknown may still become false, which says more. */
+        if (!waiting_test(call, condition, cursor)) {
+            code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+        }
+        if (code == EXIT_FALSE || is_last) {
+            break;
+        }
+
+        if (call->view->cluster.going_down != 0 && !view_runs(call->view)) {
+            code = EXIT_NOT_RUNNING;
+            break;
+        }
+
+        exit_watcher_update(exit_watcher, call->view);
+        sleep_until_change(call, condition, bell, end);
+    }
+
+    if (exit_watcher != NULL) {
+        exit_watcher_stop(&exit_watcher);
+    }
+    return code;
 }
 
 /* Has a command caused this exit? The service record may be that of a later process, so it is used

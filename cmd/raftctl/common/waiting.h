@@ -48,6 +48,13 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
 bool waiting_test(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor);
 
+/* Tests the condition like waiting_test(), and again at each change, for this long. Returns
+ * EXIT_FALSE as soon as it is false, and EXIT_NOT_RUNNING if the cluster goes down. At the end it
+ * returns EXIT_INCONCLUSIVE if the condition was unknown at any test, else EXIT_DONE. It prints
+ * nothing. */
+int waiting_watch(struct call *call, struct raft_condition *condition,
+                  struct raft_shm_cursor *cursor, uint64_t duration_ms);
+
 /* After a leader was found, gives other servers or programs a second to show that they follow it.
  * Waits again if the leader is lost meanwhile. Takes and returns the exit code of the wait. */
 int waiting_settle(struct call *call, struct waiting *waiting, int code);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * wait, assert: wait until a condition is true, or test it once.
+ * wait, assert: wait until a condition is true, or test that it is.
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "common/waiting.h"
 #include "view/condition_term.h"
@@ -33,7 +35,7 @@ const struct command command_wait = {
     .details = "Conditions:\n"
                "  leader  leader=n3  leader!=n3  no-leader  quorum  converged  healthy  healed\n"
                "  new-leader         the leader last killed, paused or cut off has a successor\n"
-               "  stable             the leader stays the same for --hold\n"
+               "  stable             the same leader for --hold, counted from the latest fault\n"
                "  term>=7  commit>=N  commit+N\n"
                "  up NODE  down NODE  paused NODE  frozen NODE\n"
                "  frozen             time stands still, and all nodes are frozen\n"
@@ -54,7 +56,7 @@ static const struct option_row assert_options[] = {
     {.kind = OPTION_MILLIS,
      .name = "hold",
      .metavar = "MS",
-     .help = "for stable: the same leader for this long"},
+     .help = "it must stay true this long; stable looks back instead"},
     {.kind = OPTION_END},
 };
 
@@ -73,6 +75,19 @@ const struct command command_assert = {
 };
 
 enum { TIMEOUT_MS = 30000 };
+enum { LIKELY_SECONDS_MAX = 99 }; /* A --hold up to this number was probably meant as seconds. */
+
+/* A bare number is milliseconds for --hold, and seconds for all other options. */
+static void warn_of_unit(const struct call *call)
+{
+    const char *text = options_text(&call->options, "hold", "");
+    bool has_unit = text[strspn(text, "0123456789.")] != 0;
+    double number = strtod(text, NULL);
+    if (!has_unit && number > 0 && number <= LIKELY_SECONDS_MAX) {
+        call_warn(call, "--hold %s means %s milliseconds: write %ss or %sms", text, text, text,
+                  text);
+    }
+}
 
 static void parse_condition(const struct call *call, int argc, const char *const *argv,
                             uint64_t after, struct raft_condition **condition)
@@ -88,6 +103,8 @@ static void open_cluster(struct call *call)
     struct raft_condition *condition = NULL;
     parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
+    warn_of_unit(call);
+
     must(call_open(call, true));
     if (call->view == NULL) {
         end_program(call_stopped(call));
@@ -135,6 +152,9 @@ static int run_wait(struct call *call)
     open_cluster(call);
     waiting.after = options_number(&call->options, "after", call->view->seq);
     parse_condition(call, call->argc, call->argv, waiting.after, &waiting.condition);
+    if (waiting.hold_ms > 0) {
+        raft_condition_count_from_fault(waiting.condition);
+    }
     if (or_fail != NULL) {
         parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
@@ -167,29 +187,50 @@ static void warn_of_past(const struct call *call, const struct raft_condition *c
     }
 }
 
+/* Says why `assert` has failed, and prints the last value of each term. */
+static void explain_failure(const struct call *call, const struct raft_condition *condition,
+                            const struct raft_shm_cursor *cursor, int code)
+{
+    if (code == EXIT_FALSE) {
+        (void)complain(call, code, "not true");
+    } else if (code == EXIT_NOT_RUNNING) {
+        (void)complain(call, code, "the cluster went down");
+    } else if (raft_condition_is_holding(condition) && !raft_condition_may_hold(condition)) {
+        (void)complain(call, code, "not known for a part of --hold");
+    } else {
+        (void)complain(call, code, "not known");
+    }
+
+    if (code == EXIT_INCONCLUSIVE && cursor->lost > 0) {
+        fprintf(stderr, "old events are overwritten; --after SEQ leaves them out\n");
+    }
+    raft_condition_explain(condition, call->view, stderr);
+}
+
 static int run_assert(struct call *call)
 {
     struct raft_condition *condition = NULL;
-    struct raft_shm_cursor cursor = {.next = 1};
     open_cluster(call);
     parse_condition(call, call->argc, call->argv, options_number(&call->options, "after", 0),
                     &condition);
-    bool holds = waiting_test(call, condition, &cursor);
-    int code = EXIT_DONE;
-    if (!holds) {
-        code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+
+    uint64_t watch_ms = options_number(&call->options, "hold", 0);
+    if (raft_condition_only_looks_back(condition)) {
+        watch_ms = 0;
     }
-    if (code != EXIT_INCONCLUSIVE && !options_given(&call->options, "after")) {
-        warn_of_past(call, condition, holds);
+
+    struct raft_shm_cursor cursor = {.next = 1};
+    int code = waiting_watch(call, condition, &cursor, watch_ms);
+
+    bool is_decided = code == EXIT_DONE || code == EXIT_FALSE;
+    if (is_decided && !options_given(&call->options, "after")) {
+        warn_of_past(call, condition, code == EXIT_DONE);
     }
     print_result(call, condition, code);
-    if (!holds) {
-        (void)complain(call, code, code == EXIT_FALSE ? "not true" : "not known");
-        if (code == EXIT_INCONCLUSIVE && cursor.lost > 0) {
-            fprintf(stderr, "old events are overwritten; --after SEQ leaves them out\n");
-        }
-        raft_condition_explain(condition, call->view, stderr);
+    if (code != EXIT_DONE) {
+        explain_failure(call, condition, &cursor, code);
     }
+
     raft_condition_free(&condition);
     return code;
 }

@@ -9,14 +9,13 @@
  * 2. raft_condition_holds() gets the present view. It asks for each term whether its value is
  *    known, evaluates the known ones, and joins the results.
  *
- * `stable` holds when one node has led for the "hold" time. Both inputs say since when it leads:
- * events in the fields role_*, the view in `leader`, `term` and `since`.
+ * `stable` holds when one node has led for the "hold" time. Both inputs say since when it leads
+ * (stability.h).
  */
 #include "view/condition.h"
 
 #include <string.h>
 
-#include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
@@ -25,7 +24,6 @@
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view);
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view);
-static void update_leader_from_view(struct raft_condition *condition, const struct raft_view *view);
 
 static bool has_seen(const struct raft_condition_term *term, raft_id id)
 {
@@ -51,35 +49,11 @@ static void update_break_terms(struct raft_condition *condition, const struct ra
     }
 }
 
-/* Notes the last leader and since when it leads. Its election may be
- * missing: the event was overwritten, or a server led at its first probe. Then the first event that
- * shows it as the leader gives the time, and is_role_older says that it may have led before. */
-static void update_leader_from_event(struct raft_condition *condition,
-                                     const struct raft_shm_event *event)
-{
-    raft_term event_term = raft_shm_term_of(event);
-    bool is_election = event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER;
-    bool leads = event->type == RAFT_SHM_EVENT_SUBSTATE && event->substate.role == RAFT_ROLE_LEADER;
-    bool follows = event->type == RAFT_SHM_EVENT_LEADER && event->leader.id != 0;
-    if (is_election || ((leads || follows) && event_term > condition->role_term)) {
-        condition->role_leader = follows ? (raft_id)event->leader.id : event->node;
-        condition->role_term = event_term;
-        condition->role_since = event->time;
-        bool keeps_role = event->role.from == event->role.to;
-        condition->is_role_older = !is_election || keeps_role;
-    }
-    if (event->type == RAFT_SHM_EVENT_PROCESS && event->node == condition->role_leader) {
-        condition->role_since = event->time; /* It did not lead during a pause. */
-        /* The event UP may come after the first probe, so it does not show when the role began. */
-        condition->is_role_older &= event->process.state == RAFT_SHM_PROCESS_UP;
-    }
-}
-
 void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     update_break_terms(condition, event);
-    update_leader_from_event(condition, event);
     raft_reading_event(&condition->reading, event);
+    raft_stability_event(&condition->stability, &condition->reading, event);
     (void)raft_succession_event(&condition->succession, &condition->reading, event, event->real);
     if (event->seq <= condition->after) {
         return;
@@ -109,6 +83,21 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
 void raft_condition_set_hold(struct raft_condition *condition, raft_time hold)
 {
     condition->hold = hold;
+}
+
+void raft_condition_count_from_fault(struct raft_condition *condition)
+{
+    condition->counts_from_fault = true;
+}
+
+bool raft_condition_only_looks_back(const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        if (condition->terms[i].kind != RAFT_CONDITION_STABLE) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool raft_condition_is_only_stable(const struct raft_condition *condition)
@@ -147,8 +136,8 @@ static bool join_terms(const struct raft_condition *condition, bool skips_hold, 
     bool group = true; /* the terms of this group so far */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
-        bool has_leader =
-            term->kind == RAFT_CONDITION_STABLE && !term->negated && condition->leader != 0;
+        bool has_leader = term->kind == RAFT_CONDITION_STABLE && !term->negated &&
+                          condition->stability.present.id != 0;
         bool value =
             term->holds || (skips_hold && has_leader) || (counts_unknown && term->is_unknown);
         if (i == 0 || term->join == RAFT_CONDITION_AND) {
@@ -169,12 +158,12 @@ static bool join_terms(const struct raft_condition *condition, bool skips_hold, 
  * is_stable() sets the deadline only if that time is too short. */
 static bool is_stable_unknown(const struct raft_condition *condition)
 {
-    return condition->is_older && condition->deadline != UINT64_MAX;
+    return condition->stability.present.may_be_older && condition->deadline != UINT64_MAX;
 }
 
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view)
 {
-    update_leader_from_view(condition, view);
+    raft_stability_view(&condition->stability, view);
     condition->deadline = UINT64_MAX;
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
@@ -183,7 +172,6 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
         term->is_unknown |= term->kind == RAFT_CONDITION_STABLE && is_stable_unknown(condition);
         term->holds = !term->is_unknown && value != term->negated;
     }
-    condition->looked = true;
     return join_terms(condition, false, false);
 }
 
@@ -199,26 +187,6 @@ bool raft_condition_may_hold(const struct raft_condition *condition)
         has_unknown |= condition->terms[i].is_unknown;
     }
     return has_unknown && join_terms(condition, false, true);
-}
-
-/* Notes since when there is this leader, for `stable`: the time of its event, else the time when it
- * was first seen. A leader that comes back in the same term begins again, also if only the events
- * show its pause. A paused node does not count, although the view of a simulator names it. */
-static void update_leader_from_view(struct raft_condition *condition, const struct raft_view *view)
-{
-    const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    raft_id id = leader != NULL && leader->process != RAFT_SHM_PROCESS_PAUSED ? leader->id : 0;
-    raft_term term = id == 0 ? 0 : leader->node.term;
-    bool has_event = id != 0 && condition->role_leader == id && condition->role_term == term &&
-                     condition->role_since >= condition->since &&
-                     condition->role_since <= view->now;
-    if (condition->looked && condition->leader == id && condition->term == term && !has_event) {
-        return;
-    }
-    condition->leader = id;
-    condition->term = term;
-    condition->since = has_event ? condition->role_since : view->now;
-    condition->is_older = has_event ? condition->is_role_older : !condition->looked;
 }
 
 enum raft_error raft_condition_check(const struct raft_condition *condition,
@@ -306,14 +274,22 @@ static bool is_converged(const struct raft_view *view)
 /* Has the leader led for the hold time? If not yet, sets the deadline to the end of that time. */
 static bool is_stable(struct raft_condition *condition, const struct raft_view *view)
 {
-    if (condition->leader == 0) {
+    const struct raft_stability *stability = &condition->stability;
+    if (stability->present.id == 0) {
         return false;
     }
+
+    raft_time since = stability->present.since;
+    if (condition->counts_from_fault && stability->fault_at > since) {
+        since = stability->fault_at;
+    }
+
     raft_time hold = condition->hold != 0 ? condition->hold : 2 * view->cluster.election_timeout;
-    if (view->now - condition->since >= hold) {
+    if (view->now >= since + hold) {
         return true;
     }
-    condition->deadline = condition->since + hold;
+
+    condition->deadline = since + hold;
     return false;
 }
 

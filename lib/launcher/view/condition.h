@@ -39,8 +39,14 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
 /* Sets how long `stable` needs the same leader, in cluster time; 0 = twice the election timeout. */
 void raft_condition_set_hold(struct raft_condition *condition, raft_time hold);
 
+/* For `stable`, leaves out the time before the latest fault, kill or pause of any node. */
+void raft_condition_count_from_fault(struct raft_condition *condition);
+
 /* Is it `stable` and nothing else? */
 bool raft_condition_is_only_stable(const struct raft_condition *condition);
+
+/* Is each of its terms `stable` or `not stable`, which look back for their hold time? */
+bool raft_condition_only_looks_back(const struct raft_condition *condition);
 
 /* Does it expect a node that is down, so that an exit is no error? */
 bool raft_condition_expects_death(const struct raft_condition *condition);

@@ -189,14 +189,39 @@ static void print_stable(const struct raft_condition *condition,
                          const struct raft_condition_term *term, const struct raft_view *view,
                          FILE *file)
 {
+    const struct raft_tenure *tenure = &condition->stability.present;
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
     print_leader(view, file);
-    fprintf(file, " for %s%" PRIu64 " ms",
-            condition->leader != 0 && condition->is_older ? "at least " : "",
-            condition->leader == 0 ? 0 : (view->now - condition->since) / 1000);
-    if (view->leader != condition->leader) {
-        fputs("; it is paused", file);
-    } else if (view->leader != 0 && term->is_unknown) {
+
+    if (tenure->id == 0) {
+        fputs(" for 0 ms", file);
+        if (leader != NULL) {
+            bool is_paused = leader->process == RAFT_SHM_PROCESS_PAUSED;
+            fputs(is_paused ? "; it is paused" : "; it is cut off from a majority", file);
+        }
+        return;
+    }
+
+    fprintf(file, " for %s%" PRIu64 " ms", tenure->may_be_older ? "at least " : "",
+            (view->now - tenure->since) / 1000);
+
+    raft_time fault_at = condition->stability.fault_at;
+    if (condition->counts_from_fault && fault_at > tenure->since && fault_at <= view->now) {
+        fprintf(file, "; --hold counts from the latest fault, %" PRIu64 " ms ago",
+                (view->now - fault_at) / 1000);
+    } else if (term->is_unknown) {
         fputs("; no event shows when it was elected", file);
+    }
+}
+
+/* `quorum` counts the voters that are up. A user who has cut their links wants another condition.
+ */
+static void print_partition_hint(const struct raft_view *view, FILE *file)
+{
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    if (view->has_seen_quorum && view->faults.used != 0 && !raft_reach_can_elect(&reach)) {
+        fputs("; quorum ignores partitions: use the condition no-leader", file);
     }
 }
 
@@ -248,6 +273,9 @@ void raft_condition_print_value(const struct raft_condition *condition,
         break;
     case RAFT_CONDITION_QUORUM:
         print_quorum(view, file);
+        if (term->negated) {
+            print_partition_hint(view, file);
+        }
         break;
     case RAFT_CONDITION_TERM:
         fputs(raft_field_highest(view, RAFT_KNOWN_TERM, number), file);

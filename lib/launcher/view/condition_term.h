@@ -14,6 +14,7 @@
 
 #include "faults/compare.h"
 #include "view/condition.h"
+#include "view/stability.h"
 #include "view/succession.h"
 
 /* EXTENDED_MAX is the limit with an extension (see below): each word of a line may be a term. */
@@ -80,19 +81,12 @@ struct raft_condition_term {
 };
 
 struct raft_condition {
-    uint64_t after;      /* events with a higher seq count */
-    bool looked;         /* raft_condition_holds() was called */
-    raft_time hold;      /* of stable; 0 = twice the election timeout */
-    raft_time deadline;  /* see raft_condition_deadline */
-    raft_id leader;      /* the last leader seen, and its term, */
-    raft_term term;      /* for stable */
-    raft_time since;     /* since when, cluster time */
-    bool is_older;       /* it may have led before that time */
-    raft_id role_leader; /* the last node that an event called leader, and since when */
-    raft_term role_term;
-    raft_time role_since;
-    bool is_role_older;          /* it may have led before role_since */
-    struct raft_reading reading; /* for new-leader */
+    uint64_t after;              /* events with a higher seq count */
+    raft_time hold;              /* of stable; 0 = twice the election timeout */
+    bool counts_from_fault;      /* for stable, the time before the latest fault does not count */
+    raft_time deadline;          /* see raft_condition_deadline */
+    struct raft_reading reading; /* for stable and new-leader */
+    struct raft_stability stability;
     struct raft_succession succession;
     uint32_t terms_count;
     struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];

@@ -124,9 +124,8 @@ static bool evaluate(struct expectation *expectation)
         raft_story_view(story->sim, &view);
     }
     raft_story_note_leader(story);
-    condition->role_leader = story->leader;
-    condition->role_term = story->leader_term;
-    condition->role_since = story->leader_since;
+    condition->stability.reported = (struct raft_tenure){
+        .id = story->leader, .term = story->leader_term, .since = story->leader_since};
     expectation->holds = raft_condition_holds(condition, &view);
     return true;
 }

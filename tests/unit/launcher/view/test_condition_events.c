@@ -258,6 +258,10 @@ static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **stat
     {                                                                                              \
         .type = RAFT_SHM_EVENT_PROCESS, .node = (id), .process.state = RAFT_SHM_PROCESS_##to       \
     }
+#define LOSS(id)                                                                                   \
+    {                                                                                              \
+        .type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.lossy_node = (id)                  \
+    }
 #define SIDES(...)                                                                                 \
     {                                                                                              \
         .type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.network = {                        \
@@ -273,10 +277,17 @@ static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **stat
         struct raft_shm_event event;
         bool holds;
     } rows[] = {
-        {2, 2, PROCESS(2, DOWN), true},    {2, 2, PROCESS(2, PAUSED), true},
-        {2, 2, PROCESS(3, DOWN), false},   {1, 2, PROCESS(1, DOWN), true},
-        {1, 3, PROCESS(1, PAUSED), false}, {2, 2, SIDES(0, 1, 0), true},
-        {2, 2, SIDES(0, 0, 1), false},     {1, 3, SIDES(0, 1, 1), false},
+        {2, 2, PROCESS(2, DOWN), true},
+        {2, 2, PROCESS(2, PAUSED), true},
+        {2, 2, PROCESS(3, DOWN), false},
+        {1, 2, PROCESS(1, DOWN), true},
+        {1, 3, PROCESS(1, PAUSED), false},
+        {2, 2, SIDES(0, 1, 0), true},
+        {2, 2, SIDES(0, 0, 1), false},
+        {1, 3, SIDES(0, 1, 1), false},
+        {2, 2, LOSS(2), true},
+        {2, 2, LOSS(3), false},
+        {2, 2, LOSS(0), false},
     };
     struct fixture fixture;
     char text[200] = "";
@@ -296,6 +307,50 @@ static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **stat
     fixture_close(&fixture);
 }
 
+/* n1 has led for 100 s, and the events happened just now. */
+static void stable_counts_from_a_cut_and_on_request_from_any_fault(void **state)
+{
+    static const struct {
+        struct raft_shm_event events[2];
+        bool looking_back, from_fault;
+    } rows[] = {
+        {{PROCESS(2, DOWN)}, true, false},
+        {{PROCESS(2, PAUSED)}, true, false},
+        {{PROCESS(2, UP)}, true, true},
+        {{LOSS(0)}, true, false},
+        {{{.type = RAFT_SHM_EVENT_FREEZE, .freeze = {RAFT_SHM_FROZEN, .slots = 2}}}, true, false},
+        {{{.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_FROZEN}}, true, true},
+        {{{.type = RAFT_SHM_EVENT_FAULT}}, true, true},
+        {{SIDES(0, 0, 1), {.type = RAFT_SHM_EVENT_FAULT}}, true, false},
+        {{SIDES(0, 1, 1), {.type = RAFT_SHM_EVENT_FAULT}}, false, false},
+    };
+    const struct raft_shm_event election = {
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .role.to = RAFT_ROLE_LEADER, .role.term = 3};
+    struct fixture fixture;
+    char text[200] = "";
+    (void)state;
+    fixture_open(&fixture, 1);
+    fixture_pass(&fixture, 100000000);
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_condition *condition = parse("stable", 0, text, sizeof text);
+        raft_condition_set_hold(condition, 60000000);
+        raft_condition_event(condition, &election);
+        for (size_t k = 0; k < 2; k++) {
+            struct raft_shm_event event = rows[i].events[k];
+            event.time = raft_shm_now(fixture.shm);
+            raft_condition_event(condition, &event);
+        }
+
+        assert_int_equal(raft_condition_holds(condition, fixture_look(&fixture)),
+                         rows[i].looking_back);
+        raft_condition_count_from_fault(condition);
+        assert_int_equal(raft_condition_holds(condition, &fixture.view), rows[i].from_fault);
+        raft_condition_free(&condition);
+    }
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +360,7 @@ int main(void)
         cmocka_unit_test(stable_counts_from_the_event_of_the_leader),
         cmocka_unit_test(stable_counts_from_a_later_event_if_the_election_is_overwritten),
         cmocka_unit_test(new_leader_is_the_successor_of_the_last_one_that_was_hit),
+        cmocka_unit_test(stable_counts_from_a_cut_and_on_request_from_any_fault),
         cmocka_unit_test(frozen_means_that_the_running_nodes_have_parked),
         cmocka_unit_test(break_is_true_from_a_hit_to_the_next_thaw),
     };
