@@ -107,7 +107,9 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
 
 @test "bench failover --vary copies the settings, lists what differs, and leaves the cluster alone" {
   cluster_up 3 --timing 200
+  raftctl link all delay=1ms
   RAFTCTL_TIMING=wan run -0 raftctl bench failover --vary pre_vote=true,false --times 1 --report both.json
+  assert_line --regexp 'warning: the scratch clusters do not get f1 .*delay=1ms'
   assert_line '  3 nodes, election timeout 200-300 ms, heartbeat 20 ms, no pre-vote'
   assert_line --regexp '^  pre_vote +true +false$'
   assert_line 'next write with pre_vote=false: not compared with pre_vote=true: each needs 6 rounds'
@@ -126,6 +128,7 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line --regexp '^  --by +kill +pause +partition$'
   assert_line --regexp '^pause: 1 pause, '
   assert_line 'next write with by=partition: not compared with by=kill: each needs 6 rounds'
+  assert_equal "$(grep -c '^next write with by=pause' <<< "$output")" 1
   assert_equal "$(json '["comparisons"][1]["base"], value["comparisons_with_first"][1]["base"]' < all.json)" "('pause', 'kill')"
   run -2 raftctl bench failover --vary by=kill,pause --by stop
 }
@@ -142,6 +145,8 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line 'new leader with after/result: not compared with before/result: each needs 6 rounds'
   run -0 raftctl bench failover --times 0 --compare before/result.json --compare before/result.json
   refute_output --partial 'was timed'
+  run -0 raftctl bench failover --times 0 --compare "$BATS_TEST_DIRNAME/../compat/data/0.6/failover.json"
+  assert_line --partial 'it is not known how long the faults lasted'
 }
 
 @test "bench failover times the outage of a command, and says which client it has measured" {
@@ -157,10 +162,27 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line --partial 'in 1 the command did NOT recover within 2 s'
   run -0 raftctl bench failover --times 1 -- sh -c '[ -e ran ] || { touch ran; false; }'
   assert_line --regexp '^a run takes [0-9.]+ ms without a fault; failed runs: 0 after the faults, and 1 before them'
+  assert_line --regexp '^the fault lasted [0-9]+ ms; .* --keep-fault T$'
   run -5 raftctl bench failover -- sh -c 'echo first; echo wrong address >&2; exit 7'
   assert_output --partial 'the command fails before the fault: exit code 7: wrong address'
   run -2 raftctl bench failover -- no-such-client
   run -2 raftctl bench failover curl
+}
+
+@test "bench failover --keep-fault shows a service that fails only after its lease" {
+  cluster_up 3 --timing 200
+  # The service renews a lease of 1 s, which needs all nodes.
+  # shellcheck disable=SC2016 # The inner shell expands them.
+  service='now=$(date +%s%3N); if "$0" assert "up all"; then echo "$now" > renewed; fi; [ $((now - $(cat renewed))) -lt 1000 ]'
+  raftctl bench failover --times 1 --keep-fault 1.5 --timeout 2 --json -- sh -c "$service" "$RAFTCTL_BIN" > result.json
+  holds '"command_outage" in r["not_reached"] and r["fault_ms"] > 3500'
+  assert_equal "$(json '["keep_fault_ms"], value["timeout_ms"]' < result.json)" '(1500, 3500)'
+  run -0 raftctl bench failover --times 0 --compare result.json
+  assert_line --regexp '^the fault lasted [0-9]+ ms, with --keep-fault 1.5s$'
+
+  raftctl bench failover --times 1 --keep-fault 500ms --json > result.json
+  holds 'r["fault_ms"] >= r["new_leader_ms"] + 500'
+  raftctl assert 'up all'
 }
 
 @test "bench failover --vary tells a command its cluster, and refuses one that does not ask" {

@@ -25,6 +25,11 @@ static const struct option_row failover_options[] = {
      .help = FAILOVER_FAULT_NAMES " (kill)",
      .choices = FAILOVER_FAULT_NAMES},
     TIMEOUT_OPTION("a longer round counts as \"over\" (30)"),
+    {.kind = OPTION_SECONDS,
+     .name = "keep-fault",
+     .metavar = "T",
+     .help = "repair this long after the election; adds to --timeout (0)",
+     .since = 7},
     ONCE_OPTION(0, "report", "FILE", "files",
                 "write a page; FILE.svg is the plot alone, FILE.json the JSON"),
     LIST_OPTION(0, "compare", "FILE", "files", "also show an earlier result of --json; repeatable"),
@@ -58,6 +63,7 @@ const struct command command_failover = {
                "                  COMMAND did not exit with 0; it gets RAFTCTL_CLUSTER\n"
                "\"-\" means that the nodes do not show it. A split vote is a term without a\n"
                "leader. A program that stores nothing is paused, not killed.\n"
+               "A lease or cache in COMMAND's service hides a short fault: --keep-fault 30s.\n"
                "\n"
                "--vary starts a scratch cluster for each value of a field of a cluster file,\n"
                "takes their rounds in turn, and says whether a difference was seen:\n"
@@ -165,6 +171,9 @@ static void check_options(const struct call *call, const struct failover_plan *p
     if (plan->timeout_ms == 0) {
         fatal(call, EXIT_USAGE, "--timeout: 0 would end at once: give a time (500ms, 30s)");
     }
+    if (plan->timeout_ms + plan->keep_ms > UINT32_MAX) {
+        fatal(call, EXIT_USAGE, "--keep-fault: together with --timeout it is longer than 49 days");
+    }
     if (plan->times == 0 && plan->command != NULL) {
         fatal(call, EXIT_USAGE, "--times 0 measures nothing: leave out the command");
     }
@@ -205,8 +214,10 @@ static int run_failover(struct call *call)
         .by = failover_find_fault(options_text(&call->options, "by", "kill")),
         .command = read_command(call),
         .times = (uint32_t)options_number(&call->options, "times", TIMES),
-        .timeout_ms = call_timeout(call, TIMEOUT_MS)};
+        .timeout_ms = call_timeout(call, TIMEOUT_MS),
+        .keep_ms = options_number(&call->options, "keep-fault", 0)};
     check_options(call, &plan);
+    plan.timeout_ms += plan.keep_ms;
     if (options_given(&call->options, "vary")) {
         failover_vary_read(call, &plan, &variants, &all);
     } else if (plan.times > 0) {

@@ -45,6 +45,13 @@ static inline struct failover_pair failover_with_first(const struct failover_com
     return (struct failover_pair){.index = index, .base = 0, .tests = all->count - 1};
 }
 
+/* Returns the first result whose comparison with the previous one is shown. With more than two
+ * results, the second one is shown among the comparisons with the first, and not twice. */
+static inline uint32_t failover_first_with_previous(const struct failover_comparison *all)
+{
+    return all->count > 2 ? 2 : 1;
+}
+
 /* The text is "31 ms sooner than nodes=3 (12 to 52)". */
 struct failover_difference failover_compare(const struct failover_comparison *all,
                                             struct failover_pair pair);

@@ -377,6 +377,19 @@ static void count_runs(struct experiment *run, uint64_t fault_at)
     runs->normal_ms = (earlier_ms + normal_ms) / rounds;
 }
 
+/* Waits until --keep-fault has passed since the election. Without an election the round has already
+ * taken longer than that. */
+static void keep_fault(struct experiment *run, const struct failover_election *election)
+{
+    if (election->leader == 0) {
+        return;
+    }
+
+    uint64_t end = election->leader_at + run->plan.keep_ms * MS_NS;
+    while (raft_shm_wall(run->call->shm) < end && look(run)) {
+    }
+}
+
 /* Call it when the cluster has recovered or the round is over. The outage has ended when a run that
  * began afterwards succeeds. NAN: the experiment must end. */
 static double measure_outage(struct experiment *run, uint64_t fault_at)
@@ -384,13 +397,14 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
     const struct failover_repeater *repeater = &run->repeater;
     uint64_t recovered_at = raft_shm_wall(run->call->shm);
     uint64_t limit = run->plan.timeout_ms * MS_NS;
+    uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * MS_NS / 4;
     while (look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
         struct failover_outage outage =
             failover_find_outage(repeater->runs, repeater->count, fault_at, now);
         if (outage.last_seen > recovered_at || now > fault_at + limit) {
             /* A command that only reads may succeed without a leader. */
-            bool works = outage.last_seen > MIN(recovered_at, now - limit / 4);
+            bool works = outage.last_seen > MIN(recovered_at, now - quarter);
             return works && outage.longest <= limit ? (double)outage.longest / MS_NS : INFINITY;
         }
     }
@@ -558,10 +572,12 @@ static void play_round(struct experiment *run)
     }
     if (run->result->count > count) {
         struct failover_round *round = &run->result->rounds[count];
+        keep_fault(run, &election);
         if (run->plan.command != NULL) {
             round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
             count_runs(run, election.hit_at);
         }
+        round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / MS_NS;
         show_round(run, round);
     }
 }

@@ -36,7 +36,8 @@ struct failover_plan {
     const struct failover_fault *by; /* unless --vary gives it */
     const char *const *command;      /* the user's client, ended by NULL; NULL = none */
     uint32_t times;
-    uint64_t timeout_ms;
+    uint64_t timeout_ms; /* of a round, with keep_ms */
+    uint64_t keep_ms;    /* the repair waits this long after the election */
 };
 
 /* A cluster that is measured. The caller sets the first four fields. */

@@ -56,7 +56,7 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
         }
         fprintf(file, "median %s</span> in %u round%s", text, figures.count,
                 figures.count == 1 ? "" : "s");
-        if (i > 0) {
+        if (i >= failover_first_with_previous(all)) {
             write_between(file, "; ", failover_compare_text(all, failover_with_previous(i), text),
                           "");
         }
@@ -144,6 +144,7 @@ static void write_run(FILE *file, const struct failover_result *result)
     write_between(file, "<p class=dim>", failover_clients(result, text), "</p>\n");
     if (result->command[0] != 0) {
         write_between(file, "<p class=dim>", failover_runs_text(result, text), "</p>\n");
+        write_between(file, "<p class=dim>", failover_fault_text(result, text), "</p>\n");
     }
     write_origin(file, result);
     if (result->settings == NULL) {

@@ -120,6 +120,36 @@ const char *failover_runs_text(const struct failover_result *result, char text[F
     return text;
 }
 
+const char *failover_fault_text(const struct failover_result *result, char text[FAILOVER_TEXT])
+{
+    /* fmin() and fmax() leave out the NAN of a result from before version 0.7. */
+    double least_ms = NAN;
+    double most_ms = NAN;
+    for (uint32_t i = 0; i < result->count; i++) {
+        least_ms = fmin(least_ms, result->rounds[i].fault_ms);
+        most_ms = fmax(most_ms, result->rounds[i].fault_ms);
+    }
+
+    char time[FAILOVER_TEXT];
+    if (isnan(least_ms)) {
+        raft_text_format(text, FAILOVER_TEXT, "it is not known how long the faults lasted");
+    } else if (result->count == 1) {
+        raft_text_format(text, FAILOVER_TEXT, "the fault lasted %s",
+                         failover_time_text(least_ms, time));
+    } else {
+        raft_text_format(
+            text, FAILOVER_TEXT, "the faults lasted %s ms",
+            failover_interval_text((struct failover_interval){least_ms, most_ms}, time));
+    }
+
+    if (result->keep_ms > 0) {
+        append(text, FAILOVER_TEXT, ", with --keep-fault %gs", (double)result->keep_ms / 1000);
+    } else {
+        append(text, FAILOVER_TEXT, "; to outlast a lease or cache, use --keep-fault T");
+    }
+    return text;
+}
+
 static void describe_writes(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     if (result->lost > 0) {

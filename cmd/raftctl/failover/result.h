@@ -41,6 +41,7 @@ struct failover_round {
     bool is_over;
     bool has_kept_writing; /* no new leader was seen, but writes were acknowledged to the end */
     double ms[FAILOVER_PHASES];
+    double fault_ms; /* from the fault to the beginning of its repair; NAN = not known */
 };
 
 struct failover_result {
@@ -59,7 +60,8 @@ struct failover_result {
         uint64_t failed_after;
     } runs;
     enum failover_method method;
-    uint64_t timeout_ms;
+    uint64_t timeout_ms;   /* with keep_ms */
+    uint64_t keep_ms;      /* of --keep-fault */
     uint64_t acknowledged; /* writes */
     uint64_t checked;      /* of those: they were read back */
     uint64_t lost;
@@ -98,6 +100,9 @@ const char *failover_clients(const struct failover_result *result, char text[FAI
 
 /* Describes the runs of the user's command, beside its outages. Returns text. */
 const char *failover_runs_text(const struct failover_result *result, char text[FAILOVER_TEXT]);
+
+/* Says how long the faults lasted, which limits what a command can show. Returns text. */
+const char *failover_fault_text(const struct failover_result *result, char text[FAILOVER_TEXT]);
 
 /* Writes "20 kills, 1 split vote; no acknowledged write was lost". Returns text. */
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT]);

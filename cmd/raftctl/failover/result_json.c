@@ -38,6 +38,7 @@ static void add_round(struct raft_json *json, const struct failover_round *round
     raft_json_add_known(json, "split_votes", round->split_votes >= 0, round->split_votes);
     raft_json_add_bool(json, "over", round->is_over);
     raft_json_add_bool(json, "writes_went_on", round->has_kept_writing);
+    raft_json_add_number(json, "fault_ms", round->fault_ms);
     struct raft_json *unreached = raft_json_add_array(json, "not_reached");
     for (uint32_t i = 0; i < FAILOVER_PHASES; i++) {
         raft_json_add_number(json, keys[i].time, round->ms[i]);
@@ -102,6 +103,7 @@ static struct raft_json *render_result(const struct failover_result *result)
     raft_json_add_known(runs, "failed_before", has_command, (int64_t)result->runs.failed_before);
     raft_json_add_known(runs, "failed_after", has_command, (int64_t)result->runs.failed_after);
     raft_json_add_count(json, "timeout_ms", result->timeout_ms);
+    raft_json_add_count(json, "keep_fault_ms", result->keep_ms);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         add_figures(raft_json_add_object(json, keys[phase].time), failover_figures(result, phase));
     }
@@ -230,7 +232,8 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
         }
     }
     result->timeout_ms = (uint64_t)raft_json_integer(json, "timeout_ms", 0);
-    is_valid &= result->timeout_ms <= UINT32_MAX;
+    result->keep_ms = (uint64_t)raft_json_integer(json, "keep_fault_ms", 0);
+    is_valid &= result->timeout_ms <= UINT32_MAX && result->keep_ms <= result->timeout_ms;
     result->acknowledged = (uint64_t)raft_json_integer(writes, "acknowledged", 0);
     result->checked = (uint64_t)raft_json_integer(writes, "checked", 0);
     result->lost = (uint64_t)raft_json_integer(writes, "lost", 0);
@@ -243,6 +246,9 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
         round->hit = raft_text_node(raft_json_string(from, "hit", ""));
         round->leader = raft_text_node(raft_json_string(from, "leader", ""));
         round->split_votes = raft_json_integer(from, "split_votes", -1);
+        round->fault_ms = read_number(raft_json_get(from, "fault_ms"));
+        is_valid &=
+            isnan(round->fault_ms) || (round->fault_ms >= 0 && round->fault_ms <= UINT32_MAX);
         for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
             is_valid &= read_time(from, phase, &round->ms[phase]);
         }

@@ -104,8 +104,12 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     }
     raft_json_add_string(result->settings, "nodes", text);
     note_faults(view, result);
-    snprintf(text, sizeof text, "%g s", (double)result->timeout_ms / 1000);
+    snprintf(text, sizeof text, "%g s", (double)(result->timeout_ms - result->keep_ms) / 1000);
     raft_json_add_string(result->settings, "--timeout", text);
+    if (result->keep_ms > 0) {
+        snprintf(text, sizeof text, "%g s", (double)result->keep_ms / 1000);
+        raft_json_add_string(result->settings, "--keep-fault", text);
+    }
     raft_json_add_string(result->settings, "version", RAFTCTL_VERSION);
 }
 
@@ -182,6 +186,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
         read_recipe(&recipe, subject);
     }
     subject->result->timeout_ms = plan->timeout_ms;
+    subject->result->keep_ms = plan->keep_ms;
     bool is_program = spec.program[0] != 0 && spec.recipe[0] == 0;
     bool reads_messages =
         is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);

@@ -24,6 +24,7 @@ static void print_one(const struct call *call, const struct failover_result *res
     puts(failover_clients(result, text));
     if (result->command[0] != 0) {
         puts(failover_runs_text(result, text));
+        puts(failover_fault_text(result, text));
     }
     puts(failover_verdict(result, text));
 }
@@ -117,6 +118,7 @@ void failover_print(const struct call *call, const struct failover_comparison *a
         printf("  %s\n", failover_clients(result, text));
         if (result->command[0] != 0) {
             printf("  %s\n", failover_runs_text(result, text));
+            printf("  %s\n", failover_fault_text(result, text));
         }
     }
     putchar('\n');
@@ -124,7 +126,7 @@ void failover_print(const struct call *call, const struct failover_comparison *a
     putchar('\n');
     print_times(call, all);
     putchar('\n');
-    for (uint32_t i = 1; i < all->count; i++) {
+    for (uint32_t i = failover_first_with_previous(all); i < all->count; i++) {
         print_finding(all, failover_with_previous(i));
     }
     if (all->count > 2) {

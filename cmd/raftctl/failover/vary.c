@@ -2,12 +2,54 @@
 /* Makes a variant of the cluster for each value of --vary, and measures them. */
 #include "failover/vary.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "cluster/cluster_file.h"
 #include "common/disk_faults.h"
 #include "failover/scratch.h"
+#include "faults/split.h"
 #include "spec/variant.h"
+
+/* Has the cluster file made this fault? Only those are copied. */
+static bool is_from_file(const struct raft_spec *spec, const struct raft_fault *fault)
+{
+    for (uint32_t i = 0; i < spec->faults_count; i++) {
+        if (strcmp(fault->target, spec->faults[i].links) == 0 &&
+            memcmp(&fault->link, &spec->faults[i].link, sizeof fault->link) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Names the faults of the running cluster that the scratch clusters will not have. */
+static void warn_of_faults(const struct call *call, const struct raft_spec *spec)
+{
+    static struct raft_view view;
+    struct raft_shm *shm = NULL;
+    char path[PATH_MAX];
+    char text[RAFT_SIDES_TEXT];
+
+    /* A cluster that does not run has no faults, and its settings are still of use. */
+    raft_paths_table(&call->paths, path, sizeof path);
+    if (raft_shm_open(path, false, &shm, text, sizeof text) != RAFT_OK) {
+        return;
+    }
+    raft_view_read(shm, &view);
+    raft_shm_close(&shm);
+
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &view.faults.list[i];
+        if (fault->id != 0 && !is_from_file(spec, fault)) {
+            raft_fault_describe(fault, view.faults.ids, text, sizeof text);
+            call_warn(call,
+                      "the scratch clusters do not get f%" PRIu64 " (%s %s); they get only the "
+                      "faults of a cluster file, as with -f FILE",
+                      fault->id, fault->kind, text);
+        }
+    }
+}
 
 /* Reads -f FILE, else the current cluster, else what `up` would start. */
 static void read_original(const struct call *call, struct raft_spec *spec)
@@ -16,6 +58,7 @@ static void read_original(const struct call *call, struct raft_spec *spec)
     bool has_file = options_given(&call->options, "file");
     if (!has_file && call_exists(call)) {
         must(call_spec(call, spec));
+        warn_of_faults(call, spec);
         return;
     }
     if (!has_file && options_typed(&call->options, "cluster")) {
