@@ -50,6 +50,7 @@ ended_with() {
   holds "0 < w['p50_ms'] <= w['p90_ms'] <= w['p99_ms'] <= w['p999_ms'] <= w['max_ms']"
   bench --reads 100
   holds "w['requests'] == 0 and q['requests'] > 0"
+  holds "w['p50_ms'] is None and w['max_ms'] is None"
 }
 
 @test "bench --rate counts each request that was due" {

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <math.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -116,9 +117,15 @@ static void add_stats(struct bench_stats *sum, const struct bench_stats *stats)
     }
 }
 
+/* These two return NAN, which is null in JSON, if no request was answered. */
 static double percentile_ms(const struct latency *latency, uint32_t thousandths)
 {
-    return (double)latency_at(latency, thousandths) / 1000;
+    return latency->count > 0 ? (double)latency_at(latency, thousandths) / 1000 : NAN;
+}
+
+static double max_ms(const struct latency *latency)
+{
+    return latency->count > 0 ? (double)latency->max_us / 1000 : NAN;
 }
 
 static void print_second(const struct call *call, const struct bench_stats *stats, double seconds)
@@ -136,14 +143,13 @@ static void print_second(const struct call *call, const struct bench_stats *stat
         raft_json_add_number(json, "rate", rate);
         raft_json_add_number(json, "p50_ms", percentile_ms(&all, 500));
         raft_json_add_number(json, "p99_ms", percentile_ms(&all, 990));
-        raft_json_add_number(json, "max_ms", (double)all.max_us / 1000);
+        raft_json_add_number(json, "max_ms", max_ms(&all));
         print_object(json);
     } else if (all.count == 0) {
         printf("0/s  none succeeded  %" PRIu64 " failed\n", stats->failed);
     } else {
         printf("%.0f/s  p50 %.2f ms  p99 %.2f ms  slowest %.1f ms  %" PRIu64 " failed\n", rate,
-               percentile_ms(&all, 500), percentile_ms(&all, 990), (double)all.max_us / 1000,
-               stats->failed);
+               percentile_ms(&all, 500), percentile_ms(&all, 990), max_ms(&all), stats->failed);
     }
     (void)fflush(stdout); /* wait_until() notices a closed output. */
 }
@@ -188,7 +194,7 @@ static void print_json(const struct call *call, const struct result *result)
             raft_json_add_number(kind, percentiles[j].key,
                                  percentile_ms(latency, percentiles[j].thousandths));
         }
-        raft_json_add_number(kind, "max_ms", (double)latency->max_us / 1000);
+        raft_json_add_number(kind, "max_ms", max_ms(latency));
     }
     print_object(json);
 }
@@ -216,7 +222,7 @@ static void print_table(const struct call *call, const struct result *result)
         for (uint32_t j = 0; j < PERCENTILES; j++) {
             table_add(&table, PLAIN, "%.2f", percentile_ms(latency, percentiles[j].thousandths));
         }
-        table_add(&table, PLAIN, "%.2f", (double)latency->max_us / 1000);
+        table_add(&table, PLAIN, "%.2f", max_ms(latency));
     }
     table_print(&table, stdout, call->colour);
 }
