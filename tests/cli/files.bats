@@ -178,6 +178,20 @@ n4	n4"
   assert_equal "$(raftctl status --json | json '["voters"]')" 3
 }
 
+@test "up N warns that it ignores the settings of ./raftctl.yaml" {
+  cd "$RAFTCTL_HOME"
+  file raftctl.yaml 'name: shop' 'nodes: 1' 'app: bank'
+  run -0 raftctl up 1 -d
+  assert_line --partial 'warning: up 1 ignores the settings in raftctl.yaml, except its name'
+  run -0 raftctl up 1 -d # The cluster exists.
+  refute_output --partial ignores
+  run -0 raftctl -c other up 1 -d
+  refute_output --partial ignores
+  file raftctl.yaml 'name: blog' 'nodes: 1'
+  run -0 raftctl up 1 -d
+  refute_output --partial ignores
+}
+
 @test "options of up override the environment, which overrides ./raftctl.yaml" {
   cd "$RAFTCTL_HOME"
   file raftctl.yaml 'name: here' 'nodes: 2' 'timing: fast' 'app: queue'

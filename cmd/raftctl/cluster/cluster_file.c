@@ -109,6 +109,20 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
     return code;
 }
 
+void cluster_file_warn_unused(const struct call *call, uint32_t nodes)
+{
+    const char *path = find_default();
+    if (path == NULL || load(call, path, true) != EXIT_DONE) {
+        return;
+    }
+
+    const uint32_t used = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_COUNT;
+    if ((last_file.given & ~used) != 0) {
+        call_warn(call, "up %u ignores the settings in %s, except its name (raftctl up uses them)",
+                  nodes, path);
+    }
+}
+
 static bool is_same_file(const char *left, const char *right)
 {
     struct stat one;

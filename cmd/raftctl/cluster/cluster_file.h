@@ -21,6 +21,10 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
  * no file or no name in it. Returns an exit code. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes);
 
+/* For `up N`, which takes only the name from ./raftctl.yaml: warns if the file has more settings.
+ */
+void cluster_file_warn_unused(const struct call *call, uint32_t nodes);
+
 /* Projects in two folders may mean the same cluster, such as "default". This remembers that the
  * file in the working directory has made the cluster, if `path` is that file. */
 void cluster_file_remember(const struct call *call, const char *path);

@@ -282,16 +282,16 @@ static const struct {
 } verbs[] = {
     {"ls", .works_stopped = true, .options = "", .run = run_list},
     {"add", .options = "learner force", .run = run_add},
-    {"remove", .takes_node = true, .options = "wipe yes force", .run = run_remove},
+    {"remove", .takes_node = true, .options = "wipe force", .run = run_remove},
     {"promote", .takes_node = true, .options = "force", .run = run_promote},
     {"demote", .takes_node = true, .options = "force", .run = run_demote},
-    {"replace", .takes_node = true, .options = "wipe yes force", .run = run_replace},
+    {"replace", .takes_node = true, .options = "wipe force", .run = run_replace},
     {"move", .takes_node = true, .options = "force", .run = NULL}, /* on other hosts only */
 };
 
 static int run_member(struct call *call)
 {
-    static const char *const verb_options[] = {"learner", "wipe", "yes", "force"};
+    static const char *const verb_options[] = {"learner", "wipe", "force"};
     const size_t count = sizeof verbs / sizeof verbs[0];
     size_t i = 0;
     while (i < count && strcmp(verbs[i].name, call->argv[0]) != 0) {

@@ -308,6 +308,12 @@ static void read_file(struct up *up)
         up->file = cluster_file_read(call, up->path, false);
     }
 
+    /* With -c the file is not about this cluster, and an existing cluster keeps its settings. */
+    bool is_new = !call_exists(call) || options_given(&call->options, "fresh");
+    if (up->file == NULL && is_new && !options_given(&call->options, "cluster")) {
+        cluster_file_warn_unused(call, (uint32_t)up->nodes);
+    }
+
     bool has_recipe = up->file != NULL && up->file->spec.recipe[0] != 0;
     if (has_recipe && up->file->spec.program[0] == 0 && up->program[0] == 0) {
         fatal(call, EXIT_USAGE,

@@ -60,5 +60,9 @@ static int run_disk(struct call *call)
     } else {
         fault_make(call, &line);
     }
+
+    if (line.kind == RAFT_FAULT_FULL) {
+        say(call, "writes go on until a node has used the space that its files already have");
+    }
     return EXIT_DONE;
 }

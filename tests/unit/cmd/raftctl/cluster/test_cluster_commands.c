@@ -80,7 +80,7 @@ static void a_change_is_unknown_only_if_a_leader_may_have_it(void **state)
     expect(0, "member remove n4", STEP("'expel','id':4") SETTLE("4", "gone") "n4 removed");
     expect(1, "member demote n4", "n4 is no member");
     expect(1, "member replace n4", "n4 is no voter");
-    expect(2, "member demote n3 --wipe", "demote does not take --wipe");
+    expect(2, "member demote n3 -y --wipe", "demote does not take --wipe");
     expect(2, "member move n3", "move is for a cluster on other hosts");
     expect(2, "member remove n3 n4", "one argument too many");
 }
