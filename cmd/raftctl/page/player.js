@@ -47,9 +47,17 @@ function leadText({ roles }, names) {
   return term > 0 ? [`Term ${term}${lead}`, ...leaders.filter((one) => one.term > 0 && one.term < term).map((one) => `${one.name} ${one.source ? "was last seen to lead" : "still leads"} term ${one.term}`)].join(", ") : "";
 }
 
+// The live page plays the steps slowly enough to read them. Meanwhile the cluster may have lost or changed its leader.
+function presentText(film, i) {
+  const present = film.live ? leadText(film.steps.at(-1), film.nodes) : "";
+  return present && present !== leadText(film.steps[i], film.nodes) ? `This is a replay. Now in ${present.replace("Term", "term")}` : "";
+}
+
 function fillWords(parent, film, i) {
   const { part, say, why } = film.steps[i];
-  const texts = { place: [`Step ${i + 1} of ${film.steps.length}`, leadText(film.steps[i], film.nodes)].filter(Boolean).join(" · "),
+  const present = presentText(film, i);
+  parent.querySelector(".place").classList.toggle("past", Boolean(present));
+  const texts = { place: [`Step ${i + 1} of ${film.steps.length}`, leadText(film.steps[i], film.nodes), present].filter(Boolean).join(" · "),
     part: [i === 0 && film.begins, part && !part.isTerm && `In this part: ${part.text}`].filter(Boolean).join(" "), say, why,
     prints: (film.steps[i].prints || []).join("\n") };
   parent.querySelector(".prints").hidden = !texts.prints;

@@ -46,7 +46,7 @@ static const struct top_key keys[] = {
     {'v', "let it start an election", "campaign %n", .changes = true},
     {'w', "write one entry", "put KEY VALUE", .act = TOP_ACT_WRITE, .changes = true,
      .section = "Write"},
-    {'W', "write until W is pressed again", "load", .act = TOP_ACT_LOAD, .changes = true},
+    {'W', "write until W is pressed again", "load -q", .act = TOP_ACT_LOAD, .changes = true},
     {'f', "stop time, or let it go on", "freeze", .act = TOP_ACT_FREEZE, .changes = true,
      .section = "Time"},
     {'.', "process one input", "step", .act = TOP_ACT_STEP, .changes = true},

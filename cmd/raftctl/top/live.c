@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
 #include "top/table.h"
@@ -148,14 +149,28 @@ static bool run_beside(void *context, const char *line, char *message, size_t me
     return top_actions_add(live->clients, line, message, message_bytes);
 }
 
+/* The notice has one line. The last one of a failed load has the reason; warnings come before it.
+ */
+static void note_load_end(struct top_live *live, const struct top_outcome *outcome)
+{
+    if (outcome->exit_code == 0 || outcome->output_bytes == 0) {
+        snprintf(live->load_error, sizeof live->load_error, "load ended");
+        return;
+    }
+
+    const char *newline = memrchr(outcome->output, '\n', outcome->output_bytes - 1);
+    const char *line = newline != NULL ? newline + 1 : outcome->output;
+    raft_text_format(live->load_error, sizeof live->load_error, "load ended: %.*s",
+                     (int)strcspn(line, "\n"), line);
+}
+
 /* Reads the output of the load. If the load has ended by itself, stores the reason. */
 static void poll_load(struct top_live *live)
 {
     struct top_outcome outcome;
     while (live->load != NULL && top_actions_work(live->load, &outcome)) {
         if (outcome.has_ended) {
-            snprintf(live->load_error, sizeof live->load_error, "load ended: %.100s",
-                     outcome.output);
+            note_load_end(live, &outcome);
             top_actions_destroy(&live->load);
             live->has_news = true;
         }

@@ -161,9 +161,22 @@ raft_term raft_elections_next_term(const struct raft_elections *elections, raft_
 uint32_t raft_elections_newest(const struct raft_elections *elections,
                                const struct raft_candidacy *list[RAFT_NODES_MAX])
 {
+    raft_term begun = 0; /* the highest term in which votes were requested */
+    for (size_t i = 0; i < elections->count; i++) {
+        if (elections->list[i].has_requested_votes) {
+            begun = MAX(begun, elections->list[i].term);
+        }
+    }
+
     const struct raft_candidacy *newest = NULL;
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
+
+        /* A node that is cut off asks for pre-votes for the same old term again and again. */
+        if (!candidacy->has_requested_votes && candidacy->term < begun) {
+            continue;
+        }
+
         if (newest == NULL || candidacy->asked >= newest->asked) {
             newest = candidacy;
         }

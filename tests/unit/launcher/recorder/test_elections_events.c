@@ -232,6 +232,15 @@ static void terms_are_found_by_the_times_of_their_requests(void **state)
     assert_int_equal(raft_elections_next_term(&elections, 0, 31, 41), 7);
     assert_int_equal(raft_elections_next_term(&elections, 5, 0, 41), 7);
     assert_int_equal(raft_elections_next_term(&elections, 5, 0, 40), 0);
+
+    /* Pre-votes for a term that is over hide no later election. */
+    (void)ask(60, 8, 8);
+    TRACE(70, PRE_VOTE_STARTED, 3, .trace.term = 2);
+    assert_int_equal(raft_elections_newest(&elections, list), 1);
+    assert_int_equal(list[0]->term, 8);
+    TRACE(80, PRE_VOTE_STARTED, 2, .trace.term = 9);
+    assert_int_equal(raft_elections_newest(&elections, list), 1);
+    assert_int_equal(list[0]->term, 9);
 }
 
 static void the_voters_of_a_win_count_until_the_members_change(void **state)

@@ -323,7 +323,7 @@ static void test_keys_for_the_main_loop(void **state)
     (void)state;
     struct top_request request = tf_press('W');
     assert_int_equal(request.want, TOP_WANT_LOAD);
-    assert_string_equal(request.text, "load");
+    assert_string_equal(request.text, "load -q");
     assert_true(tf_press('o').want == TOP_WANT_MOUSE && tf_model.has_mouse);
     assert_true(tf_press('o').want == TOP_WANT_MOUSE && !tf_model.has_mouse);
     tf_type("/up\r\033:");
