@@ -31,6 +31,8 @@ int complain(const struct call *call, int code, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
+
+    /* Earlier output comes first, also if both streams go to one file. */
     fflush(stdout);
     fprintf(stderr, "raftctl: ");
     if (call->command != NULL) {
@@ -38,6 +40,8 @@ int complain(const struct call *call, int code, const char *format, ...)
     }
     raft_text_print(stderr, text); /* arguments and file names may hold any bytes */
     fputc('\n', stderr);
+
+    /* A parent such as the dashboard or `raftctl run` gets the reason apart from the output. */
     if (code != EXIT_DONE) {
         raft_spawn_result_fail(call->command != NULL ? call->command->name : NULL, text);
     }
@@ -49,11 +53,13 @@ void say(const struct call *call, const char *format, ...)
     if (call->quiet || call->json) {
         return;
     }
+
     char text[MESSAGE_BYTES];
     va_list arguments;
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
+
     raft_text_print(stderr, text);
     fputc('\n', stderr);
 }
@@ -65,6 +71,7 @@ void call_warn(const struct call *call, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
+
     if (!call->quiet && getenv("RAFTCTL_IN_RUN") != NULL) { /* `raftctl run` has started us. */
         raft_spawn_result_warn(text);
     } else if (!call->quiet) {
@@ -139,6 +146,7 @@ int call_spec(const struct call *call, struct raft_spec *spec)
     char path[PATH_MAX];
     char message[PATH_MAX + 64] = "";
     raft_paths_spec(&call->paths, path, sizeof path);
+
     enum raft_error error = raft_spec_read(path, spec, message, sizeof message);
     snprintf(spec->name, sizeof spec->name, "%s", call->paths.name); /* the folder may be renamed */
     return error == RAFT_OK ? EXIT_DONE : complain(call, exit_of(error), "%s", message);
@@ -163,6 +171,7 @@ static bool list_clusters(const struct call *call, char *text, size_t bytes)
 {
     DIR *dir = opendir(call->paths.datas);
     text[0] = 0;
+
     for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
         char spec[NAME_MAX + sizeof "/cluster.json"];
         snprintf(spec, sizeof spec, "%s/cluster.json", name);
@@ -170,9 +179,11 @@ static bool list_clusters(const struct call *call, char *text, size_t bytes)
             append(text, bytes, "%s%s", text[0] == 0 ? "there is: " : ", ", name);
         }
     }
+
     if (text[0] != 0) {
         return true;
     }
+
     /* Another shell may have another HOME or XDG_STATE_HOME. */
     append(text, bytes, "there is none yet in %s", call->paths.datas);
     return false;
@@ -186,6 +197,7 @@ static int explain_no_cluster(const struct call *call, int cause)
         return complain(call, EXIT_NOT_PERMITTED, "cannot look into %s: %s", call->paths.data,
                         strerror(cause));
     }
+
     bool has_clusters = list_clusters(call, names, sizeof names);
     return complain(
         call, EXIT_NO_SUCH, "no cluster %s (%s%s; raftctl -c %s up makes it)", call->paths.name,
@@ -222,6 +234,7 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
                         "the container or machine that started it with %s (or mount /proc)",
                         call->paths.name, call->paths.data);
     }
+
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
     struct raft_spec spec;
     char path[PATH_MAX];
@@ -233,6 +246,7 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
             return refuse_foreign(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING, is_server);
         }
     }
+
     return stopped_is_fine ? EXIT_DONE : call_stopped(call);
 }
 
@@ -248,10 +262,12 @@ static int open_by_processes(struct call *call, bool stopped_is_fine, enum raft_
         free(view);
         return check_stopped(call, stopped_is_fine);
     }
+
     call->view = view;
     if ((call->command->flags & COMMAND_ANY_VERSION) != 0) {
         return EXIT_DONE;
     }
+
     if (error != RAFT_VERSION) {
         return complain(
             call, EXIT_FALSE,
@@ -259,6 +275,7 @@ static int open_by_processes(struct call *call, bool stopped_is_fine, enum raft_
             "-c %s down, then up, makes a new table and keeps the data)",
             name, why, name);
     }
+
     return complain(call, EXIT_FALSE,
                     "another version of raftctl started cluster %s: %s (status, ls and down work; "
                     "raftctl -c %s down, then up, goes on with this version and the same data)",
@@ -271,6 +288,7 @@ static int open_table(struct call *call, bool stopped_is_fine)
     char message[256] = "";
     raft_paths_table(&call->paths, path, sizeof path);
     enum raft_error error = raft_shm_open(path, false, &call->shm, message, sizeof message);
+
     if (error == RAFT_NOT_FOUND || error == RAFT_FOREIGN) {
         return check_stopped(call, stopped_is_fine);
     }
@@ -281,6 +299,7 @@ static int open_table(struct call *call, bool stopped_is_fine)
         return complain(call, exit_of(error), "cannot read the table of cluster %s: %s",
                         call->paths.name, message);
     }
+
     call_refresh(call);
     return view_runs(call->view) ? EXIT_DONE : check_stopped(call, stopped_is_fine);
 }
@@ -290,11 +309,13 @@ int call_own_nodes(const struct call *call)
     if (call->view == NULL) {
         return EXIT_DONE;
     }
+
     if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return complain(call, EXIT_USAGE,
                         "cluster %s is only watched (raftctl help connect lists what works)",
                         call->paths.name);
     }
+
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
     }
@@ -318,6 +339,7 @@ static bool have_clocks(const struct call *call, char *why, size_t why_bytes)
             return false;
         }
     }
+
     return true;
 }
 
@@ -328,6 +350,7 @@ void call_stoppable(const struct call *call)
     if (raft_view_can(call->view, RAFT_CAN_FREEZE)) {
         return;
     }
+
     must(call_spec(call, &spec));
     /* The two tests replace `why` by their own reason. */
     if (spec.program_real_time || !raft_program_test(why, sizeof why) ||
@@ -346,10 +369,12 @@ static int check_client(const struct call *call)
     if (client == 0) {
         return EXIT_DONE;
     }
+
     bool is_refused = call->command == &command_load || call->command == &command_bench;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         is_refused |= (raft_fault_slots(&view->faults.list[i]) & client) != 0;
     }
+
     if (!is_refused) {
         return EXIT_DONE;
     }
@@ -365,10 +390,13 @@ int call_open(struct call *call, bool stopped_is_fine)
         call_refresh(call);
         return EXIT_DONE;
     }
+
     if (!call_exists(call)) {
         return explain_no_cluster(call, errno);
     }
+
     int code = open_table(call, stopped_is_fine);
+
     enum command_group group = call->command->group;
     bool needs_control = group == GROUP_NODES || group == GROUP_FAULTS || group == GROUP_TIME;
     if (code == EXIT_DONE && needs_control && call->view != NULL &&
@@ -382,9 +410,11 @@ int call_open(struct call *call, bool stopped_is_fine)
                         "help connect)",
                         call->paths.name);
     }
+
     if (code == EXIT_DONE && group == GROUP_DATA && call->view != NULL) {
         code = check_client(call);
     }
+
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
     return code == EXIT_DONE && needs_own ? call_own_nodes(call) : code;
 }
@@ -411,6 +441,7 @@ static int seed_target_choice(const struct call *call, struct raft_random *rando
         return complain(call, EXIT_USAGE, "RAFTCTL_SEED in the environment: \"%s\" is not a number",
                         text);
     }
+
     raft_random_seed(random, seed);
     return EXIT_DONE;
 }
@@ -423,6 +454,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
     if (code != EXIT_DONE) {
         return code;
     }
+
     enum raft_error error =
         (call->command->flags & COMMAND_CLIENTS) != 0
             ? raft_target_parse_end(text, call->view, &random, target, message, sizeof message)
@@ -431,6 +463,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
         return complain(call, target->lacks_leader ? EXIT_NO_LEADER : exit_of(error), "%s",
                         message);
     }
+
     /* Scripts use the output of these commands as a value, and bats adds stderr to it. */
     bool prints_value = call->command == &command_status || call->command == &command_port ||
                         call->command->app != NULL;
@@ -439,6 +472,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
         names_of(target, names, sizeof names);
         say(call, "picked %s", names);
     }
+
     return EXIT_DONE;
 }
 
@@ -449,9 +483,11 @@ int call_node(const struct call *call, const char *text, raft_id *id)
     if (code != EXIT_DONE) {
         return code;
     }
+
     if (target.count != 1) {
         return complain(call, EXIT_USAGE, "\"%s\" is %u nodes, one is needed", text, target.count);
     }
+
     *id = target.ids[0];
     return EXIT_DONE;
 }
@@ -471,11 +507,13 @@ int call_stored_node(const struct call *call, const struct raft_spec *spec, cons
                         "cluster %s is not running, so \"%s\" names no node: use a name like n1",
                         call->paths.name, text);
     }
+
     *id = number <= UINT32_MAX ? (raft_id)number : 0;
     if (raft_spec_find(spec, *id) == NULL) {
         return complain(call, EXIT_NO_SUCH, "no node n%" PRIu64 " in cluster %s", number,
                         call->paths.name);
     }
+
     return EXIT_DONE;
 }
 
@@ -486,13 +524,17 @@ void call_confirm(const struct call *call, const char *format, ...)
     if (options_given(&call->options, "yes")) {
         return;
     }
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(question, sizeof question, format, arguments);
     va_end(arguments);
+
+    /* Without a terminal there is nobody to ask. */
     if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) {
         fatal(call, EXIT_REFUSED, "%s Say --yes.", question);
     }
+
     fprintf(stderr, "%s [y/N] ", question);
     if (fgets(line, sizeof line, stdin) == NULL || (line[0] != 'y' && line[0] != 'Y')) {
         fatal(call, EXIT_REFUSED, "left as it is");

@@ -42,6 +42,7 @@ static void print_untried(const struct coverage *coverage, const char *title)
         if (!is_untried(coverage, i)) {
             continue;
         }
+
         raft_text_append(list, sizeof list, "%s%s", list[0] != '\0' ? ", " : "", names[i]);
         if (!is_untried(coverage, i + 1) ||
             strcmp(coverage->advice[i], coverage->advice[i + 1]) != 0) {
@@ -60,9 +61,11 @@ void coverage_print(const struct coverage *coverage, const char *tried, const ch
                              names[i], coverage->counts[i]);
         }
     }
+
     if (list[0] != '\0') {
         printf("%s: %s\n", tried, list);
     }
+
     print_untried(coverage, not_tried);
 }
 

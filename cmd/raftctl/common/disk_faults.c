@@ -37,6 +37,7 @@ void fault_require(const struct call *call, enum raft_fault_kind kind)
     if (why != NULL) {
         fatal(call, EXIT_USAGE, "%s", why);
     }
+
     if (raft_fault_row(kind)->needs_disk_faults) {
         disk_faults_require(call);
     }
@@ -50,6 +51,7 @@ enum raft_error disk_faults_check(const struct raft_spec *spec, char *message, s
                               "leave out --folder and program_folder",
                               spec->program_folder);
     }
+
     return !spec->disk_faults ||
                    raft_program_test_tracing("--disk-faults cannot work", message, message_bytes)
                ? RAFT_OK
@@ -73,6 +75,7 @@ void disk_faults_await_tracer(const struct call *call, raft_id id)
     struct raft_disk disk;
     raft_paths_node_data(&call->paths, id, disk.undo, sizeof disk.undo);
     append(disk.undo, sizeof disk.undo, RAFT_DISK_UNDO);
+
     disk.undo_at = open(disk.undo, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     (void)raft_power_lock(&disk, TRACER_END_MS); /* Without disk faults it fails at once. */
     raft_disk_close(&disk);

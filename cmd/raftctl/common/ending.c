@@ -59,6 +59,7 @@ static void explain_client_fault(const struct command *command, int argc, char *
     if (command == NULL || command->group != GROUP_FAULTS || strcmp(command->name, "chaos") == 0) {
         return; /* chaos has an option --clients. */
     }
+
     for (int i = 0; i < argc; i++) {
         if (strstr(argv[i], "client") != NULL) {
             fputs("  Faults never cut clients off. After pause NODE, its clients get no answer;\n"
@@ -91,6 +92,8 @@ void end_program(int code)
     if (code == EXIT_USAGE && program.call != NULL) {
         explain_client_fault(program.call->command, program.argc, program.argv);
     }
+
+    /* Lost output makes a command fail. A reader that has left needs no message. */
     int cause = fflush(stdout) != 0 ? errno : 0;
     bool is_lost = cause != 0 || ferror(stdout) != 0;
     if (is_lost && !has_lost_reader()) {
@@ -98,6 +101,7 @@ void end_program(int code)
                        code == EXIT_DONE ? "it is done, but " : "",
                        cause != 0 ? strerror(cause) : "is the disk full?");
     }
+
     exit(is_lost && code == EXIT_DONE ? EXIT_FALSE : code);
 }
 

@@ -69,6 +69,7 @@ static void *run_thread(void *context)
         if (count < 0 || event.data.u32 == WATCHED_STOP) {
             return NULL;
         }
+
         if (event.data.u32 == WATCHED_READER) {
             atomic_store(&watcher->reader_left, true);
         }
@@ -95,15 +96,18 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
     for (uint32_t i = 0; i <= SUPERVISOR; i++) {
         watcher->processes[i].pidfd = -1;
     }
+
     raft_paths_table(paths, path, sizeof path);
     watcher->epoll = epoll_create1(EPOLL_CLOEXEC);
     watcher->stop = eventfd(0, EFD_CLOEXEC);
     (void)watch_fd(watcher, STDOUT_FILENO, WATCHED_READER); /* fails for a regular file */
+
     if (watch_fd(watcher, watcher->stop, WATCHED_STOP) &&
         raft_shm_open(path, true, &watcher->shm, message, sizeof message) == RAFT_OK &&
         pthread_create(&watcher->thread, NULL, run_thread, watcher) == 0) {
         return watcher;
     }
+
     free_watcher(watcher);
     return NULL;
 }
@@ -116,6 +120,7 @@ static void watch_process(struct exit_watcher *watcher, uint32_t place, uint32_t
     if (process->pid == pid && process->start_ticks == start_ticks) {
         return;
     }
+
     raft_file_close(&process->pidfd);
     *process = (struct watched_process){pid, start_ticks, raft_process_find(pid, start_ticks)};
     if (!watch_fd(watcher, process->pidfd, WATCHED_PROCESS)) {
@@ -128,10 +133,12 @@ void exit_watcher_update(struct exit_watcher *watcher, const struct raft_view *v
     if (watcher == NULL) {
         return;
     }
+
     if (view->supervised) {
         watch_process(watcher, SUPERVISOR, view->cluster.supervisor_pid,
                       view->cluster.supervisor_start_ticks);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process != RAFT_SHM_PROCESS_DOWN && node->process != RAFT_SHM_PROCESS_BACKOFF) {
@@ -149,6 +156,7 @@ bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm,
         }
         return !atomic_load(&watcher->reader_left);
     }
+
     struct pollfd reader = output_reader();
     limit_ns = MIN(limit_ns, RECHECK_NS);
     (void)raft_shm_bell_wait(shm, bell, limit_ns); /* A timeout is no error. */

@@ -17,11 +17,13 @@ bool explain_find(const struct call *call, struct raft_reason *reason)
     struct raft_elections elections = {.count = 0};
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
+
     /* If a majority is up but has no leader, the past elections show why. */
     bool needs_events = call->view->leader == 0 && call->view->has_quorum && call->shm != NULL;
     while (needs_events && raft_shm_event_next(call->shm, &cursor, &event)) {
         raft_elections_event(&elections, &event, event.real);
     }
+
     bool is_found = raft_reasons_find(call->view, &elections, reason);
     raft_elections_free(&elections);
     return is_found;
@@ -34,14 +36,17 @@ raft_id explain_cause(const struct call *call)
     if (!explain_find(call, &reason)) {
         return 0;
     }
+
     if (call->view->up > 0 && raft_reasons_frozen(call->view, &frozen) &&
         reason.kind != RAFT_REASON_FROZEN) {
         fprintf(stderr, "  %s\n", frozen.text);
     }
+
     fprintf(stderr, "  %s\n", reason.text);
     if (reason.more[0] != 0) {
         fprintf(stderr, "  %s\n", reason.more);
     }
+
     const char *last_cause = ""; /* Nodes in a row with the same cause get one line. */
     for (uint32_t i = 0; i < call->view->nodes_count && reason.kind == RAFT_REASON_STARTING; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
@@ -50,6 +55,7 @@ raft_id explain_cause(const struct call *call)
             fprintf(stderr, "  n%u: %s\n", node->id, last_cause);
         }
     }
+
     return reason.kind == RAFT_REASON_DOWN ? reason.node : 0;
 }
 
@@ -67,6 +73,7 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
     const char *failure = node->service.failure;
     bool can_get_data = node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
                         call->view->has_quorum && raft_view_can(call->view, RAFT_CAN_MANAGE);
+
     if (can_get_data && raft_view_is_voter(node) && call->view->quorum > 1) {
         say(call,
             "n%u cannot use its data, and must not vote without it. A new node gets the data from "
@@ -100,6 +107,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
 {
     struct raft_reason reason;
     (void)fflush(stdout); /* The table comes first. A write error is reported at exit. */
+
     if (explain_find(call, &reason) &&
         reason.kind != RAFT_REASON_FROZEN) { /* The headline of `status` shows that. */
         say(call, "%s", reason.text);
@@ -108,15 +116,18 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "%s%s", is_failure ? "" : "  ", reason.more);
         }
     }
+
     if (raft_view_reads_traffic(call->view) && call->view->health == RAFT_HEALTH_UNKNOWN) {
         explain_traffic(call);
     }
+
     if (call->view->nodes_count == 1 && call->view->leader != 0 &&
         raft_view_can(call->view, RAFT_CAN_SHOW_AT_ONCE) &&
         !raft_view_can(call->view, RAFT_CAN_REPORT)) {
         say(call, "n%u is assumed to lead: a single node sends no messages that show its role",
             call->view->leader);
     }
+
     /* The reason may have told the trouble of one node. The same trouble is not printed again. */
     const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
@@ -124,6 +135,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
         if (!status_is_wanted(only, node->id)) {
             continue;
         }
+
         bool has_same_cause = explained != NULL && reason.kind != RAFT_REASON_DOWN &&
                               strcmp(explained->cause.text, node->cause.text) == 0;
         if (raft_view_is_down(node)) {
@@ -132,11 +144,13 @@ void explain_status(const struct call *call, const struct raft_target *only)
             say(call, "n%u: %s", node->id, node->cause.text);
         }
     }
+
     if (call->view->health == RAFT_HEALTH_DIVERGED) {
         say(call, "nodes have different data after the same entries: raftctl status -o "
                   "id,applied,digest shows which. See A NODE HAS ANOTHER STATE in "
                   "raftctl-troubleshooting(7)");
     }
+
     explain_unlisted(call);
 }
 
@@ -146,6 +160,7 @@ const char *explain_unread_messages(const struct call *call)
     if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return "raftctl does not see the messages of a cluster that it only watches";
     }
+
     bool is_read = raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) ||
                    (raft_view_reads_traffic(call->view) &&
                     (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||

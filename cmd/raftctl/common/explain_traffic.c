@@ -59,11 +59,13 @@ enum traffic_progress explain_traffic_progress(const struct call *call)
 {
     struct traffic_notes notes = read_notes(call);
     enum traffic_progress progress = TRAFFIC_NOT_SEEN;
+
     if (find_text(&notes, "format") != NULL) {
         progress = TRAFFIC_UNDERSTOOD;
     } else if (find_text(&notes, "unread") != NULL) {
         progress = TRAFFIC_UNREADABLE;
     }
+
     free_notes(&notes);
     return progress;
 }
@@ -88,6 +90,7 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
         if (hint == NULL) {
             continue;
         }
+
         if (field == RAFT_PROGRAM_REQUEST_VOTE || field == RAFT_PROGRAM_APPEND_ENTRIES) {
             say(call, "no message is known to be %s; not understood: %s", name, hint);
         } else {
@@ -96,9 +99,11 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
         append(line, sizeof line, " %s=NAME%s", name,
                field == RAFT_PROGRAM_SUCCESS ? ":VALUE_FOR_YES" : "");
     }
+
     if (line[0] == 0 || call_spec(call, &spec) != EXIT_DONE) {
         return false;
     }
+
     say(call, "after raftctl down, complete this line in a cluster file, or its value in up "
               "--fields (man raftctl-servers):");
     say(call, "program_fields:%s%s%s", spec.program_fields[0] != 0 ? " " : "", spec.program_fields,
@@ -122,6 +127,7 @@ void explain_traffic(const struct call *call)
     const char *unread = find_text(&notes, "unread");
     const char *group = find_text(&notes, "group");
     const char *mixed = find_text(&notes, "mixed");
+
     if (format != NULL) {
         bool has_commit = (call->view->unknown & RAFT_KNOWN_COMMIT) == 0;
         say(call, "%s read from the traffic (%s)%s",
@@ -137,6 +143,7 @@ void explain_traffic(const struct call *call)
     if (unread != NULL) {
         say(call, "%s", unread);
     }
+
     /* Beside unread traffic, messages without a term are hardly those of Raft. */
     bool is_raft_unread = format == NULL && unread != NULL;
     bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
@@ -151,5 +158,6 @@ void explain_traffic(const struct call *call)
                       "(raftctl wait leader waits for an election)");
         }
     }
+
     free_notes(&notes);
 }

@@ -16,10 +16,12 @@ FILE *new_file(const char *path)
     if (strncmp(path, "~/", 2) != 0 || home == NULL) {
         return fopen(path, "wxe");
     }
+
     int bytes = snprintf(full, sizeof full, "%s%s", home, path + 1);
     if (bytes < 0 || (size_t)bytes >= sizeof full) {
         errno = ENAMETOOLONG;
         return NULL;
     }
+
     return fopen(full, "wxe");
 }

@@ -18,10 +18,12 @@ bool find_node_program(const char *name, char *path, size_t bytes)
     if (!raft_process_program(path, bytes)) {
         return false;
     }
+
     char *slash = strrchr(path, '/');
     if (slash == NULL || (size_t)(slash - path) + 1 + strlen(name) >= bytes) {
         return false;
     }
+
     memcpy(slash + 1, name, strlen(name) + 1);
     return true;
 }
@@ -35,6 +37,7 @@ static pid_t start_with_pipe(const char *program, char *const *argv, int *output
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return 0;
     }
+
     if (posix_spawn_file_actions_init(&actions) == 0) {
         if (posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) != 0 ||
             posix_spawn(&pid, program, &actions, NULL, argv, environ) != 0) {
@@ -42,6 +45,7 @@ static pid_t start_with_pipe(const char *program, char *const *argv, int *output
         }
         posix_spawn_file_actions_destroy(&actions);
     }
+
     close(ends[1]);
     *output = ends[0];
     if (pid == 0) {
@@ -55,10 +59,12 @@ int run_for_line(char *const *argv, char *line, size_t bytes)
     int output = -1;
     int status = 0;
     line[0] = 0;
+
     pid_t pid = start_with_pipe(argv[0], argv, &output);
     if (pid == 0) {
         return -1;
     }
+
     raft_spawn_read_ready(output, -1, line, bytes); /* one line, without a timeout */
     close(output);
     return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
@@ -72,6 +78,7 @@ static bool read_json_lines(int output, struct raft_json *lines)
         close(output);
         return false;
     }
+
     char *line = NULL;
     size_t room = 0;
     bool ok = true;
@@ -83,6 +90,7 @@ static bool read_json_lines(int output, struct raft_json *lines)
             raft_json_add(lines, NULL, json);
         }
     }
+
     free(line);
     fclose(file);
     return ok;
@@ -95,16 +103,19 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
     int output = -1;
     int status = 0;
     *lines = NULL;
+
     if (!find_node_program("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
         return complain(call, EXIT_FALSE,
                         "cannot %s: the program raftnode is not beside raftctl (install raftctl "
                         "again)",
                         what);
     }
+
     pid_t pid = start_with_pipe(raftnode, argv, &output);
     if (pid == 0) {
         return complain(call, EXIT_FALSE, "cannot run %s: %s", raftnode, strerror(errno));
     }
+
     *lines = raft_json_array();
     bool ok = read_json_lines(output, *lines);
     pid_t ended = waitpid(pid, &status, 0);
@@ -112,5 +123,6 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
         raft_json_free(lines);
         return complain(call, EXIT_FALSE, "cannot %s", what);
     }
+
     return EXIT_DONE;
 }

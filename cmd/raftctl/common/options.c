@@ -56,9 +56,11 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
     char **words = hide_numbers(argc, argv);
     options->argv = raft_calloc((size_t)argc + 1, sizeof *options->argv);
     options->argc = 0;
+
     bool ok = true;
     optind = 0; /* Resets getopt. */
     opterr = 0;
+
     /* words begins with the program's name, so words[i] is argv[i - 1]. The last word that getopt
      * has read is argv[optind - 2]. It is taken from argv, where negative numbers are intact. */
     while (ok) {
@@ -68,6 +70,7 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
         if (result == -1) {
             break;
         }
+
         if (result == 1) { /* an argument, see make_tables() */
             options->argv[options->argc++] = word;
         } else if (result == ':' && find_by_code(options, optopt)->row->bare != NULL) {
@@ -83,6 +86,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
             ok = set_value(find_by_code(options, result), text, message, message_bytes);
         }
     }
+
+    /* getopt stops at "--", or with stop_at_argument at the first argument. The rest are
+     * arguments. */
     options->plain = options->argc; /* the arguments before "--", if there is one */
     for (int i = optind; ok && i <= argc; i++) {
         options->argv[options->argc++] = argv[i - 1];
@@ -91,6 +97,7 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
     if (!has_dashes) {
         options->plain = options->argc;
     }
+
     free(words);
     return ok;
 }
@@ -103,6 +110,7 @@ bool options_environment(struct options *options, char *message, size_t message_
         if (value->given || text == NULL || text[0] == 0) {
             continue;
         }
+
         char why[200];
         if (!set_value(value, text, why, sizeof why)) {
             snprintf(message, message_bytes, "%s in the environment: %s", value->row->env, why);
@@ -171,6 +179,7 @@ static uint8_t find_version_of_word(const struct options *options, const char *w
     if (word == NULL || strncmp(word, "--", 2) != 0) {
         return oldest;
     }
+
     const char *name = word + 2;
     size_t bytes = strcspn(name, "=");
     for (uint32_t i = 0; i < options->count; i++) {
@@ -180,6 +189,8 @@ static uint8_t find_version_of_word(const struct options *options, const char *w
         if (is_name && row->name[bytes] == 0) {
             return row->since;
         }
+
+        /* An abbreviation keeps the meaning that it had before newer options were added. */
         if ((is_name || is_second_name) && row->since < oldest) {
             oldest = row->since;
         }
@@ -201,16 +212,19 @@ static void make_tables(const struct options *options, bool stop_at_argument, co
     uint8_t version = find_version_of_word(options, word);
     tables->letters[used++] = stop_at_argument ? '+' : '-';
     tables->letters[used++] = ':';
+
     for (uint32_t i = 0; i < options->count; i++) {
         const struct option_row *row = options->values[i].row;
         if (row->since > version) {
             continue;
         }
+
         int takes = row->kind == OPTION_FLAG ? no_argument : required_argument;
         tables->longs[longs++] = (struct option){row->name, takes, NULL, LONG_BASE + (int)i};
         if (row->also != NULL) {
             tables->longs[longs++] = (struct option){row->also, takes, NULL, LONG_BASE + (int)i};
         }
+
         if (row->letter != 0) {
             tables->letters[used++] = row->letter;
             if (takes == required_argument) {
@@ -269,16 +283,19 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
 {
     static char joined[JOINED_BYTES]; /* of all options: the values keep pointers to it */
     static size_t used;
+
     if (value->row->repeated == OPTION_REFUSED) {
         snprintf(message, message_bytes, "--%s is given twice: \"%s\" and \"%s\"", value->row->name,
                  value->text, *text);
         return false;
     }
+
     int bytes = snprintf(joined + used, sizeof joined - used, "%s,%s", value->text, *text);
     if (bytes < 0 || (size_t)bytes >= sizeof joined - used) {
         snprintf(message, message_bytes, "--%s: the list is too long", value->row->name);
         return false;
     }
+
     *text = joined + used;
     used += (size_t)bytes + 1;
     return true;
@@ -292,8 +309,10 @@ static bool set_value(struct option_value *value, const char *text, char *messag
         !join_or_refuse(value, &text, message, message_bytes)) {
         return false;
     }
+
     value->given = true;
     value->text = text;
+
     switch (row->kind) {
     case OPTION_FLAG:
     case OPTION_END:
@@ -333,6 +352,7 @@ static const char *find_nearest(const struct options *options, const char *word)
     const char *nearest = NULL;
     size_t limit = 3; /* A match must have fewer mistakes. */
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
+
     bool is_long_enough = strlen(name) > 5; /* Short words are close to too many options. */
     for (uint32_t i = 0; i < options->count && is_long_enough; i++) {
         char known[32];
@@ -343,6 +363,7 @@ static const char *find_nearest(const struct options *options, const char *word)
             nearest = options->values[i].row->name;
         }
     }
+
     return nearest;
 }
 

@@ -42,6 +42,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
 {
     struct raft_shm_cursor cursor = {.next = seq_before + 1};
     struct raft_shm_event event;
+
     if (error == RAFT_CLOSED && call->view != NULL && call->shm != NULL) {
         await_supervisor_end(call);
         while (raft_shm_event_next(call->shm, &cursor, &event)) {
@@ -52,6 +53,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
         }
         return cursor.lost == 0;
     }
+
     return error == RAFT_NOT_FOUND;
 }
 
@@ -74,6 +76,7 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
     char path[PATH_MAX];
     char message[256] = "";
     raft_paths_control(&call->paths, path, sizeof path);
+
     enum raft_error error = RAFT_NOT_FOUND;
     bool seems_alive = call->view == NULL || call->view->supervised;
     uint64_t seq_before = call->shm != NULL ? raft_shm_seq(call->shm) : 0;
@@ -81,6 +84,8 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
     if (code == EXIT_DONE) {
         error = raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
     }
+
+    /* The supervisor may have died after the view was read. */
     if (code == EXIT_DONE && seems_alive && was_not_received(call, error, seq_before)) {
         code = restart_supervisor(call);
         if (code == EXIT_DONE) {
@@ -88,7 +93,9 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
                 raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
         }
     }
+
     raft_json_free(&request);
+
     if (code != EXIT_DONE) {
         return code;
     }
@@ -101,6 +108,7 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
                         "starts another one)",
                         call->paths.name, message[0] != 0 ? message : raft_error_text(error));
     }
+
     return check_answer(call, *answer);
 }
 
@@ -157,10 +165,12 @@ bool supervisor_serves(struct call *call)
     if (call->view == NULL || !call->view->supervised) {
         return false;
     }
+
     enum raft_error error = try_supervisor(call, request_new(call, "ping"), PING_MS);
     if (error != RAFT_NOT_FOUND && error != RAFT_CLOSED) {
         return true;
     }
+
     /* It is ending. Its locks and sockets are free after that. */
     await_supervisor_end(call);
     call_refresh(call);
@@ -186,10 +196,12 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     char path[PATH_MAX];
     char message[256] = "";
     const struct raft_view_node *node = raft_view_find(call->view, id);
+
     if (node == NULL || node->process != RAFT_SHM_PROCESS_UP) {
         raft_json_free(&request);
         return complain(call, EXIT_FALSE, "n%u is %s", id, describe_process(node));
     }
+
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     enum raft_error error =
         raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
@@ -197,6 +209,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     if (error == RAFT_OK) {
         return check_answer(call, *answer);
     }
+
     call_refresh(call);
     node = raft_view_find(call->view, id);
     const char *process = node == NULL ? "gone" : raft_shm_process_name(node->process);
@@ -204,6 +217,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
         return complain(call, EXIT_TIMEOUT,
                         "n%u is frozen: it answers when time goes on (raftctl thaw)", id);
     }
+
     return complain(call, error == RAFT_TIMEOUT ? EXIT_TIMEOUT : EXIT_FALSE,
                     "n%u (%s) did not answer: %s", id, process,
                     message[0] != 0 ? message : raft_error_text(error));
@@ -214,6 +228,7 @@ static void add_details(struct raft_json *json, const struct raft_json *answer)
 {
     static const char *const numbers[] = {"parked", "thawed", "us", "removed", "ppm"};
     const char *added = raft_json_string(answer, "break", NULL);
+
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         if (raft_json_get(answer, numbers[i]) != NULL) {
             raft_json_add_integer(json, numbers[i], raft_json_integer(answer, numbers[i], 0));
@@ -245,6 +260,7 @@ void print_change(const struct call *call, const struct raft_json *answer,
     va_start(arguments, format);
     vsnprintf(what, sizeof what, format, arguments);
     va_end(arguments);
+
     if (call->json) {
         struct raft_json *json = new_object("raftctl.change/1", call->paths.name);
         raft_json_add_string(json, "verb", call->command->name);
@@ -264,6 +280,7 @@ void print_change(const struct call *call, const struct raft_json *answer,
         }
         print_object(json);
     }
+
     if (answer != NULL) {
         print_seq(call, what, (uint64_t)seq);
     }
@@ -276,9 +293,11 @@ static int restart_supervisor(struct call *call)
     if (call->shm != NULL) {
         call_refresh(call);
     }
+
     if (call->view == NULL || call->view->health == RAFT_HEALTH_DOWN) {
         return call_stopped(call);
     }
+
     say(call, "the supervisor of cluster %s is gone: starting one that adopts its nodes",
         call->paths.name);
     enum raft_error error = raft_supervisor_spawn(
@@ -288,6 +307,7 @@ static int restart_supervisor(struct call *call)
                         "cannot start a supervisor for cluster %s: %s (its log: %s/supervisor.log)",
                         call->paths.name, message, call->paths.data);
     }
+
     if (call->shm != NULL) {
         call_refresh(call); /* reads the pid of the started supervisor */
     }
@@ -300,6 +320,7 @@ static int check_answer(struct call *call, const struct raft_json *answer)
     if (raft_json_bool(answer, "ok", false)) {
         return EXIT_DONE;
     }
+
     int64_t code = raft_json_integer(answer, "exit", EXIT_FALSE);
     /* complain() prints the command's name, so a verb of the same name is left out. */
     bool is_own = strcmp(raft_json_string(answer, "verb", ""), call->command->name) == 0;

@@ -28,10 +28,12 @@ struct raft_archive_source run_open(struct call *call)
 {
     bool is_previous = options_given(&call->options, "previous");
     must(call_open(call, true));
+
     /* If all processes were killed, the run has ended, but its table is still there. */
     if (call->view != NULL && (!is_previous || !view_runs(call->view))) {
         return run_present(call);
     }
+
     const struct raft_archive_source source = {
         .data = call->paths.data, .run = raft_archive_find_previous(call->paths.data, call->shm)};
     if (!is_previous) {
@@ -41,10 +43,12 @@ struct raft_archive_source run_open(struct call *call)
         }
         end_program(code);
     }
+
     if (source.run == 0) {
         fatal(call, EXIT_NO_SUCH, "cluster %s has no record of a run that has ended%s",
               call->paths.name, call->shm != NULL ? " (leave out --previous for this run)" : "");
     }
+
     load_last_view(call, &source);
     return source;
 }
@@ -62,12 +66,14 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_item item;
     bool is_remote = !raft_view_can(view, RAFT_CAN_CONTROL);
+
     if (is_remote) {
         raft_live_set_remote(checks->live);
     }
     if (raft_view_reads_traffic(view)) {
         raft_live_demand_proofs(checks->live);
     }
+
     while (raft_archive_next(archive, &item)) {
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             raft_view_checks_event(checks, &item.event);
@@ -76,6 +82,7 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
             raft_live_forget_terms(checks->live); /* The cluster may have been replaced. */
         }
     }
+
     checks->cursor = raft_archive_cursor(archive);
     raft_archive_close(&archive);
 }

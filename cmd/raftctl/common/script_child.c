@@ -41,10 +41,13 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
 {
     char piece[READ_BYTES];
     int signal_number = 0;
+
     /* Reaps before it reads, so that all output of an ended child is read. */
     bool has_ended = raft_spawn_reap(process->pidfd, code, &signal_number);
+
     ssize_t got = 0;
     while (process->ready >= 0 && (got = read(process->ready, piece, sizeof piece)) > 0) {
+        /* Output beyond the room is read and dropped, so that the child does not block. */
         size_t fitting = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
         memcpy(output + *bytes, piece, fitting);
         *bytes += fitting;
@@ -54,10 +57,12 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
         }
     }
     output[*bytes] = '\0';
+
     bool may_get_more = !has_ended && got != 0 && errno == EAGAIN;
     if (!may_get_more) {
         raft_file_close(&process->ready);
     }
+
     if (has_ended) {
         raft_file_close(&process->pidfd);
         if (signal_number != 0) {
@@ -86,6 +91,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     struct raft_process process;
     child->bytes = 0;
     child->output[0] = 0;
+
     bool has_guard = child->guard != NULL;
     /* The child inherits `kept`: the guard's pipe (script_child.h), or the file for its result. */
     const struct raft_spawn_self self = {.argv = argv,
@@ -94,6 +100,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     if (raft_spawn_self(&self, &process, message, message_bytes) != RAFT_OK) {
         return -1;
     }
+
     int code = 0;
     do {
         struct pollfd watched[] = {

@@ -21,6 +21,7 @@ static enum colour colour_of(const struct raft_view *view, const struct raft_vie
     if (!raft_view_is_up(node)) {
         return node->process == RAFT_SHM_PROCESS_PAUSED ? YELLOW : RED;
     }
+
     enum colour other = node->stale_leader || node->overdue ? YELLOW : PLAIN;
     return node->id == view->leader ? GREEN : other;
 }
@@ -32,14 +33,17 @@ static void print_modes(const struct call *call)
     if (view->frozen) {
         printf(", %sFROZEN%s", print_colour(call->colour, CYAN), print_colour(call->colour, PLAIN));
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (!view->frozen && view->nodes[i].frozen) {
             printf(", n%u FROZEN", view->nodes[i].id);
         }
     }
+
     if (view->rate != REAL_RATE_PPM) {
         printf(", rate %g", (double)view->rate / REAL_RATE_PPM);
     }
+
     uint32_t breaks = 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         if (view->breaks.list[i].id != 0) {
@@ -49,6 +53,7 @@ static void print_modes(const struct call *call)
     if (breaks > 0) {
         printf(", %u breakpoint%s", breaks, breaks == 1 ? "" : "s");
     }
+
     printf("%s", view->edited ? ", edited" : "");
 }
 
@@ -63,11 +68,13 @@ static void print_headline(const struct call *call, bool is_unsafe)
     } else if (view->health == RAFT_HEALTH_DEGRADED) {
         colour = YELLOW;
     }
+
     printf("%s: %s%s%s", view->name, print_colour(call->colour, colour),
            is_unsafe ? "UNSAFE" : raft_health_text(view->health),
            print_colour(call->colour, PLAIN));
     print_modes(call);
     printf(", ");
+
     if (view->leader != 0) {
         printf("leader n%u, ", view->leader);
     } else if ((view->unknown & RAFT_KNOWN_LEADER) != 0) {
@@ -75,12 +82,14 @@ static void print_headline(const struct call *call, bool is_unsafe)
     } else if (view->health != RAFT_HEALTH_NO_LEADER) { /* Else the health has said it. */
         printf("no leader, ");
     }
+
     char term[RAFT_FIELD_NUMBER_BYTES];
     char commit[RAFT_FIELD_NUMBER_BYTES];
     char quorum[RAFT_FIELD_NUMBER_BYTES] = "-";
     if (raft_view_knows_voters(view)) {
         snprintf(quorum, sizeof quorum, "%u", view->quorum);
     }
+
     printf("term %s, commit %s, %u/%u up, quorum %s%s%s\n", raft_field_headline_term(view, term),
            raft_field_highest(view, RAFT_KNOWN_COMMIT, commit), view->up, view->nodes_count, quorum,
            view->joint ? " of both halves (joint)" : "", view->supervised ? "" : ", no supervisor");
@@ -95,6 +104,7 @@ static bool is_shown(const struct raft_field *field, const struct raft_view *vie
         has_name |= view->nodes[i].service.name[0] != 0;
         has_frozen |= view->nodes[i].frozen;
     }
+
     const bool shown[] = {[RAFT_FIELD_ALWAYS] = true,
                           [RAFT_FIELD_SPARE] = true,
                           [RAFT_FIELD_WIDE] = is_wide,
@@ -118,6 +128,7 @@ static void add_headings(struct table *table, const struct raft_view *view, bool
             if (!is_wide && field->shown == RAFT_FIELD_SPARE) {
                 table->spare |= bit;
             }
+
             table_add(table, BOLD, "%s", field->heading);
         }
     }
@@ -154,6 +165,7 @@ void status_print(const struct call *call, const struct raft_target *only, bool 
     const struct raft_view *view = call->view;
     struct table table;
     table_init(&table, 0);
+
     print_headline(call, is_unsafe);
     add_headings(&table, view, wide);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -161,5 +173,6 @@ void status_print(const struct call *call, const struct raft_target *only, bool 
             add_node(&table, view, &view->nodes[i], wide);
         }
     }
+
     table_print(&table, stdout, call->colour);
 }

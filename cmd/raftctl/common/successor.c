@@ -146,6 +146,7 @@ static bool may_elect(const struct watch *watch)
     struct raft_reach reach;
     raft_view_reach(view, &reach);
     raft_cuts_of_faults(&view->faults, UINT64_MAX, &reach.cuts);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_STARTING ||
@@ -153,6 +154,7 @@ static bool may_elect(const struct watch *watch)
             raft_reach_enable(&reach, node->id);
         }
     }
+
     return raft_view_has_unknown_voters(view) || raft_reach_can_elect(&reach);
 }
 
@@ -185,6 +187,7 @@ static void print_successor(const struct watch *watch)
     const struct raft_view_node *node = raft_view_find(call->view, failover.new_leader.id);
     bool is_timed = failover.timing != RAFT_FAILOVER_UNTIMED;
     bool is_approximate = failover.timing == RAFT_FAILOVER_APPROXIMATE || raft_view_is_polled(node);
+
     char time[PRINT_DURATION_TEXT];
     char ending[PRINT_DURATION_TEXT + 16] = "";
     if (is_timed) {
@@ -192,6 +195,7 @@ static void print_successor(const struct watch *watch)
                  print_duration(failover.duration_us, time));
     }
     print_leader(call, failover.new_leader, "leads", ending);
+
     struct raft_json *json = raft_json_add_object(call->answer, "successor");
     raft_json_add_id(json, "id", 'n', failover.new_leader.id);
     raft_json_add_known(json, "term", failover.new_leader.term != 0,
@@ -212,18 +216,22 @@ static int decide(struct watch *watch)
     const struct raft_leadership *leader = &succession->leader;
     bool works = leader->id != 0 && !succession->is_out && call->view->leader == leader->id;
     bool is_new = watch->timeline.failovers.count > watch->earlier_count || watch->former.id == 0;
+
     if (works && is_new) {
         print_successor(watch);
         return EXIT_DONE;
     }
+
     if (works && (watch->has_outage || !was_leader_signalled(watch))) {
         const char *why = watch->target != NULL ? ": it was not hit" : ": it reaches a majority";
         print_leader(call, *leader, "still leads", watch->has_outage ? "" : why);
         return EXIT_DONE;
     }
+
     if (call->view->cluster.going_down != 0 && !view_runs(call->view)) {
         return complain(call, EXIT_NOT_RUNNING, "the cluster went down");
     }
+
     int code = KEEP_WAITING;
     if (!may_elect(watch)) {
         call->view->leader = 0; /* The view keeps it for a timeout, and would explain only that. */
@@ -251,6 +259,7 @@ int successor_wait(struct call *call, const struct raft_target *target)
     watch->has_time_limit = read_time_limit(call, &watch->timeout_ms);
     watch->moved_ms = raft_clock_ms();
     watch->end_ms = raft_clock_ms() + watch->timeout_ms;
+
     raft_json_add_null(call->answer, "successor"); /* until there is one */
     (void)fflush(stdout);                          /* A failed write is reported at the end. */
     if (call->view->frozen) {
@@ -268,6 +277,7 @@ int successor_wait(struct call *call, const struct raft_target *target)
             (void)raft_shm_bell_wait(call->shm, bell, RECHECK_NS); /* decide() reads the clock. */
         }
     }
+
     raft_archive_close(&archive);
     raft_timeline_free(&watch->timeline);
     free(watch);

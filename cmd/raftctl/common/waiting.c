@@ -52,6 +52,7 @@ int waiting_run(struct call *call, struct waiting *waiting)
                            .end = raft_clock_ns() + waiting->timeout_ms * 1000000};
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     int code = EXIT_DONE;
+
     for (;;) {
         /* Reads the table's bell first, so that a change during the tests ends the sleep below. */
         uint32_t bell = raft_shm_bell(call->shm);
@@ -63,8 +64,10 @@ int waiting_run(struct call *call, struct waiting *waiting)
         if (code != KEEP_WAITING) {
             break;
         }
+
         (void)raft_shm_bell_wait(call->shm, bell, sleep_ns(&run)); /* decide() reads the clock */
     }
+
     if (code == EXIT_DONE) {
         await_exit_reports(&run);
     }
@@ -88,11 +91,15 @@ int waiting_settle(struct call *call, struct waiting *waiting, int code)
 {
     bool had_leader = code == EXIT_DONE && call->view->leader != 0;
     uint64_t end = raft_clock_ms() + SETTLE_MS;
+
+    /* Only built-in nodes report a new leader at once; others show it with a later message or
+     * probe. */
     while (!raft_view_can(call->view, RAFT_CAN_REPORT) && !call->view->frozen &&
            call->view->health == RAFT_HEALTH_DEGRADED && raft_clock_ms() < end) {
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
         call_refresh(call);
     }
+
     return had_leader && call->view->leader == 0 ? waiting_for(call, waiting, "leader") : code;
 }
 
@@ -105,6 +112,7 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
     if (error == RAFT_OK && call->view != NULL) {
         error = raft_condition_check(*condition, call->view, message, sizeof message);
     }
+
     if (error != RAFT_OK) {
         fatal(call, exit_of(error), "%s%s (raftctl help wait lists the conditions)", prefix,
               message);
@@ -132,6 +140,7 @@ static struct raft_archive *open_record(const struct call *call,
     while (has_more && cursor.lost == 0) {
         has_more = raft_shm_event_next(call->shm, &cursor, &event);
     }
+
     const struct raft_archive_source source = {.data = call->paths.data, .shm = call->shm};
     return cursor.lost > 0 ? raft_archive_open(&source) : NULL;
 }
@@ -152,6 +161,7 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
             return true;
         }
     }
+
     bool has_event = record == NULL && raft_shm_event_next(call->shm, cursor, event);
     if (has_event && event->seq - 1 <= after) {
         cursor->lost = 0;
@@ -192,6 +202,7 @@ bool waiting_test(struct call *call, struct raft_condition *condition,
     while (read_event(call, record, condition->after, cursor, &event)) {
         raft_condition_event(condition, &event);
     }
+
     raft_archive_close(&record);
     call_refresh(call);
     return test_condition(condition, call->view, cursor);
@@ -341,6 +352,7 @@ static bool lost_quorum(const struct wait_run *run)
             left--;
         }
     }
+
     return left < view->quorum;
 }
 
@@ -449,6 +461,7 @@ static void await_exit_reports(const struct wait_run *run)
 {
     const struct call *call = run->call;
     uint64_t end = min_of(run->end, raft_clock_ns() + REPORT_MS * UINT64_C(1000000));
+
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         while (is_exit_unreported(call, &call->view->nodes[i]) && raft_clock_ns() < end) {
             (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
@@ -462,6 +475,7 @@ static uint64_t sleep_ns(const struct wait_run *run)
     const struct raft_shm *shm = run->call->shm;
     uint64_t now = raft_clock_ns();
     uint64_t ns = run->end > now ? run->end - now : 0;
+
     raft_time deadline =
         min_of(run->call->view->changes_at, raft_condition_deadline(run->waiting->condition));
     if (run->waiting->or_fail != NULL) {
@@ -470,6 +484,7 @@ static uint64_t sleep_ns(const struct wait_run *run)
     if (deadline != UINT64_MAX) {
         ns = min_of(ns, raft_shm_real_until(shm, deadline));
     }
+
     uint64_t hold_end = run->true_since + run->waiting->hold_ms * 1000000;
     /* If the hold had ended at the last test, only `stable` is missing, which has a deadline. */
     if (run->true_since != 0 && hold_end > run->tested_at) {

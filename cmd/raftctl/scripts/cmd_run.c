@@ -97,6 +97,7 @@ static void print_output(const struct script_run *run)
     if (at > run->child.output) {
         fprintf(stderr, "    ..\n");
     }
+
     while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
         if (stop == NULL) {
@@ -114,6 +115,7 @@ static _Noreturn void fail(const struct script_run *run, const struct script_lin
 {
     const struct call *call = run->call;
     complain(call, EXIT_FALSE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);
+
     if (run->last != NULL) {
         fputs("  seen", stderr);
         if (run->last != line) {
@@ -128,6 +130,7 @@ static _Noreturn void fail(const struct script_run *run, const struct script_lin
         fprintf(stderr, ", %s\n", run->child.bytes > 0 ? "output:" : "no output");
         print_output(run);
     }
+
     end_program(EXIT_FALSE);
 }
 
@@ -159,17 +162,21 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
     const char *cluster = options_text(&run->call->options, "cluster", NULL);
     char *argv[RAFT_WORDS_MAX + FIXED_WORDS] = {"raftctl"};
     size_t count = 1;
+
     if (cluster != NULL) {
         argv[count++] = "-c";
         argv[count++] = run->call->paths.name;
     }
+
     for (size_t i = line->first; i < run->words.count; i++) {
         argv[count++] = run->words.words[i];
     }
     argv[count] = NULL;
+
     if (!line->prints_value || run->child.shown == NULL || !isatty(STDOUT_FILENO)) {
         return script_child_run(&run->child, argv, message, message_bytes);
     }
+
     /* The child writes to a pipe, so it prints the value raw. This escapes it for the terminal. */
     run->child.shown = NULL;
     int code = script_child_run(&run->child, argv, message, message_bytes);
@@ -198,19 +205,23 @@ static void play_command(struct script_run *run, const struct script_line *line)
         fputc('\n', run->child.shown);
         fflush(run->child.shown);
     }
+
     run->exit = run_child(run, line, why, sizeof why);
     bool lacks_newline = run->child.bytes > 0 && run->child.output[run->child.bytes - 1] != '\n';
     if (line->runs_program && lacks_newline && run->child.shown != NULL) {
         fputc('\n', run->child.shown);
     }
+
     print_warnings(run, line);
     struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;
     run->commands++;
+
     if (run->child.signal != 0) {
         fatal(run->call, EXIT_SIGNAL + run->child.signal, "%s:%u: %s: interrupted",
               run->script.file, line->number, line->text);
     }
+
     bool has_exited =
         run->exit >= 0 && run->exit < EXIT_SIGNAL; /* it ran, and no signal ended it */
     bool has_failed = run->exit != EXIT_DONE;
@@ -225,6 +236,7 @@ static void play_command(struct script_run *run, const struct script_line *line)
     } else if (run->exit >= 0) { /* Else it did not start, and `why` has the reason. */
         snprintf(why, sizeof why, has_exited && line->shall_fail ? "it was to fail" : "it failed");
     }
+
     finish_line(run, line, is_good ? NULL : why);
 }
 
@@ -249,6 +261,7 @@ static size_t play_end(struct script_run *run, size_t at)
         script_set_number(&run->variables, "round", ++lines[first].round);
         return first + 1;
     }
+
     lines[first].round = 0;
     while (first > 0 && lines[first].round == 0) { /* Only a running repeat has a round. */
         first--;
@@ -256,6 +269,7 @@ static size_t play_end(struct script_run *run, size_t at)
     if (lines[first].round != 0) {
         script_set_number(&run->variables, "round", lines[first].round);
     }
+
     return at + 1;
 }
 
@@ -267,9 +281,11 @@ static size_t play_line(struct script_run *run, size_t at)
     if (line->kind == SCRIPT_END) {
         return play_end(run, at);
     }
+
     if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
         finish_line(run, line, why);
     }
+
     if (line->kind == SCRIPT_COMMAND) {
         play_command(run, line);
     } else if (line->kind == SCRIPT_EXPECT) {
@@ -279,6 +295,7 @@ static size_t play_line(struct script_run *run, size_t at)
     } else {
         finish_line(run, line, why);
     }
+
     raft_words_finish(&run->words);
     return at + 1;
 }
@@ -289,11 +306,13 @@ static void read_script(const struct call *call, struct script *script)
     char *text = NULL;
     size_t bytes = 0;
     const char *path = call->argv[0];
+
     enum raft_error error =
         raft_input_read(path, SCRIPT_BYTES_MAX, &text, &bytes, message, sizeof message);
     bool is_good =
         error == RAFT_OK && script_parse(path, text, bytes, script, message, sizeof message);
     free(text);
+
     if (!is_good) {
         fatal(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s", message);
     }
@@ -304,24 +323,30 @@ static int run_script(struct call *call)
     const char *timeout = options_text(&call->options, "timeout", NULL);
     struct script_run run = {.call = call,
                              .child.shown = call->json || call->quiet ? NULL : stdout};
+
     read_script(call, &run.script);
+
     if (timeout != NULL && setenv("RAFTCTL_TIMEOUT", timeout, 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set RAFTCTL_TIMEOUT: %s", strerror(errno));
     }
     setenv("RAFTCTL_IN_RUN", "1", 1); /* for call_warn() in the commands that it runs */
     script_child_open(call, &run.child);
+
     /* $run differs each time a script runs, also after a restart of the machine. */
     script_set_number(&run.variables, "run", raft_clock_read(CLOCK_REALTIME) / 1000000);
     script_set_number(&run.variables, "seq", 0);
     script_set_number(&run.variables, "round", 0);
+
     for (size_t at = 0; at < run.script.count;) {
         at = play_line(&run, at);
     }
+
     if (!call->json) {
         printf("%s: passed, %llu command%s and %llu expectation%s\n", run.script.file,
                (unsigned long long)run.commands, run.commands == 1 ? "" : "s",
                (unsigned long long)run.expectations, run.expectations == 1 ? "" : "s");
     }
+
     script_child_close(&run.child);
     script_variables_finish(&run.variables);
     script_finish(&run.script);

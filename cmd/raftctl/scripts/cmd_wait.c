@@ -120,9 +120,11 @@ static void print_result(const struct call *call, const struct raft_condition *c
         raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
         call_warn(call, "%s", message);
     }
+
     if (!call->json) {
         return;
     }
+
     struct raft_json *json = new_object("raftctl.condition/1", NULL);
     if (code == EXIT_INCONCLUSIVE) {
         raft_json_add_null(json, "holds");
@@ -149,7 +151,9 @@ static int run_wait(struct call *call)
     struct waiting waiting = {.timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
                               .hold_ms = options_number(&call->options, "hold", 0)};
     const char *or_fail = options_text(&call->options, "or-fail", NULL);
+
     open_cluster(call);
+
     waiting.after = options_number(&call->options, "after", call->view->seq);
     parse_condition(call, call->argc, call->argv, waiting.after, &waiting.condition);
     if (waiting.hold_ms > 0) {
@@ -158,13 +162,16 @@ static int run_wait(struct call *call)
     if (or_fail != NULL) {
         parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
+
     warn_of_freeze(call, waiting.condition);
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
     int code = waiting_run(call, &waiting);
+
     if (code == EXIT_DONE && call->verbose && !call->json) {
         raft_condition_explain(waiting.condition, call->view, stdout);
     }
     print_result(call, waiting.condition, code);
+
     raft_condition_free(&waiting.condition);
     raft_condition_free(&waiting.or_fail);
     return code;
@@ -179,6 +186,7 @@ static void warn_of_past(const struct call *call, const struct raft_condition *c
     for (uint32_t i = 0; i < present.terms_count; i++) {
         present.terms[i].seen_count = 0;
     }
+
     if (raft_condition_holds(&present, call->view) != holds) {
         call_warn(call,
                   "the result depends on an earlier substate; --after %" PRIu64

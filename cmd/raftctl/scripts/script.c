@@ -63,10 +63,12 @@ static size_t find_command_word(const struct parsing *parsing, size_t from)
     char message[8];
     struct options options = {0};
     size_t count = parsing->words.count - from;
+
     options_add(&options, global_options);
     bool is_good = options_parse(&options, (int)count, parsing->words.words + from, true, message,
                                  sizeof message);
     size_t at = is_good ? parsing->words.count - (size_t)options.argc : from;
+
     options_free(&options);
     return at;
 }
@@ -84,20 +86,24 @@ static bool check_command(struct parsing *parsing)
     if (at >= parsing->words.count) {
         return fail(parsing, "a command is missing");
     }
+
     const char *name = parsing->words.words[at];
     const struct command *command = command_find(name);
     if (begins_story(name)) {
         return fail(parsing, "this is a story for a simulated cluster: raftctl sim --story %s",
                     raft_quote_word(parsing->path).text);
     }
+
     if (command == NULL) {
         char advice[64];
         command_describe_unknown(name, advice, sizeof advice);
         return fail(parsing, "no command %s%s", name, advice);
     }
+
     if ((command->flags & (COMMAND_HIDDEN | COMMAND_NO_SCRIPT)) != 0) {
         return fail(parsing, "%s cannot be used in a script", name);
     }
+
     parsing->line.prints_value = strcmp(name, "get") == 0 || strcmp(name, "queue") == 0;
     parsing->line.runs_program = strcmp(name, "exec") == 0;
     parsing->has_command = true;
@@ -110,10 +116,12 @@ static bool parse_command(struct parsing *parsing)
     size_t at = 0;
     bool is_let = is_word(parsing, 0, "let");
     parsing->line.kind = SCRIPT_COMMAND;
+
     if (is_let && (parsing->words.count < 4 || !is_word(parsing, 2, "=") ||
                    !is_name(parsing->words.words[1]))) {
         return fail(parsing, "let is written: let NAME = COMMAND ..");
     }
+
     if (is_let) {
         at += 3;
     }
@@ -124,10 +132,12 @@ static bool parse_command(struct parsing *parsing)
     if (is_word(parsing, at, "raftctl")) {
         at++;
     }
+
     parsing->line.first = at;
     if (!check_command(parsing)) {
         return false;
     }
+
     if (is_let) {
         snprintf(parsing->line.name, sizeof parsing->line.name, "%s", parsing->words.words[1]);
         script_set(&parsing->variables, parsing->line.name, "0");
@@ -153,10 +163,12 @@ static bool parse_expect(struct parsing *parsing)
     if (last[0] == '~' && has_variable(parsing)) { /* ~ begins a regular expression. */
         last[1] = '\0'; /* It is not checked, because its variables have only dummy values here. */
     }
+
     parsing->line.kind = SCRIPT_EXPECT;
     if (!parsing->has_command) {
         return fail(parsing, "expect needs a command in a line above it");
     }
+
     return script_expect(&parsing->words, NULL, why, sizeof why) || fail(parsing, "%s", why);
 }
 
@@ -173,13 +185,16 @@ static bool parse_repeat(struct parsing *parsing)
     char why[200];
     bool is_known_only_at_run = parsing->words.count == 2 && has_variable(parsing);
     parsing->line.kind = SCRIPT_REPEAT;
+
     if (!is_known_only_at_run &&
         !script_read_rounds(&parsing->words, &parsing->line.rounds, why, sizeof why)) {
         return fail(parsing, "%s", why);
     }
+
     if (parsing->depth == SCRIPT_DEPTH_MAX) {
         return fail(parsing, "more than %d nested repeats", SCRIPT_DEPTH_MAX);
     }
+
     parsing->open_repeats[parsing->depth++] = parsing->script->count;
     return true;
 }
@@ -191,6 +206,7 @@ static bool parse_end(struct parsing *parsing)
         return fail(parsing,
                     parsing->depth == 0 ? "end without a repeat" : "end takes no arguments");
     }
+
     parsing->line.matching_line = parsing->open_repeats[--parsing->depth];
     parsing->script->lines[parsing->line.matching_line].matching_line = parsing->script->count;
     return true;
@@ -222,15 +238,18 @@ static bool parse_line(struct parsing *parsing, char *text)
     char why[200];
     bool is_good = script_split(text, &parsing->variables, &parsing->words, why, sizeof why) ||
                    fail(parsing, "%s", why);
+
     parsing->line = (struct script_line){.number = parsing->line.number, .text = text};
     if (is_good && parsing->words.count > 0) {
         is_good = parse_words(parsing);
     }
+
     if (is_good && parsing->words.count > 0) {
         append_line(parsing);
     } else {
         free(parsing->line.text);
     }
+
     raft_words_finish(&parsing->words);
     return is_good;
 }
@@ -245,6 +264,7 @@ static char *copy_line(const char *start, size_t bytes)
         start++;
         bytes--;
     }
+
     char *line = strndup(start, bytes);
     ASSERT(line != NULL);
     return line;
@@ -253,26 +273,31 @@ static char *copy_line(const char *start, size_t bytes)
 static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
 {
     const char *end = text + bytes;
+
     /* The variables that each script has. */
     script_set(&parsing->variables, "seq", "0");
     script_set(&parsing->variables, "round", "0");
     script_set(&parsing->variables, "run", "0");
+
     for (parsing->line.number = 1; text < end; parsing->line.number++) {
         const char *stop = memchr(text, '\n', (size_t)(end - text));
         size_t length = (size_t)((stop != NULL ? stop : end) - text);
         if (memchr(text, 0, length) != NULL) {
             return fail(parsing, "a zero byte: this is no script");
         }
+
         if (!parse_line(parsing, copy_line(text, length))) {
             return false;
         }
         text += length + 1;
     }
+
     if (parsing->depth > 0) {
         parsing->line.number =
             parsing->script->lines[parsing->open_repeats[parsing->depth - 1]].number;
         return fail(parsing, "the end of this repeat is missing");
     }
+
     if (!parsing->has_command) { /* An error: it may be a wrong file, or a pipe has broken. */
         snprintf(parsing->message, parsing->message_bytes, "%s: there is no command in it",
                  parsing->script->file);

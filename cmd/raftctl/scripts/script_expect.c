@@ -34,13 +34,16 @@ static bool read_pattern(const struct raft_words *words, size_t at, struct patte
     bool has_kind = !words->is_quoted[at] && (word[0] == '~' || word[0] == '=');
     pattern->kind = has_kind ? word[0] : ' ';
     pattern->text = word + (has_kind ? 1 : 0);
+
     if (pattern->kind == ' ' && word[0] == 0) {
         snprintf(message, message_bytes, "every output contains nothing: expect = means empty");
         return false;
     }
+
     if (pattern->kind != '~') {
         return true;
     }
+
     int error = regcomp(&pattern->regex, pattern->text, REG_EXTENDED | REG_NOSUB | REG_NEWLINE);
     if (error != 0) {
         char why[128];
@@ -56,17 +59,20 @@ static bool read_expectation(const struct raft_words *words, struct script_expec
 {
     size_t at = 1;
     *expectation = (struct script_expectation){0};
+
     if (words->count > 2 && raft_text_number(words->words[1], &expectation->times) &&
         strcmp(words->words[2], "times") == 0) {
         expectation->counts_lines = true;
         at = 3;
     }
+
     if (words->count != at + 1) {
         snprintf(message, message_bytes,
                  words->count > at + 1 ? "expect takes one text: put quotes around several words"
                                        : "expect needs TEXT, ~REGEX, =TEXT or exit N");
         return false;
     }
+
     return read_pattern(words, at, &expectation->pattern, message, message_bytes);
 }
 
@@ -89,6 +95,7 @@ static char *copy_output(const struct script_seen *seen)
     for (size_t i = 0; i < seen->bytes; i++) {
         text[i] = seen->output[i] == 0 ? ' ' : seen->output[i];
     }
+
     size_t bytes = seen->bytes;
     if (bytes > 0 && text[bytes - 1] == '\n') {
         bytes--;
@@ -130,6 +137,7 @@ static bool judge(const struct script_expectation *expectation, const struct scr
     raft_text_escape(
         (struct raft_span){expectation->pattern.text, strlen(expectation->pattern.text)}, wanted,
         sizeof wanted);
+
     char *text = copy_output(seen);
     bool holds = false;
     if (expectation->counts_lines) {
@@ -143,7 +151,10 @@ static bool judge(const struct script_expectation *expectation, const struct scr
         snprintf(message, message_bytes, "the output does not %s \"%s\"",
                  name_relation(expectation->pattern.kind, false), wanted);
     }
+
     free(text);
+
+    /* The part that is missing could hold a match, or change the count. */
     if (seen->is_cut && (expectation->counts_lines || !holds)) {
         snprintf(message, message_bytes,
                  "not known: only 64 MiB of the output are kept; make the command print less");
@@ -166,10 +177,12 @@ static bool expect_exit(const struct raft_words *words, const struct script_seen
         }
         holds = holds || (seen != NULL && seen->exit == (int)code);
     }
+
     if (words->count < 3) {
         snprintf(message, message_bytes, "expect exit takes a code, or several");
         return false;
     }
+
     if (seen != NULL && !holds) {
         snprintf(message, message_bytes, "the exit code is %d", seen->exit);
     }
@@ -183,9 +196,11 @@ bool script_expect(const struct raft_words *words, const struct script_seen *see
     if (words->count > 1 && !words->is_quoted[1] && strcmp(words->words[1], "exit") == 0) {
         return expect_exit(words, seen, message, message_bytes);
     }
+
     if (!read_expectation(words, &expectation, message, message_bytes)) {
         return false;
     }
+
     bool holds = seen == NULL || judge(&expectation, seen, message, message_bytes);
     if (expectation.pattern.kind == '~') {
         regfree(&expectation.pattern.regex);
