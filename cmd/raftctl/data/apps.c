@@ -17,6 +17,7 @@ static size_t encode_kv(const struct app_command *command, void *buffer, size_t 
         kv.value = command->value;
         kv.expected = command->expected;
     }
+
     return raft_kv_encode(&kv, buffer, bytes);
 }
 
@@ -31,6 +32,7 @@ static size_t encode_queue(const struct app_command *command, void *buffer, size
         queue.op = RAFT_QUEUE_PUT;
         queue.message = command->value;
     }
+
     return raft_queue_encode(&queue, buffer, bytes);
 }
 
@@ -79,6 +81,7 @@ bool app_find(const char *name, enum app_kind *app)
             return true;
         }
     }
+
     *app = APP_KV;
     return false;
 }
@@ -110,10 +113,12 @@ bool app_has_refused(enum app_kind app, enum app_verb verb, struct raft_span byt
         *why = ask_span("the balance is at its limit");
         return raft_bank_result(bytes, &bank) && bank.status == RAFT_BANK_TOO_LARGE;
     }
+
     if (app == APP_QUEUE) {
         *why = ask_span("the topic does not exist");
         return bytes.bytes > 0 && *(const uint8_t *)bytes.data == RAFT_QUEUE_NO_TOPIC;
     }
+
     if (!raft_kv_result(bytes, &kv)) {
         return false;
     }

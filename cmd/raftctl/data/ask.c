@@ -72,6 +72,7 @@ static bool is_dead_end(const void *context, raft_id id)
                    raft_shm_node_read(call->shm, node->slot, &record) &&
                    (record.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER)) == 0 &&
                    record.role == RAFT_ROLE_FOLLOWER;
+
     return is_halted(call, id) || (follows && is_halted(call, record.leader));
 }
 
@@ -82,6 +83,7 @@ static struct raft_client_leader find_leader(const void *context)
     struct raft_client_leader leader = {.id = 0};
     struct raft_shm_service service;
     struct raft_shm_node record;
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (raft_shm_service_read(call->shm, slot, &service) &&
             service.process == RAFT_SHM_PROCESS_UP &&
@@ -101,6 +103,7 @@ static uint32_t find_heartbeat_ms(const struct raft_view *view)
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         may_stop |= view->breaks.list[i].id != 0;
     }
+
     uint64_t ms = may_stop ? 0 : view->cluster.heartbeat_interval * 1000 / view->rate;
     return ms < UINT32_MAX ? (uint32_t)ms : 0;
 }
@@ -119,6 +122,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
         snprintf(endpoints[i].host, sizeof endpoints[i].host, "%.*s", (int)sizeof service->host,
                  service->host);
     }
+
     struct raft_keys keys;
     char message[PATH_MAX + 256] = "";
     enum raft_error error = raft_paths_read_key(&call->paths, &keys, message, sizeof message);
@@ -126,6 +130,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_FALSE, "%s",
                         message);
     }
+
     struct client_id new_id;
     if (id == NULL) {
         client_id_make(&new_id);
@@ -133,6 +138,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     } else { /* A client without an id may run in a thread, which must not read the view. */
         options.is_down = is_dead_end;
     }
+
     options.context = call;
     options.keys = &keys;
     options.heartbeat_ms = find_heartbeat_ms(call->view);
@@ -143,6 +149,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;
     options.known = highest_commit(call->view);
+
     error = raft_client_open(&options, client, message, sizeof message);
     return error == RAFT_OK ? EXIT_DONE : complain(call, EXIT_FALSE, "%s", message);
 }
@@ -154,14 +161,17 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
     while (verb->name != NULL && strcmp(verb->name, call->argv[0]) != 0) {
         verb++;
     }
+
     if (verb->name == NULL) {
         fatal(call, EXIT_USAGE, "no verb \"%s\": raftctl %s %s", call->argv[0], command->name,
               command->usage);
     }
+
     if (call->argc - 1 != verb->args) {
         fatal(call, EXIT_USAGE, "%s takes %s: raftctl %s %s", verb->name, verb->takes,
               command->name, command->usage);
     }
+
     return verb;
 }
 
@@ -178,6 +188,7 @@ static void check_app(const struct call *call)
               "raftctl-rest)",
               call->paths.name, app);
     }
+
     if (!raft_view_can(call->view, RAFT_CAN_CONTROL) &&
         (call->command == &command_load || call->command == &command_bench)) {
         fatal(call, EXIT_REFUSED,
@@ -185,13 +196,16 @@ static void check_app(const struct call *call)
               "chooses a cluster of this machine)",
               call->paths.name, call->command->name);
     }
+
     if (needed == NULL || strcmp(app, needed) == 0) { /* NULL: any app */
         return;
     }
+
     if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) { /* Its recipe may lack any verb. */
         fatal(call, EXIT_USAGE, "cluster %s runs the app %s, this is for %s", call->paths.name, app,
               needed);
     }
+
     unsigned refused = raft_view_can(call->view, RAFT_CAN_MANAGE) ? 0 : COMMAND_OWN_NODES;
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
@@ -216,8 +230,10 @@ void ask_check_recipe(struct call *call, const char *verb)
         strcmp(call->view->cluster.app, "kv") != 0) {
         return;
     }
+
     must(call_spec(call, &spec));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+
     const struct raft_recipe_step *step;
     if (strcmp(verb, "put") == 0) {
         step = &recipe.put;
@@ -226,6 +242,7 @@ void ask_check_recipe(struct call *call, const char *verb)
     } else {
         step = &recipe.cas;
     }
+
     if (step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
               recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
@@ -240,21 +257,26 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
     if (!changes) {
         asking->kind = options_given(&call->options, "stale") ? RAFT_READ_LOCAL : RAFT_READ_INDEX;
     }
+
     must(call_open(call, false));
     check_app(call);
+
     if (call->view->frozen && asking->kind != RAFT_READ_LOCAL) {
         say_frozen(call, "the request waits for raftctl thaw or step");
     }
+
     const char *at = options_text(&call->options, "at", NULL);
     const char *via = options_text(&call->options, "via", NULL);
     if (at != NULL && via != NULL) {
         fatal(call, EXIT_USAGE, "--at uses one node alone, --via others too: give one");
     }
+
     if (at != NULL) {
         must(call_node(call, at, &asking->target.only));
     } else if (via != NULL) {
         must(call_node(call, via, &asking->target.hint));
     }
+
     if (changes) {
         client_id_take(call, &asking->id);
     }
@@ -281,6 +303,7 @@ static raft_id guess_leader(const struct raft_view *view)
             id = node->id;
         }
     }
+
     return id;
 }
 
@@ -355,6 +378,7 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
                          (answer->status == RAFT_REPLY_BUSY && call->view->leader == 0) ||
                          answer->status == RAFT_REPLY_NOT_LEADER ||
                          answer->status == RAFT_REPLY_NO_LEADER;
+
     int code = EXIT_FALSE;
     if (is_unknown) {
         code = EXIT_UNKNOWN;
@@ -364,11 +388,13 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
     complain(call, code, "%s: %s",
              is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
              prefers_node_text(answer) ? answer->said : answer->why);
+
     if (!prefers_node_text(answer) && answer->said[0] != 0) {
         fputs("  ", stderr);
         raft_text_print(stderr, answer->said);
         fputc('\n', stderr);
     }
+
     if (is_unknown || is_leaderless) {
         explain_no_leader(call, only);
     }
@@ -394,9 +420,11 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         target.hint = guess_leader(call->view);
     }
     target.timeout_ms = call_timeout(call, TIMEOUT_MS);
+
     history_begin(call, asking, command, &record);
     ask_send(asking->client, command, asking->kind, &target, answer);
     history_end(call, &record, answer);
+
     if (answer->outcome != RAFT_CLIENT_OK) {
         int code = ask_explain(call, target.only, answer);
         /* For most commands EXIT_FALSE is a result, such as "no such key", so a refusal needs
@@ -407,6 +435,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         }
         end_program(code == EXIT_FALSE && !asking->is_never_false ? EXIT_REFUSED : code);
     }
+
     if (answer->result.bytes == 0) {
         fatal(call, EXIT_FALSE, "n%u sent an empty answer", answer->node);
     }
@@ -417,6 +446,7 @@ int ask_check_output(const struct call *call, const struct asking *asking, int c
     if (code != EXIT_DONE || (fflush(stdout) == 0 && ferror(stdout) == 0)) {
         return code;
     }
+
     return asking->kind == RAFT_READ_NOT
                ? complain(call, EXIT_UNKNOWN, "it is done, but its output is lost")
                : EXIT_UNKNOWN;
@@ -442,6 +472,7 @@ struct raft_span ask_input(const struct call *call, const char *argument, char *
     if (strcmp(argument, "-") != 0) {
         return ask_span(argument);
     }
+
     struct raft_span input = {buffer, fread(buffer, 1, bytes, stdin)};
     if (ferror(stdin)) {
         fatal(call, EXIT_FALSE, "cannot read stdin");
@@ -457,6 +488,7 @@ void ask_done(const struct call *call, const struct raft_client_answer *answer, 
         append(text, sizeof text, " index %llu term %llu", (unsigned long long)answer->index,
                (unsigned long long)answer->term);
     }
+
     print_seq(call, text, raft_shm_seq(call->shm));
 }
 

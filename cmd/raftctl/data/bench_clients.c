@@ -66,11 +66,13 @@ static bool wait_until_due(struct bench *bench, uint64_t *due_us)
     if (*due_us >= atomic_load(&bench->end_us)) {
         return false; /* also if requests are due that no thread had time for */
     }
+
     if (bench->plan.rate > 0) {
         uint64_t number = atomic_fetch_add(&bench->next_number, 1);
         *due_us = bench->begin_us + number * SECOND_US / bench->plan.rate;
         sleep_until(bench, *due_us);
     }
+
     return *due_us < atomic_load(&bench->end_us);
 }
 
@@ -88,11 +90,13 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
     struct bench *bench = worker->bench;
     struct raft_client_answer answer;
     enum bench_kind kind = choose_kind(worker);
+
     atomic_fetch_add(&bench->sent, 1);
     uint64_t number = kind == BENCH_READ ? WORKLOAD_READ : ++worker->changes;
     workload_send(&worker->workload, number, worker->command, sizeof worker->command, &answer);
     uint64_t us = workload_now_us() - due_us;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
+
     pthread_mutex_lock(&bench->lock);
     if (is_done) {
         latency_add(&bench->stats.latencies[kind], us);
@@ -114,8 +118,10 @@ static void run_worker(struct client_thread *thread)
 {
     struct bench_worker *worker = find_worker(thread);
     uint64_t due_us = 0;
+
     pthread_mutex_lock(&worker->bench->lock); /* waits until all threads are started */
     pthread_mutex_unlock(&worker->bench->lock);
+
     while (wait_until_due(worker->bench, &due_us)) {
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {
             sleep_until(worker->bench, workload_now_us() + ERROR_PAUSE_US);
@@ -131,6 +137,7 @@ static void raise_file_limit(const struct call *call, uint32_t sessions)
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) {
         return;
     }
+
     limit.rlim_cur = needed;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
         fatal(call, EXIT_FALSE,
@@ -145,6 +152,7 @@ static void open_workers(struct call *call, struct bench *bench)
     bool has_text = raft_view_can(call->view, RAFT_CAN_STORE_TEXT);
     raise_file_limit(call, bench->count);
     client_pool_open(call, &bench->pool, bench->count, bench);
+
     for (uint32_t i = 0; i < bench->count; i++) {
         struct bench_worker *worker = &bench->workers[i];
         snprintf(worker->name, sizeof worker->name, "%s%u", has_text ? "bench-" : "",
@@ -171,6 +179,7 @@ static void make_first_changes(struct call *call, struct bench *bench)
 {
     client_pool_start(&bench->pool, bench->plan.clients, make_first_change);
     client_pool_join(&bench->pool);
+
     const char *refusal = NULL;
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
         const struct raft_client_answer *first = &bench->workers[i].first;
@@ -182,6 +191,7 @@ static void make_first_changes(struct call *call, struct bench *bench)
             end_program(ask_explain(call, bench->plan.target.only, first));
         }
     }
+
     if (refusal != NULL) {
         call_warn(call, "a key was not written, so its reads may find no value: %s", refusal);
     }
@@ -205,14 +215,17 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     bench->count = plan->clients * plan->outstanding;
     bench->workers = raft_calloc(bench->count, sizeof *bench->workers);
     snprintf(bench->app, sizeof bench->app, "%s", call->view->cluster.app);
+
     /* Some nodes take only numbers as keys and values. */
     memset(bench->value, raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? 'x' : '1',
            sizeof bench->value);
+
     (void)pthread_mutex_init(&bench->lock, NULL); /* Without attributes it cannot fail. */
     bench->stop = eventfd(0, EFD_CLOEXEC);
     if (bench->stop < 0) {
         fatal(call, EXIT_FALSE, "cannot make an eventfd: %s", strerror(errno));
     }
+
     open_workers(call, bench);
     make_first_changes(call, bench);
     start_requests(bench);
@@ -240,6 +253,7 @@ uint64_t bench_stop(struct bench *bench)
     atomic_store(&bench->end_us, end_us);
     (void)eventfd_write(bench->stop, 1); /* The counter cannot overflow. */
     client_pool_join(&bench->pool);
+
     uint64_t due = ((end_us - bench->begin_us) * bench->plan.rate + SECOND_US - 1) / SECOND_US;
     uint64_t sent = atomic_load(&bench->sent);
     return due > sent ? due - sent : 0;

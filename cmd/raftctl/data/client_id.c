@@ -64,6 +64,7 @@ static bool read_slot(const struct call *call, int fd, const char *path, unsigne
     bool is_valid = bytes == (ssize_t)sizeof *slot && slot->hash == hash_slot(slot);
     bool is_unused =
         bytes == 0 || (bytes == (ssize_t)sizeof *slot && memcmp(slot, &unused, sizeof unused) == 0);
+
     if (!is_valid && !is_unused) {
         (void)complain(call, EXIT_DONE, "%s is damaged at place %u: going on as a new client", path,
                        number);
@@ -95,11 +96,13 @@ void client_id_take(const struct call *call, struct client_id *id)
     char path[PATH_MAX + 16];
     struct slot slot;
     client_id_make(id); /* used if the slot needs a new client */
+
     raft_paths_clients(&call->paths, path, sizeof path);
     id->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (id->fd >= 0) {
         client_id_give_to_owner(id->fd, call->paths.data);
     }
+
     unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
     bool has_slot = id->fd >= 0 && number < SLOTS;
     bool has_numbers_left = has_slot && read_slot(call, id->fd, path, number, &slot) &&
@@ -108,16 +111,19 @@ void client_id_take(const struct call *call, struct client_id *id)
         slot.seq = 0;
         memcpy(slot.client, id->client, sizeof slot.client);
     }
+
     if (has_slot && advance_slot(id->fd, number, &slot)) {
         memcpy(id->client, slot.client, sizeof id->client);
         id->seq = slot.seq - SEQS_PER_COMMAND + 1;
         return;
     }
+
     bool are_all_slots_busy = number == SLOTS; /* That needs no warning. */
     if (!are_all_slots_busy) {
         (void)complain(call, EXIT_DONE, "cannot keep a client id in %s: %s; using one once", path,
                        strerror(errno));
     }
+
     client_id_release(id);
     client_id_make(id); /* Another id: a failed write may have stored the one made above. */
 }

@@ -34,6 +34,7 @@ void client_pool_start(struct client_pool *pool, uint32_t count,
     ASSERT(pool->started == 0 && count <= pool->count);
     pool->run = run;
     pool->is_over = false;
+
     for (; pool->started < count; pool->started++) {
         struct client_thread *thread = &pool->threads[pool->started];
         int error = raft_start_thread(&thread->thread, run_thread, thread);
@@ -68,6 +69,7 @@ void client_pool_close(struct client_pool *pool)
     for (uint32_t i = 0; i < pool->count; i++) {
         raft_client_close(&pool->threads[i].client);
     }
+
     free(pool->threads);
     pool->threads = NULL;
     pool->count = 0;

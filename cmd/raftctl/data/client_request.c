@@ -36,12 +36,16 @@ void client_request_send(enum app_kind app, struct raft_client *client,
         .name = write_word(words[0], app == APP_QUEUE ? "chaos-" : "", operation->object),
         .value = write_word(words[1], "", operation->argument),
         .expected = write_word(words[2], "", operation->expected)};
+
     if (operation->action == RAFT_HISTORY_GET) {
         command.verb = APP_GET;
     } else if (operation->action == RAFT_HISTORY_CAS) {
         command.verb = APP_CAS;
     }
+
     send_command(app, client, &command, target, answer);
+
+    /* A topic is created when a put finds that it is missing. */
     if (app == APP_QUEUE && command.verb == APP_PUT && answer->outcome == RAFT_CLIENT_OK &&
         app_decode(app, answer->result, &result) && result.status == RAFT_KV_NOT_FOUND) {
         const struct app_command create = {.verb = APP_CREATE, .name = command.name};
@@ -87,6 +91,7 @@ bool client_request_read(struct client_request *request, const struct raft_clien
         request->is_refused = is_read || !is_error || !request->doubts_errors;
         word = "refused";
     }
+
     (void)snprintf(request->result, sizeof request->result, "%s", word);
     return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
 }

@@ -41,6 +41,7 @@ static int64_t read_amount(const struct call *call, const char *text)
     if (digits[0] == 0 || digits[strspn(digits, "0123456789")] != 0) {
         fatal(call, EXIT_USAGE, "\"%s\" is not an amount: a whole number", text);
     }
+
     errno = 0;
     int64_t amount = strtoll(text, NULL, 10);
     if (errno != 0) {
@@ -56,6 +57,7 @@ static void print_json(const struct call *call, const struct raft_bank_command *
     static const char *const statuses[] = {"ok", "not_positive", "overdrawn", "too_large", "bad"};
     char text[RAFT_BANK_TEXT_BYTES];
     raft_bank_text(command, result, text);
+
     struct raft_json *json = new_object("raftctl.bank/1", NULL);
     raft_json_add_string(json, "verb", call->argv[0]);
     raft_json_add_known(json, "amount", command->op != RAFT_BANK_QUERY, command->amount);
@@ -75,13 +77,16 @@ static int print_result(const struct call *call, const struct raft_bank_command 
     if (!raft_bank_result(answer->result, &result)) {
         return complain(call, EXIT_FALSE, "n%u sent an invalid answer", answer->node);
     }
+
     raft_bank_text(command, &result, text);
     if (call->json) {
         print_json(call, command, &result, answer);
     }
+
     if (result.status != RAFT_BANK_OK) {
         return call->json ? EXIT_FALSE : complain(call, EXIT_FALSE, "%s", text);
     }
+
     if (command->op != RAFT_BANK_QUERY) {
         ask_done(call, answer, text);
     } else if (!call->json && call->quiet) {
@@ -101,18 +106,23 @@ static int run_bank(struct call *call)
                                             verb->args > 0 ? read_amount(call, call->argv[1]) : 0};
     struct raft_client_answer answer;
     struct asking asking;
+
     if (!verb->reads && options_given(&call->options, "stale")) {
         fatal(call, EXIT_USAGE, "--stale is for query: a %s goes through the log", verb->name);
     }
+
     ask_open(call, !verb->reads, &asking);
     /* Only for a debit does EXIT_FALSE say something about the data: the balance is too low. */
     asking.is_never_false = command.op != RAFT_BANK_DEBIT;
+
     struct raft_span encoded = {bytes, raft_bank_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
+
     int code = print_result(call, &command, &answer);
     if (!verb->reads) {
         code = ask_check_output(call, &asking, code);
     }
+
     ask_close(&asking);
     return code;
 }

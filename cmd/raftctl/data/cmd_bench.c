@@ -93,12 +93,14 @@ static void read_plan(const struct call *call, struct bench_plan *plan)
         .for_ms = options_number(options, "for", FOR_MS),
         .target.timeout_ms = timeout_ms < INT32_MAX ? (uint32_t)timeout_ms : INT32_MAX,
     };
+
     if (plan->clients * plan->outstanding > BENCH_REQUESTS_MAX) {
         fatal(call, EXIT_USAGE,
               "--clients %u with --outstanding %u is %u requests at once: the most is %d",
               plan->clients, plan->outstanding, plan->clients * plan->outstanding,
               BENCH_REQUESTS_MAX);
     }
+
     if (plan->for_ms == 0 || timeout_ms == 0) {
         fatal(call, EXIT_USAGE, "--%s: 0 would end at once: give a time (500ms, 30s)",
               plan->for_ms == 0 ? "for" : "timeout");
@@ -133,9 +135,11 @@ static void print_second(const struct call *call, const struct bench_stats *stat
     struct latency all = stats->latencies[BENCH_WRITE];
     latency_merge(&all, &stats->latencies[BENCH_READ]);
     double rate = (double)all.count / seconds;
+
     if (call->quiet) {
         return;
     }
+
     if (call->json) {
         struct raft_json *json = new_object("raftctl.bench_second/1", NULL);
         raft_json_add_count(json, "requests", all.count);
@@ -151,6 +155,7 @@ static void print_second(const struct call *call, const struct bench_stats *stat
         printf("%.0f/s  p50 %.2f ms  p99 %.2f ms  slowest %.1f ms  %" PRIu64 " failed\n", rate,
                percentile_ms(&all, 500), percentile_ms(&all, 990), max_ms(&all), stats->failed);
     }
+
     (void)fflush(stdout); /* wait_until() notices a closed output. */
 }
 
@@ -181,10 +186,12 @@ static void print_json(const struct call *call, const struct result *result)
     if (plan->rate > 0) {
         raft_json_add_count(json, "target_rate", plan->rate);
     }
+
     raft_json_add_number(json, "seconds", result->seconds);
     raft_json_add_count(json, "failed", result->stats.failed);
     raft_json_add_string(json, "last_failure", result->stats.failed > 0 ? result->stats.why : NULL);
     raft_json_add_count(json, "unsent", result->unsent);
+
     for (uint32_t i = 0; i < BENCH_KINDS; i++) {
         const struct latency *latency = &result->stats.latencies[i];
         struct raft_json *kind = raft_json_add_object(json, kinds[i]);
@@ -196,6 +203,7 @@ static void print_json(const struct call *call, const struct result *result)
         }
         raft_json_add_number(kind, "max_ms", max_ms(latency));
     }
+
     print_object(json);
 }
 
@@ -204,6 +212,7 @@ static void print_table(const struct call *call, const struct result *result)
     struct table table;
     table_init(&table, PERCENTILES + 4); /* with the kind, requests, rate and maximum */
     table.right = ~UINT64_C(1);          /* right-aligns all but the first column */
+
     table_add(&table, BOLD, "%s", "");
     table_add(&table, BOLD, "REQUESTS");
     table_add(&table, BOLD, "PER SECOND");
@@ -211,11 +220,13 @@ static void print_table(const struct call *call, const struct result *result)
         table_add(&table, BOLD, "%s", percentiles[i].head);
     }
     table_add(&table, BOLD, "max ms");
+
     for (uint32_t i = 0; i < BENCH_KINDS; i++) {
         const struct latency *latency = &result->stats.latencies[i];
         if (latency->count == 0) {
             continue;
         }
+
         table_add(&table, PLAIN, "%s", kinds[i]);
         table_add(&table, PLAIN, "%" PRIu64, latency->count);
         table_add(&table, PLAIN, "%.0f", (double)latency->count / result->seconds);
@@ -224,6 +235,7 @@ static void print_table(const struct call *call, const struct result *result)
         }
         table_add(&table, PLAIN, "%.2f", max_ms(latency));
     }
+
     table_print(&table, stdout, call->colour);
 }
 
@@ -233,6 +245,7 @@ static void print_result(const struct call *call, const struct result *result)
         print_json(call, result);
         return;
     }
+
     print_table(call, result);
     if (result->stats.failed > 0) {
         printf("%" PRIu64 " %s: ", result->stats.failed,
@@ -240,6 +253,7 @@ static void print_result(const struct call *call, const struct result *result)
         raft_text_print(stdout, result->stats.why);
         printf("\n");
     }
+
     if (result->unsent > 0) {
         printf(
             "%" PRIu64
@@ -257,6 +271,7 @@ static bool wait_until(int signals, uint64_t until_us, struct result *result)
         if (poll(watched, 2, raft_clock_left_ms((until_us + 999) / 1000)) <= 0) {
             continue; /* The loop checks the clock. */
         }
+
         result->is_reader_gone = watched[1].revents != 0;
         if (watched[0].revents != 0 && read(signals, &info, sizeof info) == (ssize_t)sizeof info) {
             result->signal = (int)info.ssi_signo;
@@ -277,11 +292,13 @@ static void follow_bench(struct call *call, struct bench *bench, int signals, st
         if (!wait_until(signals, next_us, result)) {
             return;
         }
+
         uint64_t now = workload_now_us();
         bench_take(bench, &stats);
         print_second(call, &stats, (double)(now - last_us) / SECOND_US);
         add_stats(&result->stats, &stats);
         last_us = now;
+
         call_refresh(call);
         result->is_cluster_down = !view_runs(call->view) || call->view->cluster.going_down != 0;
     }
@@ -312,14 +329,17 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
     if (signals < 0) {
         fatal(call, EXIT_FALSE, "cannot watch signals: %s", strerror(errno));
     }
+
     follow_bench(call, bench, signals, &result);
     close(signals);
     (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
+
     uint64_t elapsed_us = workload_now_us() - bench_begin_us(bench);
     result.seconds = (double)elapsed_us / SECOND_US;
     result.unsent = bench_stop(bench);
     bench_take(bench, &stats);
     add_stats(&result.stats, &stats);
+
     if (result.is_reader_gone) {
         return EXIT_DONE;
     }
@@ -333,18 +353,22 @@ static int run_bench(struct call *call)
     struct bench_plan plan;
     bool has_size = options_given(&call->options, "size");
     read_plan(call, &plan);
+
     ask_open(call, true, &asking);
     ask_check_recipe(call, plan.reads_percent < 100 ? "put" : "get");
+
     if (has_size && strcmp(call->view->cluster.app, "bank") == 0) {
         fatal(call, EXIT_USAGE,
               "--size: cluster %s runs the app bank, which has no values: leave it out",
               call->paths.name);
     }
+
     if (!has_size && !raft_view_can(call->view, RAFT_CAN_STORE_TEXT)) {
         plan.value_bytes = NUMERIC_VALUE_BYTES;
     }
     plan.target.hint = asking.target.hint;
     plan.target.only = asking.target.only;
+
     struct bench *bench = bench_start(call, &plan);
     int code = measure(call, bench, &plan);
     bench_free(&bench);

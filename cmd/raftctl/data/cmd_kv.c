@@ -88,6 +88,7 @@ static void check_command(const struct call *call, const struct raft_kv_command 
     ask_check(call, "key", command->key, 1, RAFT_KV_KEY_BYTES_MAX);
     ask_check(call, "expected value", command->expected, 0, RAFT_KV_VALUE_BYTES_MAX);
     ask_check(call, "value", command->value, 0, RAFT_KV_VALUE_BYTES_MAX);
+
     size_t bytes = command->key.bytes + command->expected.bytes + command->value.bytes;
     if (bytes + ENCODING_BYTES > RAFT_COMMAND_BYTES_MAX) {
         fatal(call, EXIT_USAGE, "key and values together are over %d bytes",
@@ -117,6 +118,7 @@ static int explain_miss(const struct call *call, bool mismatch, struct raft_span
     if (!mismatch) {
         return complain(call, EXIT_FALSE, "no key \"%s\"", key);
     }
+
     raft_text_escape(value, present, sizeof present);
     raft_text_escape(ask_span(call->argv[1]), expected, sizeof expected);
     if (!raft_view_can(call->view, RAFT_CAN_SHOW_VALUE)) { /* `value` is an error text. */
@@ -148,6 +150,7 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     if ((status == RAFT_KV_MISMATCH && has_value) || (status == RAFT_KV_OK && op == RAFT_KV_GET)) {
         value = (struct raft_span){bytes + 1, answer->result.bytes - 1};
     }
+
     static const char *const names[] = {"ok", "not_found", "mismatch", "bad"};
     const char *name = status < sizeof names / sizeof names[0] ? names[status] : "unknown";
     if (call->json) {
@@ -158,6 +161,7 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     if (status == RAFT_KV_OK && op != RAFT_KV_GET) {
         ask_done(call, answer, "ok");
     }
+
     switch (status) {
     case RAFT_KV_OK:
         return EXIT_DONE;
@@ -176,15 +180,19 @@ static int run_kv(struct call *call)
     struct raft_client_answer answer;
     const struct raft_kv_command command = read_command(call);
     check_command(call, &command);
+
     ask_check_recipe(call, call->command->name);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
     asking.is_never_false = command.op == RAFT_KV_PUT; /* It has no result such as "no key". */
+
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);
+
     int code = print_result(call, command.op, &answer);
     if (!asking.is_never_false) {
         code = ask_check_output(call, &asking, code);
     }
+
     ask_close(&asking);
     return code;
 }

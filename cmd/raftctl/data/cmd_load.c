@@ -90,6 +90,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     char value[24];
     struct raft_client_answer answer;
     snprintf(value, sizeof value, "%" PRIu64, number);
+
     /* Some programs accept only numbers as keys. */
     const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
     struct workload workload = {call->view->cluster.app, name, ask_span(value), asking->client,
@@ -98,13 +99,16 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     if (number == 1 && workload.target.hint == 0) {
         workload.target.hint = call->view->leader;
     }
+
     uint64_t begun = workload_now_us();
     workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
     uint64_t duration_us = workload_now_us() - begun;
+
     if (tally->stalled_us == 0) {
         tally->stalled_us = begun;
     }
     tally->longest_stall_us = MAX(tally->longest_stall_us, begun + duration_us - tally->stalled_us);
+
     if (answer.outcome == RAFT_CLIENT_OK) {
         tally->written++;
         tally->stalled_us = 0;
@@ -124,6 +128,7 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
 {
     double seconds = (double)(workload_now_us() - tally->begun_us) / SECOND_US;
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
+
     if (call->json) {
         struct raft_json *json = new_object("raftctl.load/1", NULL);
         raft_json_add_count(json, "written", tally->written);
@@ -142,6 +147,7 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
         }
         printf("\n");
     }
+
     (void)fflush(stdout); /* A closed output ends the loop. */
 }
 
@@ -156,6 +162,7 @@ static void check_rate(const struct call *call, const struct load_tally *tally,
         duration_us < SECOND_US) {
         return;
     }
+
     double due = (double)wanted * (double)(duration_us - tally->slowest_us) / SECOND_US;
     if ((double)tally->written < 0.9 * due) {
         sum->has_warned_of_rate = true;
@@ -171,12 +178,14 @@ static void end_tally(const struct call *call, struct load_tally *tally, struct 
 {
     print_tally(call, tally);
     check_rate(call, tally, sum);
+
     if (tally->failed > 0 && strcmp(tally->why, sum->why) != 0) { /* a new reason */
         memcpy(sum->why, tally->why, sizeof sum->why);
         if (!call->json) {
             call_warn(call, "a write failed: %s", sum->why);
         }
     }
+
     sum->written += tally->written;
     sum->unknown += tally->unknown;
     sum->failed += tally->failed;
@@ -208,20 +217,25 @@ static struct load_tally write_entries(const struct call *call, const struct ask
     struct pollfd output = output_reader();
     uint64_t number = 0;
     struct load_tally sum = {.begun_us = next_us};
+
     for (uint64_t now = next_us; now < end_us && !is_ended(); now = workload_now_us()) {
         uint64_t wake_us = next_us < end_us ? next_us : end_us;
         uint64_t left_ms = wake_us > now ? (wake_us - now) / 1000 : 0;
+
         /* Sleeps until the next write is due. A closed output ends the poll and the loop. */
         if (poll(&output, 1, (int)left_ms) > 0 || next_us >= end_us || is_ended()) {
             break;
         }
+
         write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
         bool has_stalled = next_us + SECOND_US < now; /* The missed requests are left out. */
         next_us = has_stalled ? now : next_us + period_us;
+
         if (workload_now_us() >= tally.begun_us + SECOND_US) {
             end_tally(call, &tally, &sum);
         }
     }
+
     if (tally.written + tally.failed > 0) {
         end_tally(call, &tally, &sum);
     }
@@ -235,23 +249,28 @@ static int run_load(struct call *call)
     struct asking asking;
     ask_open(call, true, &asking);
     ask_check_recipe(call, "put");
+
     writing_client = asking.client;
     catch_once(SIGINT);
     catch_once(SIGTERM);
     watcher = down_watcher_start(call, asking.client);
+
     const struct load_tally sum = write_entries(call, &asking);
     if (down_watcher_is_down(watcher)) {
         say(call, "cluster %s is down", call->paths.name);
     }
+
     down_watcher_stop(&watcher);
     writing_client = NULL;
     ask_close(&asking);
+
     if (sum.written > 0) {
         print_sum(call, &sum);
     }
     if (caught_signal != 0) {
         (void)raise(caught_signal); /* A shell ends its loop only if the signal ends the command. */
     }
+
     if (sum.written == 0 && sum.unknown > 0) {
         return complain(call, EXIT_NO_LEADER,
                         "no write was acknowledged; %" PRIu64 " may have been applied",

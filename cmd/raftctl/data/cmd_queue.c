@@ -97,14 +97,17 @@ static int print_result(const struct call *call, enum raft_queue_op op,
     enum raft_queue_status status = is_known ? (enum raft_queue_status)bytes[0] : RAFT_QUEUE_BAD;
     struct raft_span message = {bytes + 1, answer->result.bytes - 1};
     bool has_message = status == RAFT_QUEUE_OK && op == RAFT_QUEUE_GET;
+
     if (status == RAFT_QUEUE_OK && !has_message) {
         ask_done(call, answer, "ok");
     }
+
     if (call->json) {
         print_json(call, answer, names[status],
                    has_message ? message : (struct raft_span){NULL, 0});
         return status == RAFT_QUEUE_OK ? EXIT_DONE : EXIT_FALSE;
     }
+
     if (has_message) {
         print_value(message, options_given(&call->options, "raw"));
     }
@@ -117,6 +120,7 @@ static void add_json(struct queue_listing *listing, const struct raft_queue_reco
     if (!ask_is_text(bytes)) {
         listing->inexact_count++;
     }
+
     if (!record->is_topic) {
         raft_json_add_bytes(listing->messages, NULL, bytes.data, bytes.bytes);
     } else if (!listing->is_view) {
@@ -134,6 +138,7 @@ static void print_record(const struct raft_queue_record *record)
     size_t room = record->bytes.bytes * 4 + 4; /* \xHH for each byte */
     char *text = raft_malloc(room);
     raft_text_escape(record->bytes, text, room);
+
     /* A message is indented: a topic whose name begins with a blank must not look like one. */
     if (record->is_topic && text[0] == ' ') {
         printf("\\x20%s\n", text + 1);
@@ -166,6 +171,7 @@ static void check_options(const struct call *call, const struct ask_verb *verb)
     if (options_given(&call->options, "raw") && (verb->op != RAFT_QUEUE_GET || call->json)) {
         fatal(call, EXIT_USAGE, "--raw is for get without --json");
     }
+
     if (!verb->reads && options_given(&call->options, "stale")) {
         fatal(call, EXIT_USAGE, "--stale is for topics and view: a %s goes through the log",
               verb->name);
@@ -180,6 +186,7 @@ static struct raft_queue_command read_command(const struct call *call, const str
         command.topic = ask_span(call->argv[1]);
         ask_check(call, "topic", command.topic, 1, RAFT_QUEUE_TOPIC_BYTES_MAX);
     }
+
     if (verb->args > 1) {
         command.message = ask_input(call, call->argv[2], input, sizeof input);
         ask_check(call, "message", command.message, 0, RAFT_QUEUE_MESSAGE_BYTES_MAX);
@@ -205,6 +212,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
         listing.json = make_json(call);
         listing.topics = raft_json_add_array(listing.json, "topics");
     }
+
     do {
         ask_queue(call, asking, command, &answer);
         if (!raft_queue_page_open(answer.result, &page) || !add_page(&listing, &page)) {
@@ -212,6 +220,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
         }
         command->from = page.next;
     } while (page.next.topic != 0 || page.next.message != 0); /* both 0: the last page */
+
     if (call->json) {
         if (listing.inexact_count > 0) {
             raft_json_add_integer(listing.json, "inexact", listing.inexact_count);
@@ -227,17 +236,21 @@ static int run_queue(struct call *call)
     struct raft_client_answer answer;
     struct asking asking;
     int code = EXIT_DONE;
+
     check_options(call, verb);
     struct raft_queue_command command = read_command(call, verb);
+
     ask_open(call, !verb->reads, &asking);
     /* For create and get, EXIT_FALSE tells about the data, so a refusal needs another code. */
     asking.is_never_false = verb->reads || command.op == RAFT_QUEUE_PUT;
+
     if (verb->reads) {
         read_pages(call, &asking, &command);
     } else {
         ask_queue(call, &asking, &command, &answer);
         code = ask_check_output(call, &asking, print_result(call, command.op, &answer));
     }
+
     ask_close(&asking);
     return code;
 }

@@ -53,6 +53,7 @@ struct down_watcher *down_watcher_start(const struct call *call, struct raft_cli
     watcher->shm = call->shm;
     watcher->client = client;
     (void)sem_init(&watcher->stop, 0, 0); /* Valid: cannot fail. */
+
     int error = pthread_create(&watcher->thread, NULL, watch, watcher);
     if (error != 0) {
         free(watcher);

@@ -97,6 +97,7 @@ static void add_foreign(struct raft_history *history, struct history_part *part)
         if (value == 0 || is_read_again || is_written(part, value, written_before)) {
             continue;
         }
+
         const struct raft_history_operation written = {.order = ++part->foreign,
                                                        .object = facts->object,
                                                        .action = is_queue ? RAFT_HISTORY_PUSH
@@ -152,10 +153,12 @@ static void check_part(struct history_part *part, bool with_hiding_cas,
 {
     const struct raft_history_model *model = find_model(part);
     struct raft_history *history = raft_history_create(model);
+
     /* The model of a bank begins with any balance. */
     if (model != &raft_history_bank) {
         add_foreign(history, part);
     }
+
     if (part->start != 0) {
         const struct raft_history_operation written = {.order = 1,
                                                        .object = part->operations[0]->facts.object,
@@ -163,6 +166,7 @@ static void check_part(struct history_part *part, bool with_hiding_cas,
                                                        .argument = part->start};
         (void)raft_history_add(history, &written);
     }
+
     for (uint32_t i = 0; i < part->count; i++) {
         struct raft_history_operation facts = part->operations[i]->facts;
         if (!with_hiding_cas && raft_history_hides_value(&facts)) {
@@ -172,6 +176,7 @@ static void check_part(struct history_part *part, bool with_hiding_cas,
         }
         (void)raft_history_add(history, &facts);
     }
+
     raft_history_check(history, 0, report);
     raft_history_destroy(&history);
 }
@@ -184,6 +189,7 @@ static bool may_hide_foreign(struct history_part *part, struct raft_history_repo
     for (uint32_t i = 0; i < part->count; i++) {
         has_hiding_cas |= raft_history_hides_value(&part->operations[i]->facts);
     }
+
     if (has_hiding_cas) {
         check_part(part, false, report);
     }
@@ -213,17 +219,21 @@ static bool may_have_had_value(const struct history_part *part)
     if (find_model(part) != &raft_history_register) {
         return false;
     }
+
     const uint64_t unnamed_value = UINT64_MAX;
     bool is_possible = may_start_with(*part, unnamed_value);
+
     uint64_t replaced = RAFT_HISTORY_NEVER; /* when the first write has its answer */
     for (uint32_t i = 0; i < part->count && !is_possible; i++) {
         const struct raft_history_operation *facts = &part->operations[i]->facts;
         uint64_t value = facts->call < replaced ? named_value(facts) : 0;
+
         for (uint32_t earlier = 0; earlier < i && value != 0; earlier++) { /* Skips a repeat. */
             if (named_value(&part->operations[earlier]->facts) == value) {
                 value = 0;
             }
         }
+
         is_possible = value != 0 && may_start_with(*part, value);
         if (facts->action != RAFT_HISTORY_GET && facts->status == RAFT_HISTORY_OK &&
             facts->done < replaced) {
@@ -244,6 +254,7 @@ static int64_t count_old_max(const struct history_part *part)
         if (empty->status != RAFT_HISTORY_ABSENT) {
             continue;
         }
+
         int64_t old = 0;
         for (uint32_t i = 0; i < part->count && part->operations[i]->facts.call < empty->done;
              i++) {
@@ -255,6 +266,7 @@ static int64_t count_old_max(const struct history_part *part)
                 old--;
             }
         }
+
         old_max = MIN(old_max, old);
     }
     return old_max;
@@ -270,10 +282,12 @@ static bool step_old_queue(void *state, const struct raft_history_operation *ope
         *old = operation->argument;
         return true;
     }
+
     if (operation->action == RAFT_HISTORY_POP && *old > 0) {
         --*old;
         return operation->done == RAFT_HISTORY_NEVER || operation->status == RAFT_HISTORY_OK;
     }
+
     return raft_history_queue.step(old + 1, operation);
 }
 
@@ -292,10 +306,12 @@ static bool may_have_had_messages(const struct history_part *part)
     if (old_max <= 0 || old_max == INT64_MAX) {
         return old_max > 0; /* With no answer "empty", old messages can explain any pop. */
     }
+
     struct raft_history_model model = raft_history_queue;
     model.bytes += sizeof(uint64_t);
     model.step = step_old_queue;
     model.hash = hash_old_queue;
+
     struct raft_history *history = raft_history_create(&model);
     uint64_t object = part->operations[0]->facts.object;
     const struct raft_history_operation old[] = {
@@ -303,9 +319,11 @@ static bool may_have_had_messages(const struct history_part *part)
         {.object = object, .action = RAFT_HISTORY_DEL, .call = 1, .done = RAFT_HISTORY_NEVER}};
     (void)raft_history_add(history, &old[0]);
     (void)raft_history_add(history, &old[1]);
+
     for (uint32_t i = 0; i < part->count; i++) {
         (void)raft_history_add(history, &part->operations[i]->facts);
     }
+
     struct raft_history_report report;
     raft_history_check(history, 0, &report);
     raft_history_destroy(&history);
@@ -316,6 +334,7 @@ static enum raft_history_verdict judge_part(struct history_part *part, struct to
 {
     struct raft_history_report report;
     check_part(part, true, &report);
+
     if (report.verdict == RAFT_HISTORY_UNDECIDED) {
         totals->cause = raft_history_cause(&report);
     } else if (report.verdict == RAFT_HISTORY_ILLEGAL) {
@@ -373,6 +392,7 @@ static int print_verdict(const struct call *call, struct totals totals)
     } else if (is_unknown) {
         verdict = "unknown";
     }
+
     if (call->json) {
         struct raft_json *json = new_object("raftctl.history/1", NULL);
         raft_json_add_bool(json, "ok", illegal == 0 && !is_unknown);
@@ -390,6 +410,7 @@ static int print_verdict(const struct call *call, struct totals totals)
                totals.operations, totals.operations == 1 ? "" : "s", all,
                totals.accounts == all && all > 0 ? "account" : "key", all == 1 ? "" : "s",
                totals.unknown);
+
         if (totals.foreign > 0) {
             printf("undecided: %u. Answers there may show data that no recorded client wrote\n",
                    totals.foreign);
@@ -402,6 +423,7 @@ static int print_verdict(const struct call *call, struct totals totals)
             printf("undecided: %u. The search for an order gave up; the last one had %s\n",
                    undecided - totals.foreign - totals.ambiguous, totals.cause);
         }
+
         if (illegal > 0) {
             printf("no order of these operations explains their answers:\n");
         }
@@ -413,9 +435,11 @@ static int print_verdict(const struct call *call, struct totals totals)
             raft_text_append_more(more, sizeof more, "  ", totals.unlisted);
             puts(more);
         }
+
         print_caveat(call, &totals);
         raft_json_free(&totals.conflict);
     }
+
     if (illegal > 0) {
         return EXIT_VIOLATED;
     }
@@ -444,17 +468,20 @@ static struct totals judge_objects(const struct history *record)
             }
         }
     }
+
     qsort(sorted, totals.operations, sizeof *sorted, compare_objects);
     for (uint32_t first = 0, end = 0; first < totals.operations; first = end) {
         while (end < totals.operations &&
                sorted[end]->facts.object == sorted[first]->facts.object) {
             end++;
         }
+
         struct history_part part = {.operations = &sorted[first], .count = end - first};
         enum raft_history_verdict verdict = judge_part(&part, &totals);
         totals.objects[verdict]++;
         totals.accounts += history_is_of_bank(part.operations[0]->facts.action);
     }
+
     free(sorted);
     return totals;
 }

@@ -31,6 +31,7 @@ static uint64_t hash_field(const struct raft_json *json, const char *field)
     if (base64 == NULL && text == NULL) {
         return 0;
     }
+
     char *encoded =
         base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
     uint64_t number = hash_text(base64 != NULL ? base64 : encoded);
@@ -76,6 +77,7 @@ static bool read_number(struct history_operation *operation, const struct raft_j
     if (raft_json_kind(raft_json_get(json, field)) != RAFT_JSON_INTEGER) {
         return false;
     }
+
     int64_t value = raft_json_integer(json, field, 0);
     append(operation->text, sizeof operation->text, " %" PRId64, value);
     *number = (uint64_t)value;
@@ -195,10 +197,12 @@ static const char *read_line(struct history *record, const char *text, char *mes
     if (strspn(text, " \t") == bytes) {
         return NULL;
     }
+
     if (raft_json_read((struct raft_span){text, bytes}, true, &json, &mistake) != RAFT_OK) {
         (void)snprintf(message, message_bytes, "column %u: %.140s", mistake.column, mistake.text);
         return message;
     }
+
     const char *call = raft_json_string(json, "call", NULL);
     const char *answer = raft_json_string(json, "answer", NULL);
     const char *wrong;
@@ -209,6 +213,7 @@ static const char *read_line(struct history *record, const char *text, char *mes
     } else {
         wrong = "neither \"call\" nor \"answer\" is a text here";
     }
+
     raft_json_free(&json);
     return wrong;
 }
@@ -223,6 +228,7 @@ static const char *read_lines(struct history *record, char *text, size_t bytes,
         record->line += fault->line;
         return fault->text;
     }
+
     text += bytes - span.bytes; /* the byte-order mark */
     text[raft_input_unify_lines(text, span.bytes)] = 0;
     while (wrong == NULL && text != NULL && text[0] != 0) {
@@ -264,6 +270,7 @@ static void add_clusters(const struct call *call, const char *path, struct histo
             last = at->cluster;
         }
     }
+
     for (const struct history_operation *at = record->operations; has_several && at < end; at++) {
         if (at->cluster == 0 && !at->is_ambiguous && is_key_of_cluster(record, at->facts.object)) {
             mark_ambiguous(record, at->facts.object);
@@ -272,12 +279,14 @@ static void add_clusters(const struct call *call, const char *path, struct histo
             }
         }
     }
+
     if (line != 0) {
         call_warn(call,
                   "%s, line %" PRIu64 ": the file names several clusters, so calls without "
                   "\"cluster\" are judged apart (add it to judge them with the others)",
                   path, line);
     }
+
     uint64_t only = has_several ? 0 : last;
     for (struct history_operation *at = record->operations; at < end; at++) {
         at->facts.object = raft_hash_u64(at->cluster != 0 ? at->cluster : only, at->facts.object);
@@ -293,18 +302,21 @@ void history_read(const struct call *call, const char *path, struct history *rec
     if (file == NULL) {
         fatal(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
     }
+
     for (ssize_t bytes; (bytes = getline(&text, &capacity, file)) >= 0;) {
         const char *wrong = read_lines(record, text, (size_t)bytes, &fault);
         if (wrong != NULL) {
             fatal(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
         }
     }
+
     if (ferror(file)) {
         fatal(call, EXIT_FALSE, "cannot read %s: %s", path, strerror(errno));
     }
     if (record->count == 0) {
         fatal(call, EXIT_INCONCLUSIVE, "%s has no operations", path);
     }
+
     add_clusters(call, path, record);
     free(text);
     (void)fclose(file); /* It was only read. */

@@ -20,6 +20,7 @@ static bool is_shorter_in_base64(struct raft_span bytes)
     if (bytes.bytes <= SMALL_BYTES) {
         return false;
     }
+
     char *quoted = raft_json_quote(bytes.data, bytes.bytes);
     bool is_shorter = !ask_is_text(bytes) || raft_base64_bytes(bytes.bytes) < strlen(quoted);
     free(quoted);
@@ -48,10 +49,12 @@ static bool add_command(struct raft_json *json, struct raft_span command)
         (is_queue && queue.op != RAFT_QUEUE_PUT && queue.op != RAFT_QUEUE_GET)) {
         return false;
     }
+
     if (is_queue) {
         words.verb = queue.op == RAFT_QUEUE_PUT ? "push" : "pop";
     }
     raft_json_add_string(json, "verb", words.verb);
+
     if (!raft_bank_decode(command, &bank)) {
         for (size_t i = 0; i < words.count; i++) { /* Only cas has three arguments. */
             const char *field = "expected";
@@ -65,6 +68,7 @@ static bool add_command(struct raft_json *json, struct raft_span command)
     } else if (bank.op != RAFT_BANK_QUERY) {
         raft_json_add_integer(json, "amount", bank.amount);
     }
+
     return true;
 }
 
@@ -74,9 +78,11 @@ static bool write_line(const struct history_record *record, struct raft_json **j
     char *text = raft_json_text(*json);
     size_t bytes = strlen(text);
     text[bytes++] = '\n'; /* in place of the zero */
+
     ssize_t written = write(record->fd, text, bytes);
     free(text);
     raft_json_free(json);
+
     if (written >= 0 && written < (ssize_t)bytes) {
         errno = ENOSPC; /* a short write */
     }
@@ -92,6 +98,7 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
     if (asking->kind != RAFT_READ_INDEX) {
         return asking->kind == RAFT_READ_LOCAL;
     }
+
     bool has_recipe = call_spec(call, &spec) == EXIT_DONE && spec.recipe[0] != 0 &&
                       raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;
     return has_recipe && !recipe.is_linearizable && !recipe.has_rest; /* has_rest: a raftnode */
@@ -104,13 +111,16 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     const char *path = getenv("RAFTCTL_HISTORY");
     *record = (struct history_record){.fd = -1, .command = command};
     snprintf(record->name, sizeof record->name, "%ld.%u", (long)getpid(), ++calls);
+
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "call", record->name);
     raft_json_add_string(json, "cluster", call->view->name);
+
     if (path == NULL || path[0] == 0 || may_be_stale(call, asking) || !add_command(json, command)) {
         raft_json_free(&json);
         return;
     }
+
     record->fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
     if (record->fd < 0 || !write_line(record, &json)) {
         raft_json_free(&json);
@@ -131,6 +141,7 @@ static void add_bank_result(struct raft_json *json, struct raft_span result)
     } else if (is_known) {
         status = "refused";
     }
+
     raft_json_add_string(json, "status", status);
     if (is_known) {
         raft_json_add_integer(json, "balance", bank.balance);
@@ -150,10 +161,12 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
     uint8_t status = result.bytes > 0 ? bytes[0] : UINT8_MAX;
     const char *word = "unknown";
     bool has_value = false;
+
     if (raft_bank_decode(command, &bank)) {
         add_bank_result(json, result);
         return;
     }
+
     if (raft_kv_decode(command, &kv)) {
         if (status <= RAFT_KV_BAD) {
             word = kv_words[status];
@@ -165,6 +178,7 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
         }
         has_value = status == RAFT_QUEUE_OK && queue.op == RAFT_QUEUE_GET;
     }
+
     raft_json_add_string(json, "status", word);
     if (has_value) {
         add_bytes(json, "value", (struct raft_span){bytes + 1, result.bytes - 1});

@@ -12,6 +12,7 @@ static uint32_t find_bucket(uint64_t us)
     while (us >> shift >= UINT64_C(2) << LATENCY_BITS) {
         shift++;
     }
+
     uint64_t bucket = ((uint64_t)shift << LATENCY_BITS) + (us >> shift);
     return bucket < LATENCY_BUCKETS ? (uint32_t)bucket : LATENCY_BUCKETS - 1;
 }
@@ -43,6 +44,7 @@ void latency_merge(struct latency *latency, const struct latency *other)
 
 uint64_t latency_at(const struct latency *latency, uint32_t thousandths)
 {
+    /* The nearest rank: the number of values is rounded up. */
     uint64_t wanted = (latency->count * thousandths + 999) / 1000;
     uint64_t seen = 0;
     for (uint32_t i = 0; i < LATENCY_BUCKETS && wanted > 0; i++) {

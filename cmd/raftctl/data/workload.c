@@ -40,6 +40,7 @@ void workload_check(const struct workload *workload, uint64_t number,
         !app_has_refused(app, choose_verb(app, number), answer->result, &why)) {
         return;
     }
+
     raft_text_escape(why, text, sizeof text);
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_REFUSED, .node = answer->node};
     snprintf(answer->why, sizeof answer->why, "n%u refused: %s", answer->node,

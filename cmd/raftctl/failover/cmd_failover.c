@@ -96,6 +96,7 @@ static void read_earlier(const struct call *call, struct failover_comparison *al
         if (access(path, F_OK) != 0) {
             path[strcspn(path, ",")] = 0; /* for the error message */
         }
+
         failover_read(call, path, all);
         at = at[bytes] != 0 ? at + bytes + 1 : NULL;
     }
@@ -107,6 +108,7 @@ static int measure_current(struct call *call, const struct failover_plan *plan,
     struct failover_subject subject = {.call = call, .result = result, .by = plan->by};
     struct script_child child = {.shown = NULL};
     must(failover_subject_open(&subject, plan));
+
     script_child_open(call, &child);
     int code = failover_run(plan, &subject, 1, &child);
     script_child_close(&child);
@@ -135,6 +137,7 @@ static void check_report(const struct call *call, const char *path)
         fatal(call, EXIT_USAGE, "--report: the table goes to standard output: give a file");
     }
     report_check_name(call, path, ".svg .json");
+
     FILE *file = fopen(path, is_new ? "wxe" : "ae");
     if (file == NULL || fclose(file) != 0 || (is_new && unlink(path) != 0)) {
         end_program(refuse_report(call, path));
@@ -149,6 +152,7 @@ static int write_report(const struct call *call, const char *path,
     if (file == NULL) {
         return refuse_report(call, path);
     }
+
     if (dot != NULL && strcasecmp(dot, ".svg") == 0) {
         failover_write_picture(file, all);
     } else if (dot != NULL && strcasecmp(dot, ".json") == 0) {
@@ -158,6 +162,7 @@ static int write_report(const struct call *call, const char *path,
     } else {
         failover_write_page(file, all);
     }
+
     bool has_failed = ferror(file) != 0;
     return fclose(file) != 0 || has_failed ? refuse_report(call, path) : EXIT_DONE;
 }
@@ -196,11 +201,13 @@ static const char *const *read_command(const struct call *call)
     if (call->argc > RAFT_WORDS_MAX) {
         fatal(call, EXIT_USAGE, "the command has more than %d words", RAFT_WORDS_MAX);
     }
+
     const char *name = call->argv[0];
     if (strchr(name, '/') != NULL ? access(name, X_OK) != 0
                                   : !raft_spec_program_is_installed(name)) {
         fatal(call, EXIT_USAGE, "cannot run '%s': there is no such executable program", name);
     }
+
     memcpy(words, call->argv, (size_t)call->argc * sizeof *words);
     return words;
 }
@@ -218,6 +225,7 @@ static int run_failover(struct call *call)
         .keep_ms = options_number(&call->options, "keep-fault", 0)};
     check_options(call, &plan);
     plan.timeout_ms += plan.keep_ms;
+
     if (options_given(&call->options, "vary")) {
         failover_vary_read(call, &plan, &variants, &all);
     } else if (plan.times > 0) {
@@ -225,29 +233,36 @@ static int run_failover(struct call *call)
     }
     read_earlier(call, &all);
     failover_make_names_differ(&all);
+
     if (report != NULL) {
         check_report(call, report);
     }
+
     int code = EXIT_DONE;
     if (variants.count > 0) {
         code = failover_vary_run(call, &plan, &variants, &all);
     } else if (plan.times > 0) {
         code = measure_current(call, &plan, &all.results[0]);
     }
+
+    /* After an error without any round there is nothing to show. */
     bool prints_without_rounds = code == EXIT_DONE || (code >= EXIT_SIGNAL && variants.count == 0);
     if (all.results[0].count == 0 && !prints_without_rounds) {
         return code;
     }
+
     for (uint32_t i = 0; i < all.count; i++) {
         if (failover_may_be_late(&all, i)) {
             call_warn(call, "%s: " FAILOVER_MAY_BE_LATE, all.results[i].name);
         }
     }
+
     if (call->json) {
         print_object(render_json(call, &all));
     } else {
         failover_print(call, &all);
     }
+
     int report_code = report != NULL ? write_report(call, report, &all) : EXIT_DONE;
     return code != EXIT_DONE ? code : report_code;
 }

@@ -28,6 +28,7 @@ void failover_make_names_differ(struct failover_comparison *all)
             memcpy(all->results[i].name, all->results[i].long_name, FAILOVER_NAME);
         }
     }
+
     while ((taken = find_taken_names(all)) != 0) {
         for (uint32_t i = 0; i < all->count; i++) {
             char name[FAILOVER_NAME - sizeof " #8"];
@@ -56,6 +57,7 @@ enum failover_phase failover_compared_phase(const struct failover_comparison *al
     if (failover_count_showing(all, FAILOVER_LEADER) > failover_count_showing(all, best)) {
         best = FAILOVER_LEADER;
     }
+
     uint32_t with_outage = failover_count_showing(all, FAILOVER_OUTAGE);
     if (with_outage > 0 && with_outage >= failover_count_showing(all, best)) {
         best = FAILOVER_OUTAGE;
@@ -81,6 +83,7 @@ bool failover_may_be_late(const struct failover_comparison *all, uint32_t i)
     if (old->method != FAILOVER_UNTOLD || has_own_nodes) {
         return false;
     }
+
     for (uint32_t k = 0; k < all->count; k++) {
         if (all->results[k].method == FAILOVER_FROM_VOTE) {
             return true;
@@ -189,6 +192,7 @@ const char *failover_compare_text(const struct failover_comparison *all, struct 
     struct failover_difference difference = failover_compare(all, pair);
     struct failover_interval interval = difference.interval;
     failover_label(&all->results[pair.base], base);
+
     switch (difference.finding) {
     case FAILOVER_TOO_FEW:
         raft_text_format(text, FAILOVER_TEXT, "not compared with %s: each needs %d rounds", base,

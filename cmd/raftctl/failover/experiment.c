@@ -88,6 +88,7 @@ static void show_progress(struct experiment *run, const char *text)
     if (run->call->quiet || (text[0] == 0 && !has_progress_line)) {
         return;
     }
+
     if (isatty(STDERR_FILENO) && (terminal == NULL || strcmp(terminal, "dumb") != 0)) {
         fprintf(stderr, "\r\033[K%s\r", text);
         has_progress_line = text[0] != 0;
@@ -112,12 +113,15 @@ static bool look_after(struct experiment *run, uint64_t us)
     if (run->code != EXIT_DONE) {
         return false;
     }
+
     if (run->child->signal == 0 && ppoll(&signals, 1, &time, NULL) > 0 &&
         read(signals.fd, &info, sizeof info) == (ssize_t)sizeof info) {
         run->child->signal = (int)info.ssi_signo;
     }
+
     call_refresh(run->call);
     failover_repeater_read(&run->repeater);
+
     const struct raft_view *view = run->call->view;
     if (run->child->signal != 0) {
         run->code = EXIT_SIGNAL + run->child->signal;
@@ -150,6 +154,7 @@ static raft_id find_leader(const struct experiment *run)
     if (view->leader != 0 || !run->subject.may_hide_followers) {
         return view->leader;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER) &&
@@ -174,6 +179,7 @@ static const struct raft_view_node *find_unsettled(const struct experiment *run,
         if (!is_strict && run->subject.may_hide_followers && raft_view_is_up(node)) {
             continue;
         }
+
         bool follows = raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
                        (node->node.leader == leader || !raft_view_knows(node, RAFT_KNOWN_LEADER));
         if (!follows || (is_strict && node->lag > 0)) {
@@ -191,6 +197,7 @@ static void break_tie(struct experiment *run)
     const struct raft_shm_node *best = NULL;
     char name[16];
     char message[256];
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
         if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_CANDIDATE) &&
@@ -199,6 +206,7 @@ static void break_tie(struct experiment *run)
             best = node;
         }
     }
+
     if (best != NULL && raft_view_can(view, RAFT_CAN_MANAGE)) {
         snprintf(name, sizeof name, "n%u", best->id);
         char *argv[] = {"raftctl", "-c", run->call->paths.name, "campaign", name, NULL};
@@ -234,6 +242,7 @@ static void report_unsettled(struct experiment *run, const struct raft_view_node
         snprintf(why, sizeof why, "the cluster does not settle: n%u does not follow the leader",
                  node->id);
     }
+
     fail(run, code, why);
     explain_cause(run->call);
 }
@@ -250,6 +259,7 @@ static bool settle(struct experiment *run)
         raft_id leader = find_leader(run);
         uint64_t timeout_ms = view->cluster.election_timeout / 1000;
         uint64_t now_ms = raft_clock_ms();
+
         if (leader == 0 || leader != run->followed.leader || view->term != run->followed.term ||
             unsettled != NULL) {
             run->followed.leader = leader;
@@ -259,12 +269,14 @@ static bool settle(struct experiment *run)
                    timeout_ms * (find_unsettled(run, true) == NULL ? 1 : CATCH_UP_TIMEOUTS)) {
             return true;
         }
+
         if (leader != 0) {
             led_ms = now_ms;
         } else if (now_ms - led_ms > TIE_TIMEOUTS * timeout_ms) {
             break_tie(run);
             led_ms = now_ms;
         }
+
         if (now_ms > end_ms) {
             report_unsettled(run, unsettled);
         }
@@ -280,6 +292,7 @@ static bool begin_writes(struct experiment *run)
     uint64_t end_ms = raft_clock_ms() + patience_ms(run);
     uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
     char why[ASK_REASON_BYTES + 64];
+
     failover_writer_start(writer, run->followed.leader);
     while (look(run) && raft_clock_ms() < end_ms) {
         if (failover_writer_count(writer) >= before + WRITES_BEFORE) {
@@ -289,14 +302,17 @@ static bool begin_writes(struct experiment *run)
             break;
         }
     }
+
     failover_writer_stop(writer);
     if (run->code != EXIT_DONE) {
         return false;
     }
+
     snprintf(why, sizeof why, "writes fail before the fault: %s", writer->why);
     if (before > 0) {
         return fail(run, EXIT_NOT_LIVE, why);
     }
+
     show_progress(run, "");
     call_warn(run->call, "%s%s; only the elections are measured", run->label, why);
     run->subject.can_write = false;
@@ -317,6 +333,7 @@ static void check_command(struct experiment *run)
         while (run->repeater.count == 0 && raft_clock_ms() < end_ms && look(run)) {
         }
     }
+
     if (run->repeater.successes > 0) {
         run->code = complain(run->call, EXIT_USAGE,
                              "the command succeeds without a scratch cluster: let it ask for the "
@@ -337,6 +354,7 @@ static bool begin_command(struct experiment *run)
     if (!start_command(run, run->call->paths.name)) {
         return false;
     }
+
     while (look(run) && raft_clock_ms() < end_ms) {
         if (repeater->successes >= SUCCESSES_BEFORE) {
             return true;
@@ -347,6 +365,7 @@ static bool begin_command(struct experiment *run)
             break;
         }
     }
+
     const char *reason = "it does not end";
     for (size_t i = 0; i < repeater->count; i++) {
         if (!repeater->runs[i].has_succeeded) {
@@ -373,6 +392,7 @@ static void count_runs(struct experiment *run, uint64_t fault_at)
             normal_ms = (double)(one->ended - one->begun) / MS_NS;
         }
     }
+
     double earlier_ms = rounds > 1 ? runs->normal_ms * (rounds - 1) : 0;
     runs->normal_ms = (earlier_ms + normal_ms) / rounds;
 }
@@ -398,6 +418,7 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
     uint64_t recovered_at = raft_shm_wall(run->call->shm);
     uint64_t limit = run->plan.timeout_ms * MS_NS;
     uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * MS_NS / 4;
+
     while (look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
         struct failover_outage outage =
@@ -429,6 +450,7 @@ static bool hit_leader(struct experiment *run, struct failover_election *electio
     snprintf(line, sizeof line, "-q %s n%u %s", run->subject.by->command, election->hit,
              run->subject.by->argument != NULL ? run->subject.by->argument : "");
     run->code = undo_run_command(run->call, run->child, line);
+
     const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
     election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
@@ -486,6 +508,7 @@ static void show_round(struct experiment *run, const struct failover_round *roun
     enum failover_phase last = run->plan.command != NULL ? FAILOVER_OUTAGE : FAILOVER_WRITE;
     raft_text_format(text, sizeof text, "%u/%u  %s%s n%u", run->result->count, run->plan.times,
                      run->label, run->subject.by->name, round->hit);
+
     for (enum failover_phase phase = FAILOVER_LEADER; phase <= last; phase++) {
         append(text, sizeof text, "  %s %s", failover_phase_names[phase],
                failover_time_text(round->ms[phase], time));
@@ -549,11 +572,13 @@ static void play_round(struct experiment *run)
         .hit_term = raft_view_knows(leader, RAFT_KNOWN_TERM) ? leader->node.term : 0,
         .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT)};
     failover_election_begin(&election, view);
+
     bool has_late_roles = run->subject.has_late_roles && raft_view_is_polled(leader);
     /* Other nodes than ours choose their own heartbeat; it is shorter than their timeout. */
     raft_time period = election.reports_timeouts ? view->cluster.heartbeat_interval
                                                  : view->cluster.election_timeout;
     uint32_t count = run->result->count;
+
     if (run->plan.command != NULL && !begin_command(run)) {
         return;
     }
@@ -566,10 +591,13 @@ static void play_round(struct experiment *run)
     if (run->result->count == 0) {
         choose_fault(run);
     }
+
+    /* The fault comes at a random point of the heartbeat interval, as a real one does. */
     if (look_after(run, raft_random_system() % (period + 1)) && hit_leader(run, &election)) {
         run->writer.is_disk_held = run->subject.by->holds_disk;
         measure(run, &election, &cursor, has_late_roles);
     }
+
     if (run->result->count > count) {
         struct failover_round *round = &run->result->rounds[count];
         keep_fault(run, &election);
@@ -589,6 +617,7 @@ static bool read_back(struct experiment *run, struct raft_acked_write *write, bo
     const struct raft_target *nodes = &run->before.nodes;
     uint32_t count = run->subject.has_stale_reads ? nodes->count : 1;
     bool has_answers = true;
+
     for (uint32_t i = 0; i < count && write->state == RAFT_ACKED_UNREAD; i++) {
         uint64_t value = 0;
         const struct raft_client_target target = {
@@ -609,6 +638,7 @@ static void check_writes(struct experiment *run)
     bool is_settled = look_after(run, run->subject.has_stale_reads ? STALE_MS * 1000 : 0);
     uint64_t end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
     uint32_t failures = 0; /* in a row */
+
     raft_acked_begin(
         acked, run->subject.has_stale_reads ? (UINT64_C(1) << run->before.nodes.count) - 1 : 0);
     for (size_t i = 0; i < acked->count && failures < READS_MAX; i += failures == 0) {
@@ -619,6 +649,7 @@ static void check_writes(struct experiment *run)
         }
         failures = read_back(run, &acked->writes[i], is_settled) ? 0 : failures + 1;
     }
+
     run->result->lost = raft_acked_count(acked, RAFT_ACKED_LOST);
     run->result->checked = run->result->lost + raft_acked_count(acked, RAFT_ACKED_KEPT);
     if (run->result->lost > 0) {
@@ -634,6 +665,7 @@ static void begin(struct experiment *run)
     run->before.fault = run->call->view->faults.next_id;
     must(call_target(run->call, "up", &run->before.nodes));
     failover_writer_open(run->call, &run->writer);
+
     if (run->subject.scratch_guard != NULL) {
         run->guard = *run->subject.scratch_guard;
         snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
@@ -649,6 +681,7 @@ static int take_turn(struct experiment *run)
     run->child->guard = &run->guard;
     while (settle(run) && run->result->count == count) {
         play_round(run);
+
         failover_writer_stop(&run->writer);
         failover_repeater_stop(&run->repeater);
         int code = undo_faults(run->call, run->child, &run->before);
@@ -657,6 +690,7 @@ static int take_turn(struct experiment *run)
         if (run->code == EXIT_DONE) {
             run->code = code;
         }
+
         if (run->spoiled == SPOILED_MAX && run->code == EXIT_DONE) {
             fail(run, EXIT_NOT_LIVE,
                  "elections begin without a fault (raftctl timeline shows them)");
@@ -674,10 +708,12 @@ static void finish(struct experiment *run)
     if (is_whole && run->subject.scratch_guard == NULL) {
         undo_guard_end(&run->guard); /* Else it tries again after this process. */
     }
+
     run->child->guard = NULL;
     if (run->subject.can_read) {
         check_writes(run);
     }
+
     show_progress(run, "");
     snprintf(result->by, sizeof result->by, "%s", run->subject.by->name);
     raft_json_add_string(result->settings, "--by", result->by);
@@ -698,15 +734,18 @@ int failover_run(const struct failover_plan *plan, const struct failover_subject
                                       .child = child};
         begin(&runs[i]);
     }
+
     if (plan->command != NULL && subjects[0].scratch_guard != NULL) {
         check_command(&runs[0]);
         code = runs[0].code;
     }
+
     for (uint32_t round = 0; round < plan->times; round++) {
         for (uint32_t i = 0; i < count && code == EXIT_DONE; i++) {
             code = take_turn(&runs[i]);
         }
     }
+
     for (uint32_t i = 0; i < count; i++) {
         if (code >= EXIT_SIGNAL && runs[i].code == EXIT_DONE) {
             runs[i].code = code; /* It limits the time for reading the keys back. */
@@ -716,6 +755,7 @@ int failover_run(const struct failover_plan *plan, const struct failover_subject
             code = runs[i].code;
         }
     }
+
     free(runs);
     return code;
 }

@@ -35,6 +35,7 @@ static void write_origin(FILE *file, const struct failover_result *result)
         fputs("its file has no date, version or list of settings</p>\n", file);
         return;
     }
+
     raft_text_format(text, sizeof text, "%.10s %.5s UTC", result->began, result->began + 11);
     failover_write_text(file, text);
     write_between(file, " &middot; raftctl ", failover_setting(result, "version", text), "</p>\n");
@@ -46,6 +47,7 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
     enum failover_phase phase = failover_compared_phase(all);
     fprintf(file, "<p class=dim>%s, after a fault of the leader</p>\n",
             failover_phase_titles[phase]);
+
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
         struct failover_figures figures = failover_figures(result, phase);
@@ -56,6 +58,7 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
         }
         fprintf(file, "median %s</span> in %u round%s", text, figures.count,
                 figures.count == 1 ? "" : "s");
+
         if (i >= failover_first_with_previous(all)) {
             write_between(file, "; ", failover_compare_text(all, failover_with_previous(i), text),
                           "");
@@ -90,10 +93,12 @@ static void write_differing(FILE *file, const struct failover_comparison *all)
     if (count == 0) {
         return;
     }
+
     fputs("<h2>Settings that differ</h2>\n<div class=scroll><table>\n<tr><td>", file);
     for (uint32_t i = 0; i < all->count; i++) {
         write_between(file, "<th>", all->results[i].name, "");
     }
+
     for (uint32_t k = 0; k < count; k++) {
         write_between(file, "\n<tr><td>", names[k], "");
         for (uint32_t i = 0; i < all->count; i++) {
@@ -111,6 +116,7 @@ static void write_times(FILE *file, const struct failover_comparison *all)
         if (phase == FAILOVER_OUTAGE && failover_count_showing(all, phase) == 0) {
             continue;
         }
+
         write_between(file, "<tbody><tr><th>", failover_phase_names[phase],
                       "<th class=number>rounds<th class=number>median<th class=number>95&nbsp;%"
                       "<th class=number>p90<th class=number>worst\n");
@@ -124,6 +130,7 @@ static void write_times(FILE *file, const struct failover_comparison *all)
             fprintf(file, "<td class=number>%s\n", failover_time_text(figures.worst, text));
         }
     }
+
     fprintf(file,
             "</table></div>\n<p class=dim>95&nbsp;%% is the confidence interval of the median; it "
             "needs %d rounds. \"over\" is longer than the time limit, and \"-\" was not measured.",
@@ -146,10 +153,12 @@ static void write_run(FILE *file, const struct failover_result *result)
         write_between(file, "<p class=dim>", failover_runs_text(result, text), "</p>\n");
         write_between(file, "<p class=dim>", failover_fault_text(result, text), "</p>\n");
     }
+
     write_origin(file, result);
     if (result->settings == NULL) {
         return;
     }
+
     fputs("<details><summary>All settings</summary><div class=scroll><table>\n", file);
     for (size_t i = 0; raft_json_key(result->settings, i) != NULL; i++) {
         const char *name = raft_json_key(result->settings, i);
@@ -169,6 +178,7 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
     } else if (all->field[0] != 0) {
         append(title, sizeof title, " by %s", all->field);
     }
+
     fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
           "<meta name=viewport content='width=device-width, initial-scale=1'>\n"
           "<meta http-equiv=Content-Security-Policy "
@@ -176,11 +186,13 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
           file);
     write_between(file, "<title>", title, "</title>\n");
     fprintf(file, "<style>\n%s%s</style>\n", (const char *)common_style, style);
+
     write_between(file, "<main class=report><h1>", title, "</h1>\n");
     write_findings(file, all);
     if (all->count > 2) {
         write_with_first(file, all);
     }
+
     fputs("<div class=charts>\n", file);
     failover_write_plot(file, all, FAILOVER_LEADER, PLOT_WIDTH);
     failover_write_plot(file, all, FAILOVER_WRITE, PLOT_WIDTH);
@@ -188,6 +200,7 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
         failover_write_plot(file, all, FAILOVER_OUTAGE, PLOT_WIDTH);
     }
     fputs("</div>\n", file);
+
     write_differing(file, all);
     fputs("<h2>What ran</h2>\n", file);
     for (uint32_t i = 0; i < all->count; i++) {

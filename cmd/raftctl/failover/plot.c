@@ -59,6 +59,7 @@ static bool choose_axis(const struct failover_result *results, uint32_t count,
             }
         }
     }
+
     if (most > LOGARITHMIC_RATIO * least) {
         axis->first = pow(10, floor(log10(fmax(least, 0.1))));
         axis->last = round_up(most);
@@ -82,6 +83,7 @@ static double next_tick(const struct time_axis *axis, double ms)
     if (axis->step > 0) {
         return ms + axis->step;
     }
+
     bool has_room = x_of(axis, 2 * ms) - x_of(axis, ms) >= TICK_WIDTH;
     return has_room ? round_up(ms * 1.5) : ms * 10;
 }
@@ -94,6 +96,7 @@ static void write_grid(FILE *file, const struct time_axis *axis, enum failover_p
         fprintf(file, "<text x='%d' y='%d' text-anchor='end'>%d%%</text>\n", LEFT - 8, y + 4,
                 percent);
     }
+
     double ms = axis->first;
     while (ms < axis->last * 1.001) {
         fprintf(file, "<path d='M%.1f %dV%d' class='grid' stroke='#ddd'/>", x_of(axis, ms), TOP,
@@ -102,6 +105,7 @@ static void write_grid(FILE *file, const struct time_axis *axis, enum failover_p
                 BOTTOM + 18, ms);
         ms = next_tick(axis, ms);
     }
+
     fprintf(file, "<text x='%d' y='%d' text-anchor='middle'>ms%s%s</text>\n",
             (LEFT + axis->right) / 2, BOTTOM + 38,
             phase != FAILOVER_OUTAGE ? " after the fault" : "",
@@ -119,16 +123,19 @@ static void write_line(FILE *file, const struct time_axis *axis,
     uint32_t legend_y = LEGEND + ROW * number;
     size_t letters = (size_t)(axis->right - LEFT) / LETTER - strlen(" (5000 rounds)");
     raft_text_format(name, letters < sizeof name ? letters : sizeof name, "%s", result->name);
+
     fprintf(file, "<text x='%d' y='%u'>", LEFT + 30, legend_y + 4);
     failover_write_text(file, name);
     fprintf(file, " (%u round%s)</text>\n", count, count == 1 ? "" : "s");
     if (count == 0) {
         return;
     }
+
     fprintf(file, "<path class='line%u' fill='none' stroke-width='2' stroke='%s' ", number,
             pens[number].colour);
     fprintf(file, "stroke-dasharray='%s' d='M%d %uh24M%.1f %d", pens[number].dashes, LEFT, legend_y,
             x_of(axis, isfinite(ms[0]) ? ms[0] : axis->first), BOTTOM);
+
     for (uint32_t i = 0; i < count && isfinite(ms[i]); i++) {
         fprintf(file, "H%.1fV%.1f", x_of(axis, ms[i]), BOTTOM - (i + 1.0) / count * (BOTTOM - TOP));
     }
@@ -151,6 +158,7 @@ void failover_write_plot(FILE *file, const struct failover_comparison *all,
             "<text x='4' y='20' font-size='14' font-weight='bold'>%s: %s</text>\n",
             width, has_times ? LEGEND + ROW * all->count : TOP, failover_phase_titles[phase],
             failover_phase_titles[phase], has_times ? "share of the rounds" : "no round has one");
+
     if (has_times) {
         write_grid(file, &axis, phase);
     }

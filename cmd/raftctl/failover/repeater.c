@@ -51,6 +51,7 @@ static void add_last_line(struct failover_attempt *run)
     while (end > 0 && strchr("\r\n", tail[end - 1]) != NULL) {
         end--;
     }
+
     if (end > 0) {
         const char *newline = memrchr(tail, '\n', (size_t)end);
         const char *first = newline != NULL ? newline + 1 : tail;
@@ -70,6 +71,7 @@ static struct failover_attempt run_once(const char *const *argv, const struct ra
         error = errno;
     }
     run.ended = raft_shm_wall(shm);
+
     if (error != 0) {
         append(run.why, sizeof run.why, "%s", strerror(error));
     } else if (WIFSIGNALED(status)) {
@@ -110,6 +112,7 @@ bool failover_repeater_start(struct failover_repeater *repeater, const char *con
     if (pid < 0) {
         return false;
     }
+
     (void)setpgid(pid, pid); /* The worker does it too; either may be first. */
     *repeater = (struct failover_repeater){.worker = pid, .reports = fd};
     return fcntl(fd, F_SETFL, O_NONBLOCK) == 0;
@@ -134,9 +137,11 @@ void failover_repeater_stop(struct failover_repeater *repeater)
     if (repeater->worker == 0) {
         return;
     }
+
     (void)kill(-repeater->worker, SIGKILL); /* The group exists until the worker is reaped. */
     while (waitpid(repeater->worker, NULL, 0) < 0 && errno == EINTR) {
     }
+
     raft_file_close(&repeater->reports);
     free(repeater->runs);
     *repeater = (struct failover_repeater){.worker = 0};
@@ -154,6 +159,7 @@ struct failover_outage failover_find_outage(const struct failover_attempt *runs,
             since = run->ended;
         }
     }
+
     outage.longest = MAX(outage.longest, MAX(now, since) - since);
     return outage;
 }

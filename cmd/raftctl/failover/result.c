@@ -29,6 +29,7 @@ struct failover_sample failover_sort(const struct failover_result *result,
             ms[count++] = result->rounds[i].ms[phase];
         }
     }
+
     qsort(ms, count, sizeof *ms, compare_times);
     return (struct failover_sample){ms, count, (double)result->timeout_ms};
 }
@@ -42,6 +43,7 @@ struct failover_figures failover_figures(const struct failover_result *result,
     if (count == 0) {
         return (struct failover_figures){0, NAN, {NAN, NAN}, NAN, NAN};
     }
+
     return (struct failover_figures){.count = count,
                                      .median = (ms[(count - 1) / 2] + ms[count / 2]) / 2,
                                      .interval = failover_median_interval(&sample),
@@ -101,6 +103,7 @@ const char *failover_clients(const struct failover_result *result, char text[FAI
     } else if (!has_writes) {
         append(text, FAILOVER_TEXT, "none");
     }
+
     if (has_writes) {
         append(text, FAILOVER_TEXT, "raftctl's own, which is told who leads");
     }
@@ -188,9 +191,11 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
         knows_votes &= result->rounds[i].split_votes >= 0;
         split_votes += (uint64_t)result->rounds[i].split_votes;
     }
+
     snprintf(text, FAILOVER_TEXT, "%u %s%s", result->count,
              strcmp(result->by, "disk") == 0 ? "disk fault" : result->by,
              result->count == 1 ? "" : "s");
+
     double limit_s = (double)result->timeout_ms / 1000;
     if (over > 0 && over == result->count && kept_writing == 0) {
         append(text, FAILOVER_TEXT, ", NO RECOVERY within %g s in any round", limit_s);
@@ -209,6 +214,7 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
         append(text, FAILOVER_TEXT, ", %" PRIu64 " split vote%s", split_votes,
                split_votes == 1 ? "" : "s");
     }
+
     append(text, FAILOVER_TEXT, "; ");
     describe_writes(result, text);
     return text;

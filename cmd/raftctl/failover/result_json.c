@@ -39,6 +39,7 @@ static void add_round(struct raft_json *json, const struct failover_round *round
     raft_json_add_bool(json, "over", round->is_over);
     raft_json_add_bool(json, "writes_went_on", round->has_kept_writing);
     raft_json_add_number(json, "fault_ms", round->fault_ms);
+
     struct raft_json *unreached = raft_json_add_array(json, "not_reached");
     for (uint32_t i = 0; i < FAILOVER_PHASES; i++) {
         raft_json_add_number(json, keys[i].time, round->ms[i]);
@@ -54,6 +55,7 @@ static struct raft_json *copy_settings(const struct raft_json *from)
     if (raft_json_kind(from) != RAFT_JSON_OBJECT) {
         return NULL;
     }
+
     struct raft_json *settings = raft_json_object();
     for (size_t i = 0; i < FAILOVER_SETTINGS_MAX && raft_json_key(from, i) != NULL; i++) {
         const char *key = raft_json_key(from, i);
@@ -94,23 +96,28 @@ static struct raft_json *render_result(const struct failover_result *result)
     raft_json_add_string(json, "setting", result->setting);
     raft_json_add_string(json, "by", result->by);
     raft_json_add_string(json, "leader_counts_from", methods[result->method]);
+
     struct raft_json *clients = raft_json_add_object(json, "clients");
     add_text(clients, keys[FAILOVER_WRITE].name, result->acknowledged > 0 ? "raftctl" : "");
     add_text(clients, keys[FAILOVER_OUTAGE].name, result->command);
+
     struct raft_json *runs = raft_json_add_object(json, "command_runs");
     bool has_command = result->command[0] != 0;
     raft_json_add_number(runs, "normal_ms", has_command ? result->runs.normal_ms : NAN);
     raft_json_add_known(runs, "failed_before", has_command, (int64_t)result->runs.failed_before);
     raft_json_add_known(runs, "failed_after", has_command, (int64_t)result->runs.failed_after);
+
     raft_json_add_count(json, "timeout_ms", result->timeout_ms);
     raft_json_add_count(json, "keep_fault_ms", result->keep_ms);
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         add_figures(raft_json_add_object(json, keys[phase].time), failover_figures(result, phase));
     }
+
     struct raft_json *writes = raft_json_add_object(json, "writes");
     raft_json_add_count(writes, "acknowledged", result->acknowledged);
     raft_json_add_count(writes, "checked", result->checked);
     raft_json_add_known(writes, "lost", result->checked > 0, (int64_t)result->lost);
+
     struct raft_json *rounds = raft_json_add_array(json, "rounds");
     for (uint32_t i = 0; i < result->count; i++) {
         add_round(raft_json_add_object(rounds, NULL), &result->rounds[i]);
@@ -144,6 +151,7 @@ static void add_comparisons(struct raft_json *json, const struct failover_compar
     for (uint32_t i = 0; i < count; i++) {
         raft_json_add_string(differing, NULL, names[i]);
     }
+
     struct raft_json *with_previous = raft_json_add_array(json, "comparisons");
     struct raft_json *with_first = raft_json_add_array(json, "comparisons_with_first");
     for (uint32_t i = 1; i < all->count; i++) {
@@ -178,6 +186,7 @@ static double read_number(const struct raft_json *value)
     if (kind != RAFT_JSON_INTEGER && kind != RAFT_JSON_NUMBER) {
         return NAN;
     }
+
     char *text = raft_json_text(value);
     double number = strtod(text, NULL);
     free(text);
@@ -192,12 +201,15 @@ static bool read_time(const struct raft_json *round, enum failover_phase phase, 
     if (!isnan(*ms)) {
         return *ms >= 0 && *ms <= TIME_MS_MAX;
     }
+
     for (size_t i = 0; i < raft_json_count(unreached); i++) {
         const char *name = raft_json_string_at(unreached, i);
         if (name != NULL && strcmp(name, keys[phase].name) == 0) {
             *ms = INFINITY;
         }
     }
+
+    /* Results of older versions have no field for the outage of a command. */
     return raft_json_kind(value) == RAFT_JSON_NULL || (value == NULL && phase == FAILOVER_OUTAGE);
 }
 
@@ -214,6 +226,7 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     bool is_valid = strcmp(raft_json_string(json, "schema", ""), SCHEMA) == 0 &&
                     raft_json_kind(rounds) == RAFT_JSON_ARRAY &&
                     raft_json_count(rounds) <= FAILOVER_ROUNDS_MAX;
+
     read_text(json, "name", result->name, sizeof result->name);
     read_text(json, "cluster", result->cluster, sizeof result->cluster);
     read_text(json, "began", result->began, sizeof result->began);
@@ -222,21 +235,26 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     read_text(json, "by", result->by, sizeof result->by);
     read_text(raft_json_get(json, "clients"), keys[FAILOVER_OUTAGE].name, result->command,
               sizeof result->command);
+
     const struct raft_json *runs = raft_json_get(json, "command_runs");
     result->runs.normal_ms = read_number(raft_json_get(runs, "normal_ms"));
     result->runs.failed_before = (uint64_t)raft_json_integer(runs, "failed_before", 0);
     result->runs.failed_after = (uint64_t)raft_json_integer(runs, "failed_after", 0);
+
     for (enum failover_method method = FAILOVER_FROM_ROLE; method < FAILOVER_METHODS; method++) {
         if (strcmp(raft_json_string(json, "leader_counts_from", ""), methods[method]) == 0) {
             result->method = method;
         }
     }
+
     result->timeout_ms = (uint64_t)raft_json_integer(json, "timeout_ms", 0);
     result->keep_ms = (uint64_t)raft_json_integer(json, "keep_fault_ms", 0);
     is_valid &= result->timeout_ms <= UINT32_MAX && result->keep_ms <= result->timeout_ms;
+
     result->acknowledged = (uint64_t)raft_json_integer(writes, "acknowledged", 0);
     result->checked = (uint64_t)raft_json_integer(writes, "checked", 0);
     result->lost = (uint64_t)raft_json_integer(writes, "lost", 0);
+
     for (result->count = 0; is_valid && result->count < raft_json_count(rounds); result->count++) {
         const struct raft_json *from = raft_json_at(rounds, result->count);
         struct failover_round *round = &result->rounds[result->count];
@@ -286,12 +304,14 @@ static bool read_results(const struct call *call, const char *path, const struct
         shorten_path(path, result->long_name, sizeof result->long_name);
         return is_valid;
     }
+
     const struct raft_json *results = raft_json_get(json, "results");
     char file[FAILOVER_NAME / 2];
     shorten_path(path, file, sizeof file);
     if (all->count == 0) {
         read_text(json, "field", all->field, sizeof all->field);
     }
+
     for (size_t i = 0; i < raft_json_count(results); i++) {
         const struct raft_json *one = raft_json_at(results, i);
         struct failover_result *result = add_result(call, all);
@@ -315,6 +335,7 @@ void failover_read(const struct call *call, const char *path, struct failover_co
     if (raft_input_read(path, FILE_BYTES_MAX, &text, &bytes, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "--compare: %s", message);
     }
+
     bool is_read = raft_json_parse(text, bytes, &json, message, sizeof message) == RAFT_OK &&
                    read_results(call, path, json, all);
     raft_json_free(&json);

@@ -45,14 +45,19 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
     char name[RAFT_CLUSTER_NAME_MAX + 1];
     char path[PATH_MAX];
     char message[2 * PATH_MAX] = "";
+
     do {
         snprintf(name, sizeof name, PREFIX "%0*x", NAME_DIGITS, (uint32_t)raft_random_system());
         must(clusters_call(call, name, &scratch->call));
     } while (access(paths->data, F_OK) == 0);
+
+    /* The guard starts before the cluster has any file, so that it can remove all of them after
+     * kill -9. */
     unset_defaults_of_up();
     char *argv[] = {"raftctl", "-c", name, "discard", NULL};
     const struct raft_spawn_self guard = {.argv = argv, .kept = -1, .outlives_us = true};
     must_succeed(call, raft_spawn_self(&guard, &scratch->guard, message, sizeof message), message);
+
     enum raft_error error = raft_variant_make(variant, name, &spec, message, sizeof message);
     if (error == RAFT_OK) {
         error = raft_paths_make_data(paths, message, sizeof message);
@@ -64,6 +69,7 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
     if (error != RAFT_OK) {
         return complain(call, exit_of(error), "%s", message);
     }
+
     child->guard = &scratch->guard;
     return undo_run_command(&scratch->call, child, "up --detach --quiet");
 }
@@ -81,6 +87,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
     if (scratch->guard.pid == 0) {
         return EXIT_DONE;
     }
+
     call_close(&scratch->call);
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */
@@ -100,8 +107,10 @@ static int run_discard(struct call *call)
         strspn(name + strlen(PREFIX), "0123456789abcdef") != NAME_DIGITS) {
         fatal(call, EXIT_USAGE, "raftctl bench failover runs this command itself");
     }
+
     while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
+
     script_child_open(call, &child);
     int code = wipe(call, &child);
     script_child_close(&child);

@@ -14,6 +14,7 @@ struct failover_interval failover_median_interval(const struct failover_sample *
     if (count < FAILOVER_SAMPLE_MIN) {
         return (struct failover_interval){NAN, NAN};
     }
+
     /* The probability that exactly, and that at most, `rank` rounds are below the median. The
      * first is a logarithm, because 2 ^ -5000 is too small for a double. */
     double log_exactly = count * log(0.5);
@@ -24,6 +25,7 @@ struct failover_interval failover_median_interval(const struct failover_sample *
         at_most += exp(log_exactly);
         rank++;
     }
+
     return (struct failover_interval){sample->ms[rank - 1], sample->ms[count - rank]};
 }
 
@@ -80,6 +82,7 @@ static struct rank_test test_ranks(const struct failover_sample *sample,
     double total = sample->count + base->count;
     double later = 0;
     double ties = 0;
+
     for (uint32_t i = 0, k = 0; i < sample->count || k < base->count;) {
         double ms = fmin(time_within(sample, i, limit_ms), time_within(base, k, limit_ms));
         uint32_t in_sample = count_equal(sample, i, ms, limit_ms);
@@ -90,6 +93,7 @@ static struct rank_test test_ranks(const struct failover_sample *sample,
         i += in_sample;
         k += in_base;
     }
+
     double variance = pairs / 12 * fmax(total + 1 - ties / (total * (total - 1)), 0);
     return (struct rank_test){later, pairs / 2 - 0.5 - find_z(tail) * sqrt(variance)};
 }
@@ -108,6 +112,7 @@ static double least_difference(const struct failover_sample *a, const struct fai
     int64_t limit_us = llround(a->limit_ms * 1000);
     int64_t low = -NEVER_US;
     int64_t high = NEVER_US;
+
     while (low < high) {
         int64_t middle = low + (high - low) / 2;
         uint64_t at_most_middle = 0;
@@ -123,6 +128,7 @@ static double least_difference(const struct failover_sample *a, const struct fai
             low = middle + 1;
         }
     }
+
     return low < -NEVER_US / 2 ? -INFINITY : (double)low / 1000;
 }
 
@@ -139,6 +145,7 @@ struct failover_difference failover_difference(const struct failover_sample *sam
     if (sample->count < FAILOVER_SAMPLE_MIN || base->count < FAILOVER_SAMPLE_MIN) {
         return difference;
     }
+
     struct rank_test test = test_ranks(sample, base, TAIL / tests);
     if (test.later <= test.critical) {
         difference.finding = FAILOVER_SOONER;
@@ -147,8 +154,11 @@ struct failover_difference failover_difference(const struct failover_sample *sam
     } else {
         difference.finding = FAILOVER_NOT_SEEN;
     }
+
     difference.interval.low = least_difference(sample, base, (uint64_t)test.critical);
     difference.interval.high = 0 - least_difference(base, sample, (uint64_t)test.critical);
+
+    /* Rounds that were over give bounds for the median. It is known only if the bounds meet. */
     double least = least_median(sample, base);
     double most = -least_median(base, sample);
     if (most <= least) {

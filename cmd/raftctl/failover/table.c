@@ -9,11 +9,13 @@ static void print_one(const struct call *call, const struct failover_result *res
     struct table table;
     table_begin(&table, (const char *[]){"", "median", "p90", "worst", "rounds", NULL});
     table.right = ~UINT64_C(1);
+
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         struct failover_figures figures = failover_figures(result, phase);
         if (phase == FAILOVER_OUTAGE && result->command[0] == 0) {
             continue;
         }
+
         table_add(&table, PLAIN, "%s", failover_phase_names[phase]);
         table_add(&table, PLAIN, "%s", failover_time_text(figures.median, text));
         table_add(&table, PLAIN, "%s", failover_time_text(figures.p90, text));
@@ -21,6 +23,7 @@ static void print_one(const struct call *call, const struct failover_result *res
         table_add(&table, PLAIN, "%u", figures.count);
     }
     table_print(&table, stdout, call->colour);
+
     puts(failover_clients(result, text));
     if (result->command[0] != 0) {
         puts(failover_runs_text(result, text));
@@ -37,14 +40,17 @@ static void print_times(const struct call *call, const struct failover_compariso
     struct table table;
     table_init(&table, 1 + FIGURES);
     table.right = ~UINT64_C(1);
+
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
         if (failover_count_showing(all, phase) == 0) {
             continue;
         }
+
         table_add(&table, BOLD, "%s", failover_phase_names[phase]);
         for (uint32_t i = 0; i < FIGURES; i++) {
             table_add(&table, BOLD, "%s", headings[i]);
         }
+
         for (uint32_t i = 0; i < all->count; i++) {
             struct failover_figures figures = failover_figures(&all->results[i], phase);
             table_add(&table, PLAIN, "  %s", all->results[i].name);
@@ -55,6 +61,7 @@ static void print_times(const struct call *call, const struct failover_compariso
             table_add(&table, PLAIN, "%s", failover_time_text(figures.worst, text));
         }
     }
+
     table_print(&table, stdout, call->colour);
 }
 
@@ -68,6 +75,7 @@ static void print_differing(const struct call *call, const struct failover_compa
     for (uint32_t i = 0; i < all->count; i++) {
         table_add(&table, BOLD, "%s", all->results[i].name);
     }
+
     for (uint32_t k = 0; k < count; k++) {
         table_add(&table, PLAIN, "  %s", names[k]);
         for (uint32_t i = 0; i < all->count; i++) {
@@ -85,12 +93,14 @@ static void print_settings(const struct call *call, const struct failover_compar
     if (count > 0) {
         print_differing(call, all, names, count);
     }
+
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->results[i].settings == NULL) {
             printf("%s does not list all its settings, so more may differ\n", all->results[i].name);
             knows_all = false;
         }
     }
+
     if (count == 0 && knows_all) {
         puts("no setting differs");
     }
@@ -112,6 +122,7 @@ void failover_print(const struct call *call, const struct failover_comparison *a
         print_one(call, &all->results[0]);
         return;
     }
+
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
         printf("%s: %s\n  %s\n", result->name, failover_verdict(result, text), result->setting);
@@ -121,10 +132,12 @@ void failover_print(const struct call *call, const struct failover_comparison *a
             printf("  %s\n", failover_fault_text(result, text));
         }
     }
+
     putchar('\n');
     print_settings(call, all);
     putchar('\n');
     print_times(call, all);
+
     putchar('\n');
     for (uint32_t i = failover_first_with_previous(all); i < all->count; i++) {
         print_finding(all, failover_with_previous(i));

@@ -61,10 +61,12 @@ static void read_original(const struct call *call, struct raft_spec *spec)
         warn_of_faults(call, spec);
         return;
     }
+
     if (!has_file && options_typed(&call->options, "cluster")) {
         fatal(call, EXIT_NO_SUCH, "no cluster %s to take the settings from (raftctl ls lists them)",
               call->paths.name);
     }
+
     const char *path = cluster_file_path(call);
     struct raft_spec_options options = {.name = call->paths.name};
     if (path != NULL) {
@@ -73,6 +75,7 @@ static void read_original(const struct call *call, struct raft_spec *spec)
     } else {
         options.nodes = FAILOVER_VOTERS_MIN;
     }
+
     must_succeed(call, raft_spec_fill(&options, spec, message, sizeof message), message);
 }
 
@@ -113,6 +116,7 @@ static void set_value(const struct call *call, const char *field, const char *va
     } else if (strcmp(field, "by") != 0) {
         error = raft_variant_set(variant, field, value, why, sizeof why);
     }
+
     if (error == RAFT_OK) {
         error = raft_variant_make(variant, call->paths.name, &made, why, sizeof why);
     }
@@ -122,6 +126,7 @@ static void set_value(const struct call *call, const char *field, const char *va
     if (error != RAFT_OK) {
         fatal(call, EXIT_USAGE, "--vary %s=%s: %s", field, value, why);
     }
+
     if (made.nodes_count < FAILOVER_VOTERS_MIN) {
         fatal(call, EXIT_REFUSED, "--vary %s=%s: a failover needs %d voters, not %u", field, value,
               FAILOVER_VOTERS_MIN, made.nodes_count);
@@ -151,8 +156,10 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
               "--vary: expected a field of a cluster file and its values, such as nodes=3,5,7");
     }
     raft_text_format(all->field, sizeof all->field, "%.*s", (int)(at - text), text);
+
     read_original(call, &original);
     raft_variant_begin(&original);
+
     while (*at != 0) {
         at += 1 + strspn(at + 1, " ");
         size_t bytes = measure_value(at);
@@ -167,6 +174,7 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
         if (variants->count == FAILOVER_RESULTS_MAX) {
             fatal(call, EXIT_USAGE, "--vary: at most %d values fit", FAILOVER_RESULTS_MAX);
         }
+
         snprintf(value, sizeof value, "%.*s", (int)bytes, at);
         const struct failover_fault *by =
             strcmp(all->field, "by") == 0 ? read_fault(call, value) : plan->by;
@@ -176,6 +184,7 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
         *variant = original;
         variant->disk_faults |= by->holds_disk;
         set_value(call, all->field, value, variant);
+
         raft_text_escape((struct raft_span){value, bytes}, result->name, sizeof result->name);
         memcpy(result->field, all->field, sizeof result->field);
         at += bytes;
@@ -190,6 +199,7 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
     struct script_child child = {.shown = NULL};
     int code = EXIT_DONE;
     script_child_open(call, &child);
+
     for (uint32_t i = 0; i < variants->count && code == EXIT_DONE; i++) {
         subjects[i] = (struct failover_subject){.call = &scratches[i].call,
                                                 .result = &all->results[i],
@@ -204,15 +214,18 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
             code = failover_subject_open(&subjects[i], plan);
         }
     }
+
     if (code == EXIT_DONE) {
         code = failover_run(plan, subjects, variants->count, &child);
     }
+
     for (uint32_t i = 0; i < variants->count; i++) {
         int removal = scratch_remove(&scratches[i], &child);
         if (code == EXIT_DONE) {
             code = removal;
         }
     }
+
     script_child_close(&child);
     return code;
 }

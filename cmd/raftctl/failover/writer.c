@@ -24,6 +24,7 @@ void failover_writer_open(struct call *call, struct failover_writer *writer)
                                  .is_server = !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)};
     memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
     pthread_mutex_init(&writer->lock, NULL);
+
     uint32_t threads = raft_view_can(call->view, RAFT_CAN_DEDUPLICATE) ? 1 : 3;
     client_pool_open(call, &writer->pool, threads, writer);
 }
@@ -45,17 +46,21 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
     char key[NUMBER_BYTES];
     char value[NUMBER_BYTES];
     uint64_t next_ms = raft_clock_ms() + PERIOD_MS;
+
     pthread_mutex_lock(&writer->lock);
     struct raft_acked_write write = {.key = client_keys_next(thread->pool->call, &writer->keys),
                                      .value = ++writer->sent};
     pthread_mutex_unlock(&writer->lock);
+
     snprintf(key, sizeof key, "%" PRIu64, write.key);
     snprintf(value, sizeof value, "%" PRIu64, write.value);
     const struct workload workload = {writer->app,
                                       strcmp(writer->app, "kv") == 0 ? key : "failover",
                                       ask_span(value), thread->client, target};
+
     struct failover_span span = {.begun = raft_shm_wall(writer->shm)};
     workload_send(&workload, failover_writer_count(writer) + 1, buffer, sizeof buffer, &answer);
+
     pthread_mutex_lock(&writer->lock);
     span.ended = raft_shm_wall(writer->shm);
     if (answer.outcome == RAFT_CLIENT_OK) {
@@ -69,6 +74,7 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
         ask_describe_failure(&answer, writer->why);
     }
     pthread_mutex_unlock(&writer->lock);
+
     (void)poll(NULL, 0, raft_clock_left_ms(next_ms)); /* An early write does no harm. */
 }
 
@@ -198,6 +204,7 @@ bool failover_writer_read(struct failover_writer *writer, const struct raft_acke
     struct client_request request = {.facts = {.action = RAFT_HISTORY_GET, .object = write->key},
                                      .doubts_text = writer->is_server};
     target.timeout_ms = ANSWER_MS;
+
     client_request_send(APP_KV, writer->pool.threads[0].client, &request.facts, &target, &answer);
     bool is_done = client_request_read(&request, &answer);
     *value = request.facts.result;
