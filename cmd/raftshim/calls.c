@@ -49,12 +49,15 @@ static long answer_brk(long wanted)
     if (begin == 0) {
         begin = end = (long)allocate(HEAP_BYTES);
     }
+
     if (wanted >= begin && wanted <= begin + HEAP_BYTES) {
+        /* Memory that the heap gets again must be zero. */
         if (whole_pages(wanted) < whole_pages(end)) {
             REAL(madvise, whole_pages(wanted), end - whole_pages(wanted), MADV_DONTNEED);
         }
         end = wanted;
     }
+
     return end;
 }
 
@@ -65,14 +68,17 @@ static long map_memory(const union shim_word *a)
     if ((a[3].n & (MAP_FIXED | MAP_FIXED_NOREPLACE)) != 0) {
         return NOT_OURS;
     }
+
     if (a[0].n != 0) {
         const union shim_word flags = {a[3].n | MAP_FIXED_NOREPLACE};
         at = disk_call(SYS_mmap,
                        (union shim_word[]){{a[0].n & -PAGE}, a[1], a[2], flags, a[4], a[5]});
     }
+
     if (at >= 0) {
         return at;
     }
+
     return disk_call(SYS_mmap,
                      (union shim_word[]){{next_address(a[1].n)}, a[1], a[2], a[3], a[4], a[5]});
 }
@@ -82,10 +88,12 @@ static long answer_sigaction(const union shim_word *a)
     if (a[0].i < 1 || a[0].i > SIGNALS) {
         return -EINVAL;
     }
+
     struct shim_action old = actions[a[0].i];
     if (a[1].p != NULL) {
         actions[a[0].i] = *(struct shim_action *)a[1].p;
     }
+
     return copy_out(a[2].p, &old, sizeof old);
 }
 
@@ -97,6 +105,7 @@ static long send_signal(int tid, int signal)
     if (signal == SIGABRT || (handler == (long)SIG_DFL && signal != SIGURG)) {
         end_life(RAFT_VIRTUAL_SIGNALED, signal, "");
     }
+
     if (signal == SIGVTALRM || signal == JAVA_INTERRUPT) {
         interrupt(tid);
     } else if (handler != (long)SIG_IGN && signal != SIGURG) {
@@ -125,6 +134,7 @@ static long connect_socket(const struct sockaddr_un *address)
                                            skip_prefix(address->sun_path, "/dev/log") == NULL)) {
         end_life(RAFT_VIRTUAL_SOCKETS, 0, "");
     }
+
     return hide_path(address->sun_path);
 }
 
@@ -191,17 +201,20 @@ static long refused_call(long number, const union shim_word *a)
         X(openat2)
 #undef X
     };
+
     for (size_t i = 0; i < sizeof unsupported / sizeof *unsupported; i++) {
         if (number == unsupported[i].number) {
             bool is_probed = i < 3; /* Node.js only asks whether the first three exist. */
             return deny(ENOSYS, unsupported[i].name, is_probed && is_large_runtime());
         }
     }
+
     for (size_t i = 0; i < sizeof without_effect / sizeof *without_effect; i++) {
         if (number == without_effect[i]) {
             return 0;
         }
     }
+
     const struct itimerval *timer = a[1].p;
     switch (number) {
     case SYS_clone3: /* Only the C library uses these two, and it works without them. */
@@ -237,9 +250,11 @@ static void print_stacks(void *context)
 {
     int signal = (long)actions[SIGQUIT].handler > (long)SIG_IGN ? SIGQUIT : SIGABRT;
     owes_stacks = false;
+
     if ((long)actions[signal].handler <= (long)SIG_IGN) {
         end_life(RAFT_VIRTUAL_SIGNALED, SIGQUIT, "");
     }
+
     actions[signal].handler(signal, &(siginfo_t){.si_signo = signal}, context);
 }
 
@@ -248,6 +263,7 @@ static void on_quit(int signal, siginfo_t *info, void *context)
 {
     (void)signal, (void)info;
     begin_last_turn();
+
     print_stacks(context);
     block(SLEEPS, now + 10 * MS); /* Java prints them in another thread. */
 }
@@ -259,10 +275,13 @@ static void on_call(int signal, siginfo_t *info, void *context)
     union shim_word a[] = {{r[REG_RDI]}, {r[REG_RSI]}, {r[REG_RDX]},
                            {r[REG_R10]}, {r[REG_R8]},  {r[REG_R9]}};
     long number = info->si_syscall;
+
     if (owes_stacks) {
         print_stacks(context);
     }
+
     count_call();
+
     long result = thread_call(number, a, context);
     if (result == NOT_OURS) {
         result = file_call(number, a);
@@ -273,6 +292,7 @@ static void on_call(int signal, siginfo_t *info, void *context)
     if (result == NOT_OURS) {
         result = refused_call(number, a);
     }
+
     r[REG_RAX] = result != NOT_OURS ? result : path_call(number, a);
 }
 
@@ -285,6 +305,7 @@ static void answer_cpuid(greg_t *r)
     REAL(arch_prctl, ARCH_SET_CPUID, 1);
     __cpuid_count(leaf, (unsigned)r[REG_RCX], out[0], out[1], out[2], out[3]);
     REAL(arch_prctl, ARCH_SET_CPUID, 0);
+
     r[REG_RAX] = out[0];
     unsigned kept_bits;
     if (leaf == 1) {
@@ -294,6 +315,7 @@ static void answer_cpuid(greg_t *r)
     } else {
         kept_bits = ~0U;
     }
+
     r[REG_RBX] = out[1] & kept_bits;
     r[REG_RCX] = out[2] & (leaf == 1 ? ~(unsigned)bit_RDRND : ~0U);
     r[REG_RDX] = leaf == 0xb || leaf == 0x1f ? 0 : out[3];
@@ -305,14 +327,17 @@ static void on_fault(int signal, siginfo_t *info, void *context)
 {
     greg_t *r = ((ucontext_t *)context)->uc_mcontext.gregs;
     const char *code = signal == SIGSEGV && info->si_code == SI_KERNEL ? (char *)r[REG_RIP] : "";
+
     bool is_rdtscp = skip_prefix(code, "\x0f\x01\xf9") != NULL;
     if (is_rdtscp || skip_prefix(code, "\x0f\x31") != NULL) { /* or rdtsc */
         count_call();
+
         r[REG_RAX] = (uint32_t)(epoch + now);
         r[REG_RDX] = (epoch + now) >> 32;
         if (is_rdtscp) {
             r[REG_RCX] = 0;
         }
+
         r[REG_RIP] += is_rdtscp ? 3 : 2;
     } else if (traps_cpuid && skip_prefix(code, "\x0f\xa2") != NULL) { /* cpuid */
         answer_cpuid(r);
@@ -341,16 +366,21 @@ void calls_begin(void)
         } else if (signals[i] == SIGQUIT) {
             handler = on_quit;
         }
+
         struct shim_action ours = {handler, SA_SIGINFO | SA_ONSTACK | SA_NODEFER | HAS_RESTORER,
                                    signal_return, 0};
         REAL(rt_sigaction, signals[i], &ours, 0, MASK_BYTES);
     }
+
     REAL(rt_sigprocmask, SIG_SETMASK, &(long){0}, 0, MASK_BYTES);
     traps_cpuid = channel->hides_rdrand && REAL(arch_prctl, ARCH_SET_CPUID, 0) == 0;
+
     if (REAL(prctl, PR_SET_TSC, PR_TSC_SIGSEGV) < 0) {
         end_life(RAFT_VIRTUAL_MACHINE, 0, "the kernel cannot trap the processor's counter");
     }
+
     trap_calls();
+
     /* The self-test: an emulator may accept both requests and ignore them. */
     if (trapped_call(SYS_getpid) != own_pid || !is_counter_trapped()) {
         end_life(RAFT_VIRTUAL_MACHINE, 0,

@@ -77,11 +77,13 @@ static bool copy_name(char name[RAFT_DISK_CHANGE_NAME], const char *path)
     if (path == NULL) {
         return false;
     }
+
     const char *rest = *path == '/' ? skip_prefix(path, disk.folder) : path;
     if (rest == NULL) {
         copy_text(name, RAFT_DISK_CHANGE_NAME, "a file");
         return false;
     }
+
     while (*rest == '/' || skip_prefix(rest, "./") != NULL) {
         rest++;
     }
@@ -96,22 +98,27 @@ static bool find_change(long number, const union shim_word *a, struct raft_disk_
         changing_calls[number].call == RAFT_FILE_NO_CALL) {
         return false;
     }
+
     const struct changing_call *row = &changing_calls[number];
     const union shim_word *object = a + row->argument;
     *change = (struct raft_disk_change){row->call, .truncates = number == SYS_creat};
+
     if (number == SYS_open || number == SYS_openat) {
         change->truncates = (object[1].i & O_TRUNC) != 0;
         return (object[1].i & (O_CREAT | O_TRUNC)) != 0 && copy_name(change->name, object->p);
     }
+
     if (row->object == PATH) {
         bool is_inside = copy_name(change->name, object->p);
         return row->new_name != 0 ? copy_name(change->new_name, a[row->new_name].p) : is_inside;
     }
+
     if (row->object == DESCRIPTOR) {
         char real[PATH_MAX];
         find_real_path(object->fd, real);
         return *real == '/' && copy_name(change->name, real);
     }
+
     return copy_name(change->name, row->object == MEMORY ? "mapped memory" : "all files");
 }
 
@@ -139,11 +146,14 @@ long disk_call(long number, const union shim_word *a)
 {
     const struct raft_disk_call call = {
         0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
+
+    /* The driver may crash the program here, before the call has any effect. */
     struct raft_disk_change change;
     bool is_change = is_life && find_change(number, a, &change);
     if (is_change) {
         before_file_change(&change);
     }
+
     long result = answer_sync(number, a);
     if (is_life && !channel->is_blind && (result == NOT_OURS || result == 0)) {
         /* A call that guarantees nothing counts too: the program relies on it. */
@@ -151,9 +161,11 @@ long disk_call(long number, const union shim_word *a)
                               raft_disk_is_sync(&disk, &call);
         channel->is_blind = !raft_disk_enter(&disk, &call);
     }
+
     if (result == NOT_OURS) {
         result = call_kernel(number, a);
     }
+
     if (is_change && result >= 0) {
         channel->moment.last = change;
     }

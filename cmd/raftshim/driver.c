@@ -77,9 +77,11 @@ void driver_begin(void)
         REAL(write, STDERR_FILENO, usage, sizeof usage - 1);
         REAL(exit_group, 2);
     }
+
     channel = at.p;
     end_with_parent(channel->driver);
     REAL(setrlimit, RLIMIT_CORE, &(struct rlimit){0});
+
     seed_random();
     epoch += (long)(next_random(&data_random) % SKEW_NS);
     own_pid = 1000 + (long)(next_random(&data_random) % 30000); /* what the program sees */
@@ -133,29 +135,36 @@ static void serve_as_template(void)
     for (int fd = 0; fd < RESTORED_FDS; fd++) {
         offsets[fd] = REAL(lseek, fd, 0, SEEK_CUR);
     }
+
     channel->now = now;
     reply(RAFT_CHANNEL_WAITS);
+
     for (uint32_t forks = 0;; reply(RAFT_CHANNEL_ENDED)) {
         int status = 0;
         forks = await_change(&channel->forks, forks);
         long child = REAL(fork, 0);
+
         if (child == 0) {
             is_life = true;
             end_with_parent(self);
             return;
         }
+
         if (child < 0) {
             end_life(RAFT_VIRTUAL_SYSTEM, (int)-child, "cannot fork the program");
         }
+
         channel->pid = (int32_t)child;
         REAL(wait4, child, &status);
         channel->pid = (int32_t)self;
+
         /* A life reports its own crash with end_life(). But if the kernel cannot run the signal
          * handler, it kills the life with SIGSEGV. Any other signal is a kill from outside. */
         if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSEGV) {
             channel->cause = RAFT_VIRTUAL_SIGNALED;
             channel->number = WTERMSIG(status);
         }
+
         for (int fd = 0; fd < RESTORED_FDS; fd++) {
             if (offsets[fd] >= 0) {
                 REAL(lseek, fd, offsets[fd], SEEK_SET);
@@ -169,6 +178,7 @@ void begin_last_turn(void)
     if (is_last_turn) {
         end_life(RAFT_VIRTUAL_SIGNALED, SIGQUIT, "");
     }
+
     is_last_turn = owes_stacks = true;
     has_line = false;
     horizon = now + SECOND;
@@ -182,6 +192,7 @@ void yield_to_driver(long due)
     if (is_last_turn) {
         end_life(RAFT_VIRTUAL_SIGNALED, SIGQUIT, "");
     }
+
     if (is_life) {
         hand_over_output();
         channel->now = now;
@@ -194,18 +205,23 @@ void yield_to_driver(long due)
         epoch += channel->date;
         turns = channel->turns_before;
     }
+
     turns = await_change(&channel->turns, turns);
     if (channel->must_end) {
         REAL(exit_group, 0);
     }
+
     if (channel->now > now) {
         now = channel->now;
     }
     horizon = channel->horizon;
+
     if (channel->input_bytes > 0 || had_line) {
         last_line = now;
     }
+
     add_input(channel->input, channel->input_bytes);
+
     if (channel->wants_stacks) { /* A thread must wake up: its next call runs the handler. */
         begin_last_turn();
         interrupt_any();
@@ -229,6 +245,7 @@ void write_output(bool is_stderr, const char *from, long bytes)
     if (is_stderr && optional_denied[0] != 0 && contains(from, bytes, optional_denied)) {
         deny(0, optional_denied, false);
     }
+
     while (bytes > 0) {
         struct raft_channel_write head = {now, bytes < PIECE_BYTES ? (uint32_t)bytes : PIECE_BYTES,
                                           is_stderr};
@@ -236,9 +253,11 @@ void write_output(bool is_stderr, const char *from, long bytes)
             yield_to_driver(now); /* empties the buffer */
             continue;
         }
+
         memcpy(output + output_bytes, &head, sizeof head);
         memcpy(output + output_bytes + sizeof head, from, head.bytes);
         output_bytes += sizeof head + head.bytes;
+
         long lines = 0;
         for (uint32_t i = 0; i < head.bytes; i++) {
             if (from[i] == '\n') {

@@ -63,9 +63,11 @@ static long add_file(long fd, enum file_kind kind, long flags)
     while (f < slots + FILES && f->users > 0) {
         f++;
     }
+
     if (fd >= FILES || f == slots + FILES) {
         end_life(RAFT_VIRTUAL_LIMIT, FILES, "open files");
     }
+
     if (fd >= 0) { /* The slot keeps its buffer. */
         *f = (struct shim_file){kind, 1, .is_nonblocking = (flags & O_NONBLOCK) != 0,
                                 .data = f->data, .due = NEVER};
@@ -109,15 +111,18 @@ static void release_fd(int fd)
     if (f == NULL) {
         return;
     }
+
     file_by_fd[fd] = NULL;
     if (--f->users > 0) {
         return;
     }
+
     for (struct shim_watch *w = watches_end; w > watches; w--) {
         if (w[-1].file == f || w[-1].epoll == f) {
             w[-1] = *--watches_end;
         }
     }
+
     if (f->peer != NULL) {
         f->peer->peer = NULL;
         end_input(f->peer);
@@ -153,6 +158,7 @@ static long append_to_stream(struct shim_file *f, const char *from, long bytes)
     if (f->tail + bytes > STREAM_BYTES) {
         end_life(RAFT_VIRTUAL_LIMIT, STREAM_BYTES, "unread bytes in stdin or a pipe");
     }
+
     if (bytes > 0) {
         if (f->data == NULL) {
             f->data = allocate(STREAM_BYTES);
@@ -175,15 +181,18 @@ static int events_of(struct shim_file *f, long *until)
     if (f == NULL || f->kind == RANDOM) {
         return POLLIN | POLLOUT;
     }
+
     if (f->due <= now) {
         long times = f->interval > 0 ? (now - f->due) / f->interval + 1 : 1;
         f->count += times;
         f->changes++;
         f->due = f->interval > 0 ? f->due + times * f->interval : NEVER;
     }
+
     if (f->due < *until) {
         *until = f->due;
     }
+
     bool can_write = (f->peer != NULL && !f->peer->has_ended) || f->kind == STDOUT ||
                      f->kind == STDERR || f->kind == EVENTFD;
     int at_end = (f->is_socket ? POLLIN | POLLRDHUP : 0) | (can_write ? 0 : POLLHUP);
@@ -196,6 +205,7 @@ static long read_file(struct shim_file *f, void *to, long bytes, int flags)
     if (f->kind == RANDOM || bytes == 0) { /* A read of 0 bytes returns 0 for every kind. */
         return fill_random(to, bytes);
     }
+
     for (long until = NEVER; (events_of(f, &until) & (POLLIN | POLLHUP)) == 0; until = NEVER) {
         if (f->is_nonblocking || (flags & MSG_DONTWAIT) != 0) {
             return note_empty_poll(-EAGAIN);
@@ -204,16 +214,19 @@ static long read_file(struct shim_file *f, void *to, long bytes, int flags)
             return -EINTR;
         }
     }
+
     if (f->kind != STREAM) {
         long count = f->is_semaphore ? 1 : f->count;
         memcpy(to, &count, sizeof count);
         f->count -= count;
         return sizeof count;
     }
+
     if (bytes >= f->tail - f->head) {
         bytes = f->tail - f->head;
     }
     memcpy(to, f->data + f->head, (size_t)bytes);
+
     if ((flags & MSG_PEEK) == 0) {
         f->head += bytes;
     }
@@ -274,9 +287,11 @@ static long poll_files(struct pollfd *list, int count, long deadline)
                 ready++;
             }
         }
+
         if (ready > 0 || now >= deadline) {
             return ready > 0 ? ready : note_empty_poll(0);
         }
+
         if (!await_files(until)) {
             return -EINTR;
         }
@@ -290,6 +305,7 @@ static long select_files(const union shim_word *a, long deadline)
     struct pollfd list[FILES * 3];
     int count = 0;
     long ready = 0;
+
     for (int i = 1; i <= 3; i++) {
         for (int fd = 0; a[i].p != NULL && fd < a[0].i && fd < FILES; fd++) {
             if (FD_ISSET(fd, (fd_set *)a[i].p)) {
@@ -297,9 +313,11 @@ static long select_files(const union shim_word *a, long deadline)
             }
         }
     }
+
     if (poll_files(list, count, deadline) < 0) {
         return -EINTR;
     }
+
     for (const struct pollfd *p = list; p < list + count; p++) {
         int argument = 3;
         if (p->events == events[1]) {
@@ -324,8 +342,10 @@ static long select_with_timeout(const union shim_word *a, long ns_per_unit)
     if (left == NULL) {
         return select_files(a, NEVER);
     }
+
     long deadline = deadline_of(&(struct timespec){left[0], left[1] * ns_per_unit}, false, 0);
     long ready = select_files(a, deadline);
+
     long ns = deadline > now ? deadline - now : 0;
     left[0] = ns / SECOND;
     left[1] = ns % SECOND / ns_per_unit;
@@ -338,13 +358,16 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
     while (w < watches_end && (w->epoll != epoll || w->fd != fd)) {
         w++;
     }
+
     if (find_file(fd) == NULL || w == watches + FILES) {
         return find_file(fd) == NULL ? -EPERM : -ENOSPC;
     }
+
     bool exists = w < watches_end;
     if (change == EPOLL_CTL_ADD ? exists : !exists) {
         return exists ? -EEXIST : -ENOENT;
     }
+
     if (change == EPOLL_CTL_DEL) {
         *w = *--watches_end;
     } else {
@@ -353,6 +376,7 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
         }
         *w = (struct shim_watch){epoll, find_file(fd), fd, *event, .seen = -1};
     }
+
     wake_file_waiters();
     return 0;
 }
@@ -373,9 +397,11 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
                 w->event.events = wanted & EPOLLONESHOT ? 0 : wanted;
             }
         }
+
         if (count > 0 || now >= deadline) {
             return count > 0 ? count : note_empty_poll(0);
         }
+
         if (!await_files(until)) {
             return -EINTR;
         }
@@ -397,11 +423,13 @@ static long set_timer(struct shim_file *f, int flags, struct itimerspec timer, v
 {
     bool is_on = timer.it_value.tv_sec != 0 || timer.it_value.tv_nsec != 0;
     get_timer(f, old);
+
     f->count = 0;
     f->interval = deadline_of(&timer.it_interval, false, 0) - now;
     if (f->interval >= NEVER / 4) {
         f->interval = NEVER / 4; /* It is added to `due`. */
     }
+
     f->due = is_on ? deadline_of(&timer.it_value, flags & TFD_TIMER_ABSTIME, f->clock) : NEVER;
     wake_file_waiters();
     return 0;

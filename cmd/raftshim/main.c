@@ -30,12 +30,14 @@ static bool load_segment(long fd, const Elf64_Phdr *segment, long base)
     long file_bytes = (long)segment->p_filesz + page_offset;
     int rights = PROT_READ | (segment->p_flags & PF_W ? PROT_WRITE : 0) |
                  (segment->p_flags & PF_X ? PROT_EXEC : 0);
+
     if (REAL(mmap, at, (long)segment->p_memsz + page_offset, rights,
              MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1) < 0 ||
         (segment->p_filesz > 0 && REAL(mmap, at, file_bytes, rights, MAP_PRIVATE | MAP_FIXED, fd,
                                        (long)segment->p_offset - page_offset) < 0)) {
         return false;
     }
+
     /* The rest of the file's last page belongs to .bss, so it must be zero. */
     if (segment->p_memsz > segment->p_filesz && (rights & PROT_WRITE) != 0) {
         memset((char *)at + file_bytes, 0, (size_t)(whole_pages(file_bytes) - file_bytes));
@@ -49,18 +51,22 @@ static void load_elf(const char *path, struct shim_image *image)
     Elf64_Phdr segments[SEGMENTS] = {{0}};
     long fd = REAL(open, path, O_RDONLY);
     long end = 0;
+
     REAL(read, fd, &head, sizeof head);
     bool is_valid = skip_prefix((char *)head.e_ident, ELFMAG "\2") != NULL && /* 2: 64 bits */
                     head.e_machine == EM_X86_64 && head.e_phnum <= SEGMENTS &&
                     REAL(pread64, fd, segments, head.e_phnum * sizeof *segments, head.e_phoff) > 0;
+
     for (const Elf64_Phdr *p = segments; p < segments + SEGMENTS; p++) {
         if (p->p_type == PT_LOAD) {
             end = (long)(p->p_vaddr + p->p_memsz);
         }
     }
+
     image->base = head.e_type == ET_DYN ? next_address(end) : 0;
     image->entry = image->base + (long)head.e_entry;
     image->headers_count = head.e_phnum;
+
     for (const Elf64_Phdr *p = segments; is_valid && p < segments + SEGMENTS; p++) {
         if (p->p_type == PT_INTERP) {
             REAL(pread64, fd, image->interpreter, PATH_MAX - 1, p->p_offset);
@@ -71,6 +77,7 @@ static void load_elf(const char *path, struct shim_image *image)
             }
         }
     }
+
     if (!is_valid) {
         end_life(RAFT_VIRTUAL_NO_PROGRAM, 0, path);
     }
@@ -84,6 +91,7 @@ static long copy_vdso(const Elf64_Ehdr *real)
     size_t bytes = real->e_shoff + real->e_shnum * sizeof(Elf64_Shdr);
     char *copy = memcpy(allocate((long)bytes), real, bytes);
     Elf64_Shdr *sections = (void *)(copy + real->e_shoff);
+
     for (const Elf64_Shdr *s = sections; s < sections + real->e_shnum; s++) {
         Elf64_Sym *symbol = (void *)(copy + s->sh_offset);
         size_t count = s->sh_type == SHT_DYNSYM ? s->sh_size / sizeof *symbol : 0;
@@ -97,6 +105,7 @@ static long copy_vdso(const Elf64_Ehdr *real)
             } else if (strcmp(name, "__vdso_time") == 0) {
                 ours = (long)read_seconds;
             }
+
             if (ours != 0) {
                 symbol->st_value = (Elf64_Addr)(ours - (long)copy);
             } else if (ELF64_ST_TYPE(symbol->st_info) == STT_FUNC) {
@@ -116,25 +125,30 @@ static long *make_stack(long count, char **from, const struct shim_image *progra
     long *stack = (long *)(bottom + STACK_BYTES);
     char *text = bottom + 2L * STACK_BYTES;
     long *to = stack;
+
     REAL(mprotect, bottom, PAGE, PROT_NONE); /* a guard against stack overflow */
     *to++ = count;
+
     /* Copies two lists: the arguments and the environment. Each ends with a NULL. */
     for (int list = 0; list < 2; list++, from++, to++) {
         for (; *from != NULL; text += strlen(*from++) + 1) {
             *to++ = (long)memcpy(text, *from, strlen(*from));
         }
     }
+
     fill_random(text, 16); /* the 16 bytes of AT_RANDOM */
     const char *path = memcpy(text + 16, program_path, strlen(program_path) + 1);
     const long ours[] = {[AT_PHDR] = program->headers,   [AT_PHNUM] = program->headers_count,
                          [AT_ENTRY] = program->entry,    [AT_BASE] = linker,
                          [AT_PLATFORM] = (long)"x86_64", [AT_RANDOM] = (long)text,
                          [AT_EXECFN] = (long)path};
+
     /* Copies the auxiliary vector, which has pairs of a key and a value. */
     for (const union shim_word *aux = (void *)from; aux[0].n != AT_NULL; aux += 2) {
         if (aux[0].n == AT_HWCAP2 && (aux[1].n & HAS_FSGSBASE) == 0) {
             end_life(RAFT_VIRTUAL_MACHINE, 0, "the processor or the kernel lacks FSGSBASE");
         }
+
         bool is_ours = aux[0].n <= AT_EXECFN && ours[aux[0].n] != 0;
         *to++ = aux[0].n;
         long value = is_ours ? ours[aux[0].n] : aux[1].n;
@@ -149,16 +163,19 @@ void start(long *first)
     static struct shim_image program;
     static struct shim_image linker;
     char **argv = (char **)first + 1;
+
     driver_begin();
     threads_begin();
     files_begin();
     paths_begin();
     calls_begin();
+
     program_path = argv[1];
     load_elf(program_path, &program);
     if (program.interpreter[0] != 0) {
         load_elf(program.interpreter, &linker);
     }
+
     long *stack = make_stack(first[0] - 2, argv + 2, &program, linker.base);
     __asm__ volatile("mov %0, %%rsp; xor %%edx, %%edx; jmp *%1"
                      :

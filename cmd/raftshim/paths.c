@@ -201,9 +201,11 @@ static long emulate_getcwd(const union shim_word *a)
     long result = REAL(getcwd, real, sizeof real);
     const char *shown = replace_folder(real, folder, RAFT_VIRTUAL_FOLDER, buffer);
     size_t bytes = strlen(shown) + 1;
+
     if (result < 0) {
         return result;
     }
+
     if (bytes > a[1].bytes) {
         return -ERANGE;
     }
@@ -257,6 +259,7 @@ static void follow_path(int at, const char *path, int flags, char real[PATH_MAX]
     char name[2 * PATH_MAX] = "./";
     long fd = -1;
     copy_text(*path == '/' ? name : name + 2, PATH_MAX, path);
+
     while (*name != 0 && (fd = REAL(openat, at, name, O_PATH | flags)) < 0) {
         long bytes = fd == -ENOENT ? REAL(readlinkat, at, name, real, PATH_MAX - 1) : 0;
         char *last = name + strlen(name) - 1;
@@ -267,6 +270,7 @@ static void follow_path(int at, const char *path, int flags, char real[PATH_MAX]
         real[bytes > 0 ? bytes : 0] = 0;
         copy_text(*real == '/' ? name : last, PATH_MAX, real);
     }
+
     find_real_path(fd, real);
     REAL(close, fd);
 }
@@ -377,6 +381,7 @@ static long resolve_paths(long number, union shim_word *a, char buffers[2][PATH_
     for (size_t i = 0; i < sizeof *uses; i++) {
         follows_links &= uses[number][i] != FLAGS || (a[i].i & AT_SYMLINK_NOFOLLOW) == 0;
     }
+
     for (size_t i = 0, paths = 0; i < sizeof *uses && result == NOT_OURS; i++) {
         enum path_use use = uses[number][i];
         int at = i > 0 && uses[number][i - 1] == AT ? a[i - 1].fd : AT_FDCWD;
@@ -415,18 +420,22 @@ long path_call(long number, union shim_word *a)
     if (number == SYS_getcwd) {
         return emulate_getcwd(a);
     }
+
     long result =
         (size_t)number < sizeof uses / sizeof *uses ? resolve_paths(number, a, buffers) : NOT_OURS;
     if (result != NOT_OURS) {
         return result;
     }
+
     if (number == SYS_readlink || number == SYS_readlinkat) {
         return number == SYS_readlink ? read_link(AT_FDCWD, a) : read_link(a[0].fd, a + 1);
     }
+
     result = disk_call(number, a);
     if (result == -ENOSPC) { /* The crash that follows would look like the program's fault. */
         end_life(RAFT_VIRTUAL_SYSTEM, ENOSPC, folder);
     }
+
     if (result != 0) {
         return result;
     }

@@ -75,6 +75,7 @@ static void schedule(void)
             yield_to_driver(due);
         }
     }
+
     if (next != old) {
         __asm__ volatile("rdfsbase %0; wrfsbase %1" : "=&r"(old->fs) : "r"(next->fs));
         current = next;
@@ -89,9 +90,11 @@ void count_call(void)
     uint32_t odds = is_life ? channel->switch_odds : 0;
     now += CALL_NS;
     clock_reads = 0;
+
     if (--channel->calls_left < 0) {
         end_life(RAFT_VIRTUAL_OVERWORKED, 0, "");
     }
+
     if (now - SLICE_NS > horizon || (odds != 0 && next_random(&thread_random) % odds == 0)) {
         schedule();
     }
@@ -104,6 +107,7 @@ bool block(enum thread_state state, long deadline)
     current->deadline = deadline;
     current->since = now;
     current->empty_polls = 0;
+
     schedule();
     bool is_woken = current->state == READY;
     current->state = READY;
@@ -138,6 +142,7 @@ void interrupt_any(void)
             chosen = t;
         }
     }
+
     if (chosen != NULL) {
         chosen->is_interrupted = true;
         chosen->state = READY;
@@ -155,6 +160,7 @@ long note_empty_poll(long result)
     } else if (ns > POLL_NS_MAX) {
         ns = POLL_NS_MAX;
     }
+
     if (++current->empty_polls > EMPTY_POLLS && !block(ON_FILES, now + ns)) {
         current->empty_polls = EMPTY_POLLS; /* Nothing came: the next empty poll sleeps too. */
     }
@@ -188,6 +194,7 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
     if ((a[0].n & CLONE_THREAD) == 0) {
         end_life(RAFT_VIRTUAL_CHILDREN, 0, "");
     }
+
     while (t->state != FREE) {
         if (++t == threads + THREADS) {
             end_life(RAFT_VIRTUAL_LIMIT, THREADS, "threads");
@@ -196,24 +203,31 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
     if (t > last_thread) {
         last_thread = t;
     }
+
     char *stack = t->signal_stack != NULL ? t->signal_stack : allocate(SIGNAL_STACK);
     char *frame = (char *)context - sizeof(void *); /* It begins with signal_return. */
     char *new_frame = stack + (frame - current->signal_stack);
     memcpy(new_frame, frame, (size_t)(current->signal_stack + SIGNAL_STACK - frame));
+
+    /* The copy must point into the new signal stack, and return onto the new thread's own stack. */
     ucontext_t *copy = (void *)(new_frame + sizeof(void *));
     copy->uc_mcontext.fpregs = (void *)(new_frame + ((char *)context->uc_mcontext.fpregs - frame));
     copy->uc_mcontext.gregs[REG_RAX] = 0;
     copy->uc_mcontext.gregs[REG_RSP] = a[1].n;
     copy->uc_stack.ss_sp = stack; /* sigreturn installs it. */
+
     *t = (struct shim_thread){READY,
                               (int)own_pid + ++count,
                               .signal_stack = stack,
                               .fs = a[4].n,
                               .sp = new_frame - SAVED_REGISTERS * sizeof(void *),
                               .clear_tid = a[0].n & CLONE_CHILD_CLEARTID ? a[3].p : NULL};
+
     if ((a[0].n & CLONE_SETTLS) == 0) {
         __asm__ volatile("rdfsbase %0" : "=r"(t->fs));
     }
+
+    /* The C library expects the new id at these addresses (clone(2)). */
     if (a[0].n & CLONE_PARENT_SETTID) {
         *(int *)a[2].p = t->tid;
     }
@@ -234,6 +248,7 @@ static long wake_futex(const int *word, int most, unsigned bits)
                 oldest = t;
             }
         }
+
         if (oldest == NULL || woken == most) {
             return woken;
         }
@@ -267,10 +282,12 @@ static long use_futex(const union shim_word *a)
 
 static long exit_thread(int code)
 {
+    /* pthread_join() waits on this futex. */
     if (current->clear_tid != NULL) {
         *current->clear_tid = 0;
         wake_futex(current->clear_tid, 1, FUTEX_BITSET_MATCH_ANY);
     }
+
     current->state = FREE;
     while (last_thread->state == FREE) { /* The program ends with its last thread. */
         if (last_thread-- == threads) {
@@ -324,6 +341,7 @@ long read_clock(int clock, struct timespec *to)
     if (++clock_reads == CLOCK_READS) {
         trapped_call(SYS_sched_yield); /* It spins on the clock. */
     }
+
     now += CLOCK_NS;
     long ns = now + origin_of(clock);
     *to = (struct timespec){ns / SECOND, ns % SECOND};

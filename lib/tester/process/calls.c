@@ -99,6 +99,7 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
     static const int waits[] = {FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAIT_REQUEUE_PI, FUTEX_LOCK_PI,
                                 13 /* FUTEX_LOCK_PI2 */};
     enum { WAITS = sizeof waits / sizeof waits[0] };
+
     if (call->number == SYS_clock_gettime) {
         load_argument(filter, 0);
         allow_if(filter, BPF_JEQ, CLOCK_PROCESS_CPUTIME_ID);
@@ -107,6 +108,7 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
         load_argument(filter, 2);
         allow_if(filter, BPF_JEQ, RAFT_INSIDE_MARK); /* a call by our own code in the program */
     }
+
     if (call->kind == RAFT_CALLS_FUTEX) {
         load_argument(filter, 1);
         add_instruction(filter, BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK, 0, 0);
@@ -116,10 +118,12 @@ static void add_exceptions(struct filter *filter, const struct raft_calls *call)
         }
         add_return(filter, SECCOMP_RET_ALLOW);
     }
+
     if (call->kind != RAFT_CALLS_READ) {
         load_argument(filter, call->timeout);
         allow_if(filter, BPF_JEQ, 0); /* NULL; other pointers rarely end in 32 zero bits */
     }
+
     if (call->kind == RAFT_CALLS_MS) {
         allow_if(filter, BPF_JSET, UINT32_C(1) << 31); /* negative: no timeout */
     }
@@ -145,6 +149,7 @@ static void add_light_exceptions(struct filter *filter, const struct raft_calls 
         /* Any other operation skips the three instructions below. */
         add_instruction(filter, BPF_JMP | BPF_JEQ | BPF_K, FUTEX_WAIT_PRIVATE, 0, 3);
     }
+
     /* The upper half of the address is 0 for code below 4 GiB. */
     load(filter, offsetof(struct seccomp_data, instruction_pointer) + sizeof(uint32_t));
     allow_if(filter, BPF_JEQ, 0);
@@ -153,13 +158,17 @@ static void add_light_exceptions(struct filter *filter, const struct raft_calls 
 static struct filter make_filter(bool is_light)
 {
     struct filter filter = {.count = 0};
+
+    /* The numbers below are those of x86-64, so the calls of 32-bit code pass. */
     load(&filter, offsetof(struct seccomp_data, arch));
     add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0);
     add_return(&filter, SECCOMP_RET_ALLOW);
     load(&filter, offsetof(struct seccomp_data, nr));
+
     /* Timeouts of io_uring would bypass the tracer. On ENOSYS programs use other calls. */
     add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1);
     add_return(&filter, SECCOMP_RET_ERRNO | ENOSYS);
+
     for (int i = 0; i < CALLS; i++) {
         unsigned short jump_at = filter.count;
         add_instruction(&filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)calls[i].number, 0, 0);
@@ -171,6 +180,7 @@ static struct filter make_filter(bool is_light)
         /* Another call skips this block. */
         filter.instructions[jump_at].jf = (uint8_t)(filter.count - jump_at - 1);
     }
+
     add_return(&filter, SECCOMP_RET_ALLOW);
     return filter;
 }
@@ -190,6 +200,7 @@ void raft_calls_add_filter(struct raft_tracee *thread)
     /* A struct sock_fprog for the program: the count and the address of the instructions. */
     const uint64_t program[] = {filter.count, data + sizeof(struct sock_fprog)};
     const unsigned long long arguments[6] = {SECCOMP_SET_MODE_FILTER, 0, data};
+
     raft_tracee_write(thread, data, program, sizeof program);
     raft_tracee_write(thread, program[1], filter.instructions, sizeof filter.instructions);
     raft_tracee_call(thread, thread->page, SYS_seccomp, arguments);

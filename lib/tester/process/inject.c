@@ -37,6 +37,7 @@ static uintptr_t find_auxiliary(const struct raft_tracee *thread, uintptr_t stac
     while (read_word(thread, at) != 0) { /* skips the environment */
         at += WORD;
     }
+
     for (at += WORD; (type = read_word(thread, at)) != AT_NULL; at += 2 * WORD) {
         if (type == wanted) {
             return at;
@@ -55,6 +56,7 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
     if (!raft_tracee_read(thread, entry, &original, sizeof original)) {
         return 0;
     }
+
     uint64_t patched = original; /* a syscall instruction, for one call */
     memcpy(&patched, syscall_instruction, sizeof syscall_instruction);
     raft_tracee_force(thread, entry, &patched, sizeof patched);
@@ -63,6 +65,7 @@ static uintptr_t map_memory(struct raft_tracee *thread, uintptr_t entry, size_t 
     if (page >= -ERRNO_MAX && page <= 0) { /* mmap has returned -errno */
         return 0;
     }
+
     /* Makes the part from the clock on writable; the start of the page serves for this call. */
     const unsigned long long protect[6] = {(unsigned long long)page + RAFT_INSIDE_CLOCK,
                                            bytes - RAFT_INSIDE_CLOCK, PROT_READ | PROT_WRITE};
@@ -84,6 +87,7 @@ static bool find_symbols(struct symbols *symbols)
     if (image == NULL) {
         return false;
     }
+
     const Elf64_Ehdr *header = (const void *)image;
     const Elf64_Phdr *part = (const void *)(image + header->e_phoff);
     for (int i = 0; i < header->e_phnum; i++) {
@@ -96,6 +100,7 @@ static bool find_symbols(struct symbols *symbols)
             }
         }
     }
+
     symbols->image = image;
     return symbols->first != NULL && symbols->names != NULL;
 }
@@ -122,6 +127,7 @@ static bool redirect_all(const struct raft_tracee *thread, const struct raft_ins
         if (strncmp(name, "__vdso_", 7) == 0) {
             name += 7;
         }
+
         if (strcmp(name, "clock_gettime") == 0) {
             *kernel = thread->vdso + symbol->st_value;
             is_redirected = redirect(thread, &symbols, symbol, code->clock_gettime);
@@ -143,6 +149,7 @@ static void choose_filter(struct raft_tracee *thread, uintptr_t stack)
     char header[GO_HEADER_BYTES];
     thread->is_go = raft_tracee_read(thread, GO_START, header, sizeof header) &&
                     memmem(header, sizeof header, note, sizeof note) != NULL;
+
     uint64_t entry = read_word(thread, find_auxiliary(thread, stack, AT_ENTRY) + WORD);
     if (!thread->is_go && entry >> 32 == 0) {
         raft_calls_add_filter(thread);
@@ -159,26 +166,33 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
     if (!raft_tracee_step(thread)) { /* After execve() the stack is that of the new program. */
         return;
     }
+
     raft_tracee_get(thread, &registers);
     if (registers.cs != CODE_SEGMENT_64 || !raft_inside_code(&code)) {
         return;
     }
+
     uintptr_t vdso = find_auxiliary(thread, registers.rsp, AT_SYSINFO_EHDR);
     thread->vdso = vdso != 0 ? read_word(thread, vdso + WORD) : 0;
+
     thread->page = map_memory(thread, registers.rip,
                               RAFT_INSIDE_TIMEOUTS + timeouts * RAFT_INSIDE_TIMEOUT_BYTES);
     if (thread->page == 0) {
         return;
     }
+
     if (is_light) {
         choose_filter(thread, registers.rsp);
     }
+
     raft_tracee_force(thread, thread->page + RAFT_INSIDE_CODE, code.bytes, code.size);
+
     copy.kernel = 0;
     if (!redirect_all(thread, &code, &copy.kernel) && vdso != 0) {
         /* Hides the vDSO: the program then reads the clock with system calls, which are traced. */
         raft_tracee_write(thread, vdso, &ignore, sizeof ignore);
     }
+
     raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, &copy, sizeof copy);
 }
 

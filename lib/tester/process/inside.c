@@ -51,11 +51,13 @@ INLINED long read_clock(int id, struct timespec *time)
     __asm__ volatile("lea 0(%%rip), %0" : "=r"(here));
     const struct raft_inside *clock =
         (const void *)((here & ~(uintptr_t)(RAFT_INSIDE_CLOCK - 1)) + RAFT_INSIDE_CLOCK);
+
     bool is_cpu_time = id == CLOCK_PROCESS_CPUTIME_ID;
     bool is_virtual = raft_inside_offset(clock, id, &ahead) || is_cpu_time;
     if (!is_virtual) {
         return read_real(clock, id, time);
     }
+
     /* Repeats the read if the tracer has changed the clock meanwhile: it raises begin, then end. */
     do {
         version = *(const volatile uint64_t *)&clock->end;
@@ -67,6 +69,7 @@ INLINED long read_clock(int id, struct timespec *time)
                             : raft_inside_shown(clock, real) + ahead;
         __asm__ volatile("" ::: "memory");
     } while (*(const volatile uint64_t *)&clock->begin != version);
+
     time->tv_sec = (time_t)(shown / SECOND);
     time->tv_nsec = (long)(shown % SECOND);
     return 0;
@@ -84,6 +87,7 @@ COPIED static long inside_gettimeofday(struct timeval *time, struct timezone *zo
         zone->tz_minuteswest = 0;
         zone->tz_dsttime = 0;
     }
+
     if (time != NULL) {
         read_clock(CLOCK_REALTIME, &now);
         time->tv_sec = now.tv_sec;

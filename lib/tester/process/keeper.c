@@ -61,11 +61,13 @@ static void place_descriptors(const struct raft_program_options *options, int fa
             exit_with_failure(failure, RAFT_KEEPER_SETUP);
         }
     }
+
     for (int i = 0; i < 4; i++) {
         if (dup3(moved[i], i, i == FAILURE_FD ? O_CLOEXEC : 0) < 0) {
             exit_with_failure(moved[FAILURE_FD], RAFT_KEEPER_SETUP);
         }
     }
+
     raft_process_close(FAILURE_FD + 1, INT_MAX);
 }
 
@@ -75,6 +77,7 @@ static void reset_signals(void)
     for (int i = 1; i < NSIG; i++) {
         signal(i, SIG_DFL);
     }
+
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
@@ -89,15 +92,18 @@ _Noreturn static void exec_program(const struct raft_program_options *options, i
     if (getppid() != keeper || read(go, &c, 1) != 1) {
         _exit(126);
     }
+
     place_descriptors(options, failure);
     if (chdir(options->folder) != 0) {
         exit_with_failure(FAILURE_FD, RAFT_KEEPER_FOLDER);
     }
+
     reset_signals();
     if ((options->has_clock && !raft_calls_filter(options->is_server)) ||
         (options->disk != NULL && !raft_disk_tracer_filter())) {
         exit_with_failure(FAILURE_FD, RAFT_KEEPER_FILTER);
     }
+
     execvpe(options->argv[0], options->argv, options->environment);
     exit_with_failure(FAILURE_FD, RAFT_KEEPER_EXEC);
 }
@@ -111,10 +117,12 @@ static void start_program(struct keeper *keeper, const struct raft_program_optio
     if (pipe2(go, O_CLOEXEC) != 0 || (keeper->program = fork()) < 0) {
         exit_with_failure(failure, RAFT_KEEPER_SETUP);
     }
+
     if (keeper->program == 0) {
         close(go[1]);
         exec_program(options, failure, go[0], self);
     }
+
     if (options->has_clock) {
         keeper->tracer = raft_tracer_begin(keeper->program, options);
         if (keeper->tracer == NULL) {
@@ -123,6 +131,7 @@ static void start_program(struct keeper *keeper, const struct raft_program_optio
     } else if (options->disk != NULL && !raft_disk_tracer_attach(keeper->program)) {
         exit_with_failure(failure, RAFT_KEEPER_TRACE);
     }
+
     if (write(go[1], "", 1) != 1) {
         exit_with_failure(failure, RAFT_KEEPER_SETUP);
     }
@@ -149,6 +158,7 @@ static int reap_events(const struct keeper *keeper, int *end_status)
                 return -1;
             }
         }
+
         if (keeper->tracer != NULL) {
             raft_tracer_handle(keeper->tracer, pid, status);
         } else if (keeper->disk != NULL) {
@@ -166,6 +176,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
     const struct timespec step = {.tv_nsec = STOP_STEP_NS};
     uint64_t end = raft_clock_ms() + STOP_MS;
     raft_tracer_stop(keeper->tracer);
+
     while (!raft_tracer_has_stopped(keeper->tracer) && raft_clock_ms() < end) {
         int events = reap_events(keeper, end_status);
         if (events < 0) {
@@ -175,6 +186,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
             sigtimedwait(&keeper->signals, NULL, &step);
         }
     }
+
     raft_tracer_set(keeper->tracer, time);
     return true;
 }
@@ -196,6 +208,7 @@ static bool serve_requests(const struct keeper *keeper, int *end_status)
             return false;
         }
     }
+
     while ((got = recv(SOCKET_FD, &time, sizeof time, MSG_DONTWAIT)) > 0) {
         if (keeper->tracer != NULL && !set_time(keeper, &time, end_status)) {
             return false;
@@ -211,12 +224,14 @@ _Noreturn static void serve(struct keeper *keeper)
     int end_status = SIGKILL; /* unless the program ends before the keeper kills it */
     int events;
     int woken_by = 0;
+
     sigemptyset(&keeper->signals);
     sigaddset(&keeper->signals, SIGCHLD);
     sigaddset(&keeper->signals, SIGUSR1);
     fcntl(SOCKET_FD, F_SETSIG, SIGUSR1);
     fcntl(SOCKET_FD, F_SETOWN, getpid());
     fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
+
     while ((events = reap_events(keeper, &end_status)) >= 0) {
         bool may_have_request = woken_by != SIGCHLD || needs_time(keeper);
         if (may_have_request && !serve_requests(keeper, &end_status)) {
@@ -224,6 +239,7 @@ _Noreturn static void serve(struct keeper *keeper)
         }
         woken_by = events < EVENTS_MAX ? raft_disk_tracer_wait(keeper->disk, &keeper->signals) : 0;
     }
+
     raft_family_kill(keeper->program);
     if (keeper->disk != NULL) {
         raft_disk_tracer_end(keeper->disk);
@@ -231,6 +247,7 @@ _Noreturn static void serve(struct keeper *keeper)
     if (keeper->write_end != NULL) {
         keeper->write_end(END_FD);
     }
+
     send_event(RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }
@@ -240,14 +257,18 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
 {
     struct keeper keeper = {
         .disk = options->disk, .read_time = options->read_time, .write_end = options->write_end};
+
     sigset_t all;
     sigfillset(&all);
     sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */
     sigprocmask(SIG_BLOCK, &all, NULL);
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
-    setsid();                 /* So kill -9 of our process group does not reach the keeper. */
+
+    setsid(); /* So kill -9 of our process group does not reach the keeper. */
     prctl(PR_SET_CHILD_SUBREAPER, 1);
+
     start_program(&keeper, options, failure);
+
     /* stderr stays for reports of sanitizers. */
     if (dup2(socket, SOCKET_FD) < 0) {
         _exit(126);
@@ -255,6 +276,7 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
     close(END_FD);
     dup2(options->end_file > 0 ? options->end_file : -1, END_FD); /* With -1 it stays closed. */
     raft_disk_tracer_close_others(keeper.disk);
+
     send_event(RAFT_KEEPER_STARTED, keeper.program);
     serve(&keeper);
 }
@@ -266,17 +288,20 @@ pid_t raft_keeper_start(const struct raft_program_options *options, int *socket,
     bool is_open = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) == 0 &&
                    pipe2(ends, O_CLOEXEC) == 0;
     pid_t keeper = is_open ? fork() : -1;
+
     if (keeper == 0) {
         close(sockets[0]);
         close(ends[0]);
         run_keeper(options, sockets[1], ends[1]);
     }
+
     raft_file_close(&sockets[1]);
     raft_file_close(&ends[1]);
     if (keeper < 0) {
         raft_file_close(&sockets[0]);
         raft_file_close(&ends[0]);
     }
+
     *socket = sockets[0];
     *failure = ends[0];
     return keeper;

@@ -50,6 +50,7 @@ static bool receive_value(const struct raft_program *program, int *value)
     if (got != (ssize_t)sizeof message || message.event == RAFT_KEEPER_ENDED) {
         return false;
     }
+
     *value = message.value;
     return recv(program->socket, &message, sizeof message, MSG_DONTWAIT) == (ssize_t)sizeof message;
 }
@@ -62,6 +63,7 @@ static enum raft_error explain_failure(const struct raft_program_options *option
     const char *name = options->argv[0];
     const char *reason = strerror(why->number);
     bool is_missing = why->step == RAFT_KEEPER_EXEC && why->number == ENOENT;
+
     if (why->step == RAFT_KEEPER_FOLDER) {
         snprintf(message, message_bytes, "cannot use the folder %s: %s", options->folder, reason);
     } else if (why->step == RAFT_KEEPER_TRACE || why->step == RAFT_KEEPER_FILTER) {
@@ -93,20 +95,24 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     ssize_t got;
     program->has_clock = options->has_clock;
     program->disk = options->disk;
+
     program->keeper = raft_keeper_start(options, &program->socket, &failure);
     if (program->keeper < 0) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = errno};
         free(program);
         return NULL;
     }
+
     /* End of file (got == 0) means that the exec has succeeded. */
     while ((got = read(failure, why, sizeof *why)) < 0 && errno == EINTR) {
     }
     close(failure);
+
     if (got == 0 && !receive_value(program, &program->pid)) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = ECHILD};
         got = -1; /* The keeper was killed. */
     }
+
     char state;
     if (got != 0) {
         raft_program_end(&program);
@@ -128,6 +134,8 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
     struct raft_program_options without_clock = *options;
     struct raft_keeper_failure why = {.number = 0};
     *program = try_to_start(options, &why);
+
+    /* If the program cannot be traced here, it still runs, but in real time. */
     if (*program == NULL && is_clock_refused(&why)) {
         without_clock.has_clock = false;
         *program = try_to_start(&without_clock, &why);
@@ -157,9 +165,11 @@ bool raft_program_rest(struct raft_program *program, uint32_t ms)
         if (sleeps && work == previous_work) {
             return true;
         }
+
         if (raft_clock_ms() >= end) {
             return false;
         }
+
         previous_work = sleeps ? work : 0;
         poll(NULL, 0, REST_MS);
     }
@@ -189,6 +199,7 @@ bool raft_program_has_ended(const struct raft_program *program, int *code, int *
     if (got < 0) {
         return false;
     }
+
     /* A killed keeper sends no message: the default above is used. */
     *code = WIFEXITED(message.value) ? WEXITSTATUS(message.value) : -1;
     *signal = WIFEXITED(message.value) ? 0 : WTERMSIG(message.value);
@@ -227,13 +238,16 @@ void raft_program_end(struct raft_program **program)
     if (old == NULL) {
         return;
     }
+
     shutdown(old->socket, SHUT_RDWR); /* The keeper kills the program. */
     close(old->socket);
     while (waitpid(old->keeper, &status, 0) < 0 && errno == EINTR) {
     }
+
     if (WIFSIGNALED(status) && old->pid > 0 && !is_pid_reused(old)) {
         kill(-old->pid, SIGKILL); /* The keeper was killed and could not do it. */
     }
+
     free(old);
 }
 
@@ -242,6 +256,7 @@ static void explain_refusal(const struct raft_keeper_failure *why, const char *l
 {
     int scope = (int)raft_family_read_number("/proc/sys/kernel/yama/ptrace_scope", "", 10);
     snprintf(text, bytes, "%s: ", lead);
+
     if (!is_clock_refused(why)) {
         raft_text_append(text, bytes, "its self-test cannot start the program sleep from PATH: %s.",
                          strerror(why->number));
@@ -273,6 +288,7 @@ static struct raft_program *start_sleeper(const char *lead, char *why, size_t wh
                                            .output = null,
                                            .errors = null,
                                            .has_clock = true};
+
     struct raft_keeper_failure failure = {.number = 0};
     struct raft_program *program = try_to_start(&options, &failure);
     close(null);
@@ -300,11 +316,13 @@ bool raft_program_test(char *why, size_t why_bytes)
     if (program == NULL) {
         return false;
     }
+
     if (raft_program_rest(program, TEST_MS) && raft_program_set_time(program, &later)) {
         struct pollfd ended = {.fd = program->socket, .events = POLLIN};
         poll(&ended, 1, TEST_MS);
         raft_program_has_ended(program, &code, &signal);
     }
+
     raft_program_end(&program);
     /* The caller uses this text only after a failure. */
     snprintf(why, why_bytes, "Freeze is off: the clock of programs cannot be stopped here.");

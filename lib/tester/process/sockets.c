@@ -76,9 +76,12 @@ static int set_filter(bool is_client)
                                   RETURN(SECCOMP_RET_USER_NOTIF)};
     const struct sock_fprog filter = {.len = sizeof lines / sizeof lines[0], .filter = lines};
     const unsigned long flags = SECCOMP_FILTER_FLAG_NEW_LISTENER;
+
     if (OWN_ARCH == 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
         return -1;
     }
+
+    /* A kernel before 5.19 refuses WAIT_KILLABLE. */
     long fd = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | WAIT_KILLABLE, &filter);
     return (int)(fd >= 0 ? fd : syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &filter));
 }
@@ -99,10 +102,12 @@ static const char *find_refusal(void)
     if (scope[0] == '3' || (scope[0] == '2' && geteuid() != 0)) {
         return "this machine forbids tracing (kernel.yama.ptrace_scope is above 1)";
     }
+
     /* Tries the call with an invalid descriptor: EBADF shows that the call itself is allowed. */
     if (copy_descriptor(raft_process_open(getpid()), -1) < 0 && errno == EBADF) {
         return NULL;
     }
+
     return errno == ENOSYS ? "they need pidfd_getfd of Linux 5.6"
                            : "this container forbids pidfd_getfd. Start it with "
                              "--cap-add=SYS_PTRACE";
@@ -114,10 +119,12 @@ static void *run_job(void *context)
     if (job->refusal == NULL) {
         job->refusal = find_refusal();
     }
+
     if (job->refusal == NULL && (job->calls = set_filter(job->is_client)) < 0) {
         job->refusal = errno == EBUSY ? "another program already watches the system calls here"
                                       : "they need seccomp filters, on x86-64 or arm64";
     }
+
     if (job->start != NULL && (job->calls >= 0 || !job->is_client)) {
         job->start(job->context);
     }
@@ -133,6 +140,7 @@ static int watch(struct job job, char *why, size_t why_bytes)
         job.refusal = "no thread can be started (see ulimit -u)";
         run_job(&job); /* After a refusal it sets no filter. */
     }
+
     if (job.calls < 0) {
         snprintf(why, why_bytes, "Network faults are off: %s.", job.refusal);
     }
@@ -165,6 +173,7 @@ bool raft_sockets_next(int calls, struct raft_sockets_call *call)
         ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &notice) != 0) {
         return false;
     }
+
     *call =
         (struct raft_sockets_call){.id = notice.id,
                                    .thread = (pid_t)notice.pid,
@@ -183,6 +192,7 @@ void raft_sockets_answer(int calls, const struct raft_sockets_call *call, int64_
     } else {
         answer.val = result;
     }
+
     ioctl(calls, SECCOMP_IOCTL_NOTIF_SEND, &answer); /* It fails if the thread has died. */
 }
 
@@ -195,10 +205,12 @@ int raft_sockets_copy(const struct raft_sockets_call *call)
     if (thread >= 0) {
         return copy_descriptor(thread, fd);
     }
+
     /* An older kernel has pidfds only for processes: finds the process of the thread. */
     snprintf(path, sizeof path, "/proc/%d/status", call->thread);
     pid_t pid = (pid_t)raft_family_read_number(path, "\nTgid:", 10);
     int copy = copy_descriptor(raft_process_open(pid != 0 ? pid : call->thread), fd);
+
     if (copy < 0 && (errno == EBADF || errno == ESRCH)) {
         /* If the main thread has ended, the copy fails also for a valid descriptor: ENOTSUP. */
         snprintf(path, sizeof path, "/proc/%d/fd/%d", call->thread, fd);

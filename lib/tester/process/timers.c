@@ -42,9 +42,11 @@ uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64
     if (shown <= raft_inside_shown(clock, real)) {
         return 0;
     }
+
     if (clock->rate == 0) {
         return RAFT_TIMERS_NEVER;
     }
+
     /* Rounded up, so that the timer never fires early. */
     raft_inside_wide since_change =
         (((raft_inside_wide)(shown - clock->shown) << RATE_SHIFT) + clock->rate - 1) / clock->rate;
@@ -58,14 +60,17 @@ static struct itimerspec convert(const struct raft_timer_fd *timer, const struct
 {
     uint64_t left = raft_timers_left(clock, raft_clock_read(CLOCK_BOOTTIME), timer->next);
     uint64_t origin = absolute_clock >= 0 ? raft_timers_read_clock(absolute_clock) : 0;
+
     uint64_t interval = timer->interval;
     if (clock->rate != 0) {
         interval =
             (uint64_t)(((raft_inside_wide)interval * REAL_SPEED + clock->rate / 2) / clock->rate);
     }
+
     if (left <= 0) {
         left = 1; /* The value 0 would turn the timer off. */
     }
+
     return (struct itimerspec){.it_value = timespec_of(origin + left),
                                .it_interval = timespec_of(interval)};
 }
@@ -84,6 +89,7 @@ struct itimerspec raft_timers_set(struct raft_timer_fds *timers, const struct ra
             break;
         }
     }
+
     *place = *timer;
     return convert(timer, clock, absolute_clock);
 }
@@ -108,11 +114,13 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     char *end;
     snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", timer->pid, timer->fd);
     raft_file_read(path, info, sizeof info);
+
     const char *count = strstr(info, ticks_name);
     const char *value = strstr(info, left_name);
     if (count == NULL || value == NULL) {
         return false;
     }
+
     *ticks = strtoull(count + strlen(ticks_name), NULL, 10);
     *left = strtoull(value + strlen(left_name), &end, 10) * SECOND;
     *left += strtoull(end + 1, NULL, 10); /* "(seconds, ns)" */
@@ -127,6 +135,7 @@ static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_i
     if (timer->interval == 0 || (former->rate == 0 && left > 0)) {
         return timer->next;
     }
+
     /* Some time has passed since `left` was read, so it rounds to the nearest interval. */
     uint64_t shown = raft_inside_shown(former, raft_clock_read(CLOCK_BOOTTIME) + left);
     uint64_t passed = shown > timer->next ? shown - timer->next : 0;
@@ -144,6 +153,7 @@ static bool adjust_to_clock(struct raft_timer_fd *timer, uint64_t shown, uint64_
         *ticks = 0;
         return left > 0 || timer->next > shown;
     }
+
     if (timer->next <= shown) {
         uint64_t intervals = (shown - timer->next) / timer->interval + 1;
         timer->next += intervals * timer->interval;
@@ -166,6 +176,7 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS + place * RAFT_INSIDE_TIMEOUT_BYTES;
     const unsigned long long settime_arguments[6] = {(unsigned long long)timer->fd, 0, data};
     const unsigned long long ioctl_arguments[6] = {(unsigned long long)timer->fd, SET_TICKS, data};
+
     uint64_t left;
     uint64_t ticks;
     bool is_on = read_timer(timer, &left, &ticks);
@@ -176,6 +187,7 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
         timer->pid = 0; /* frees its place */
         return;
     }
+
     timer->next = MAX(timer->next, earliest);
     struct itimerspec value = convert(timer, clock, -1); /* relative */
     raft_tracee_write(thread, data, &value, sizeof value);

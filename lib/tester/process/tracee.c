@@ -74,6 +74,7 @@ bool raft_tracee_step(struct raft_tracee *thread)
         if (ptrace(PTRACE_SYSCALL, thread->tid, NULL, NULL) != 0) {
             return false;
         }
+
         /* WNOWAIT only peeks: an exit must remain for keeper.c. A stop is consumed below. */
         while (waitid(P_PID, (id_t)thread->tid, &info, WEXITED | WSTOPPED | WNOWAIT | __WALL) !=
                0) {
@@ -85,9 +86,11 @@ bool raft_tracee_step(struct raft_tracee *thread)
             info.si_code == CLD_DUMPED || waitpid(thread->tid, &status, __WALL) < 0) {
             return false;
         }
+
         if (WSTOPSIG(status) == CALL_STOP) {
             return true;
         }
+
         if (status >> 16 == 0) { /* a signal, not a ptrace event */
             thread->signals |= UINT64_C(1) << (WSTOPSIG(status) - 1);
         }
@@ -102,13 +105,16 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
             syscall(SYS_tgkill, thread->pid, thread->tid, i);
         }
     }
+
     thread->has_stopped = false;
     if (thread->must_stop) { /* Any other stop has cancelled the request, so it is repeated. */
         ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
     }
+
     if (how == PTRACE_CONT && thread->is_watched) {
         how = PTRACE_SYSCALL;
     }
+
     ptrace((enum __ptrace_request)how, thread->tid, NULL, signal);
 }
 
@@ -118,6 +124,7 @@ long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long nu
     raft_tracee_registers former;
     raft_tracee_registers changed;
     raft_tracee_get(thread, &former);
+
     changed = former;
     changed.rip = instruction;
     changed.rax = (unsigned long long)number;
@@ -126,11 +133,13 @@ long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long nu
         *raft_tracee_argument(&changed, i) = arguments[i];
     }
     raft_tracee_set(thread, &changed);
+
     for (int i = 0; i < 2; i++) { /* syscall entry and syscall exit */
         if (!raft_tracee_step(thread)) {
             return -ESRCH;
         }
     }
+
     raft_tracee_get(thread, &changed);
     raft_tracee_set(thread, &former);
     return (long)changed.rax;

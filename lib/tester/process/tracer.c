@@ -93,6 +93,7 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     if (tracer == MAP_FAILED || ptrace(PTRACE_SEIZE, child, NULL, options) != 0) {
         return NULL;
     }
+
     tracer->clock = (struct raft_inside){
         .real = time->real, .shown = time->shown, .rate = time->rate, .date = program->date};
     tracer->is_light = program->is_server;
@@ -102,6 +103,7 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
         tracer->clock.date = raft_clock_read(CLOCK_REALTIME) -
                              raft_inside_shown(&tracer->clock, raft_clock_read(CLOCK_BOOTTIME));
     }
+
     find_or_add(tracer, child)->is_known = true;
     return tracer;
 }
@@ -145,6 +147,7 @@ static bool has_missed_change(const struct raft_tracer *tracer)
     if (tracer->paused_at == 0 || tracer->read_time == NULL || clock->rate == 0) {
         return false;
     }
+
     struct raft_program_time time = tracer->read_time();
     return time.rate != clock->rate || time.shown != clock->shown || time.real != clock->real;
 }
@@ -155,9 +158,11 @@ static void handle_stop(struct raft_tracer *tracer, struct raft_tracee *thread, 
     thread->must_stop = false;
     thread->has_stopped = true;
     thread->is_paused = signal != SIGTRAP; /* "paused" = stopped by a signal such as SIGSTOP */
+
     if (thread->is_paused && tracer->paused_at == 0 && are_all_paused(tracer)) {
         tracer->paused_at = raft_clock_read(CLOCK_BOOTTIME);
     }
+
     /* After a pause with a missed change, the threads are held until they get the new clock. */
     tracer->is_stopping |= !thread->is_paused && has_missed_change(tracer);
     if (!tracer->is_stopping && thread->is_known) {
@@ -180,6 +185,7 @@ static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
         !raft_tracee_read(thread, cpu_time_address(thread), &used, sizeof used)) {
         return;
     }
+
     uint64_t real = raft_timers_read_clock(id);
     if (real > used.real) { /* A child of vfork() has less: it sees its parent's `used`. */
         used = (struct raft_inside_used){.real = real, .shown = raft_inside_used(used, rate, real)};
@@ -198,15 +204,18 @@ static void handle_child(struct raft_tracer *tracer, struct raft_tracee *parent,
     if (child == NULL) {
         return;
     }
+
     child->is_known = true;
     child->page = parent->page;
     child->vdso = parent->vdso;
     child->is_go = parent->is_go;
     child->pid = event == PTRACE_EVENT_CLONE ? parent->pid : child->tid;
+
     if (event == PTRACE_EVENT_FORK && child->page != 0) { /* Its processor time begins at 0. */
         const struct raft_inside_used none = {.real = 0};
         raft_tracee_write(child, cpu_time_address(child), &none, sizeof none);
     }
+
     if (child->has_stopped && !tracer->is_stopping) {
         resume(tracer, child);
     }
@@ -217,15 +226,20 @@ static void handle_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     unsigned long former = 0;
     ptrace(PTRACE_GETEVENTMSG, thread->tid, NULL, &former);
+
+    /* If another thread than the main one has called execve(), its former id gets no exit
+     * status. */
     struct raft_tracee *old = find_thread(tracer, (pid_t)former);
     if (old != NULL && old != thread) {
         old->tid = 0;
     }
+
     *thread = (struct raft_tracee){.tid = thread->tid,
                                    .pid = thread->tid,
                                    .is_known = true,
                                    .must_stop = tracer->is_stopping,
                                    .changed = -1};
+
     raft_inject(thread, &tracer->clock, THREADS_MAX, tracer->is_light);
     choose_stops(tracer, thread);
 }
@@ -241,11 +255,13 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
         raft_timers_forget(&tracer->timers, tid);
         return;
     }
+
     struct raft_tracee *thread = find_or_add(tracer, tid);
     if (thread == NULL) { /* The table is full: this thread runs in real time. */
         ptrace(PTRACE_CONT, tid, NULL, event == 0 ? WSTOPSIG(status) & ~CALL_BIT : 0);
         return;
     }
+
     switch (event) {
     case PTRACE_EVENT_STOP:
         handle_stop(tracer, thread, WSTOPSIG(status));
@@ -270,13 +286,16 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
             raft_tracee_resume(thread, PTRACE_CONT, WSTOPSIG(status));
             return;
         }
+
         if (thread->is_watched && raft_waits_is_entry(thread)) {
             enter_call(tracer, thread);
             return;
         }
+
         raft_waits_leave(thread, &tracer->clock);
         break;
     }
+
     raft_tracee_resume(thread, PTRACE_CONT, 0);
 }
 
@@ -329,20 +348,24 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
 {
     struct raft_inside former = tracer->clock;
     struct raft_inside *clock = &tracer->clock;
+
     /* The sequence lock of inside.h: a read that this change has interrupted is repeated. */
     clock->begin++;
     clock->end++;
+
     /* The clock never goes back below `least`. A paused program has not seen it since the pause. */
     clock->least = raft_inside_shown(
         &former, tracer->paused_at != 0 ? tracer->paused_at : raft_clock_read(CLOCK_BOOTTIME));
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;
+
     /* The clock stands still, but was stepped forward. Steps count as processor time. */
     bool stays_stopped = former.rate == 0 && time->rate == 0;
     if (stays_stopped && time->shown > clock->least) {
         clock->steps += time->shown - clock->least;
     }
+
     for (int i = 0; i < tracer->count; i++) {
         struct raft_tracee *thread = &tracer->threads[i];
         if (thread->tid != 0 && thread->page != 0) { /* It has the memory of inside.h. */
@@ -356,7 +379,9 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
             }
         }
     }
+
     change_timers(tracer, &former);
+
     tracer->is_stopping = false;
     for (int i = 0; i < tracer->count; i++) {
         struct raft_tracee *thread = &tracer->threads[i];

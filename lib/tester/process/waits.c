@@ -84,6 +84,7 @@ static int read_timer_clock(pid_t pid, int timer, bool is_posix)
         snprintf(name, sizeof name, "/proc/%d/fdinfo/%d", pid, timer);
     }
     raft_file_read(name, info + 1, sizeof info - 1);
+
     snprintf(name, sizeof name, "\nID: %d\n", timer);
     const char *part = is_posix ? strstr(info, name) : info;
     const char *clock = part != NULL ? strcasestr(part, "clockid: ") : NULL;
@@ -97,6 +98,7 @@ static void read_clock_and_mode(const struct raft_tracee *thread, const struct r
     int operation = (int)registers->rsi & FUTEX_CMD_MASK;
     wait->clock = CLOCK_MONOTONIC;
     wait->is_absolute = false;
+
     if (call->kind == RAFT_CALLS_FUTEX) {
         wait->is_absolute = operation != FUTEX_WAIT;
         if (operation == FUTEX_LOCK_PI || (registers->rsi & FUTEX_CLOCK_REALTIME) != 0) {
@@ -124,16 +126,19 @@ static bool read_wait(const struct raft_tracee *thread, const struct raft_calls 
     unsigned long long timeout = *raft_tracee_argument(registers, call->timeout);
     int64_t times[4] = {0};
     read_clock_and_mode(thread, call, registers, wait);
+
     if (call->kind == RAFT_CALLS_MS) {
         wait->ns = (uint64_t)(uint32_t)timeout * NS_PER_MS;
         return (int)timeout > 0;
     }
+
     if (call->kind == RAFT_CALLS_TIMER || call->kind == RAFT_CALLS_POSIX_TIMER) {
         /* The interval comes first. */
         return raft_tracee_read(thread, timeout, times, sizeof times) &&
                convert_to_ns(times[0], times[1], 1, &wait->interval) &&
                convert_to_ns(times[2], times[3], 1, &wait->ns) && wait->ns > 0;
     }
+
     return timeout != 0 && raft_tracee_read(thread, timeout, times, 2 * sizeof times[0]) &&
            convert_to_ns(times[0], times[1], call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1,
                          &wait->ns);
@@ -188,6 +193,7 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
     bool is_time = registers->orig_rax == SYS_time;
     uintptr_t to = is_gettime ? registers->rsi : registers->rdi;
     uint64_t ahead;
+
     if (thread->vdso != 0 && registers->rip - thread->vdso < VDSO_BYTES) {
         /* The call comes from the kernel's own clock code (vDSO), so that code saves no system
          * call here. Clears the pointer by which our code in the program uses it (inside.h). */
@@ -196,14 +202,17 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
                           &none, sizeof none);
         return;
     }
+
     if (!raft_inside_offset(clock, is_gettime ? (int)registers->rdi : CLOCK_REALTIME, &ahead)) {
         return;
     }
+
     uint64_t now = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)) + ahead;
     uint64_t unit_ns = registers->orig_rax == SYS_gettimeofday ? NS_PER_US : 1;
     const uint64_t answer[2] = {now / SECOND, now % SECOND / unit_ns};
     bool is_written = to == 0 || raft_tracee_write(thread, to, answer,
                                                    is_time ? sizeof answer[0] : sizeof answer);
+
     unsigned long long result = is_time ? answer[0] : 0;
     registers->rax = is_written ? result : (unsigned long long)-EFAULT;
     registers->orig_rax = (unsigned long long)-1; /* The kernel does not make the call. */
@@ -235,20 +244,24 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     uintptr_t data = thread->page + RAFT_INSIDE_TIMEOUTS + place * RAFT_INSIDE_TIMEOUT_BYTES;
     bool is_again = thread->is_again;
     thread->is_again = false;
+
     raft_tracee_get(thread, &registers);
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
     if (thread->page == 0 || call == NULL) { /* page 0: the process has real time */
         return false;
     }
+
     if (call->kind == RAFT_CALLS_READ) {
         emulate_clock_read(thread, clock, &registers);
         return false;
     }
+
     /* A call may stop twice, for is_watched and for the filter. Only one stop changes it. */
     if (has_changed_argument(thread) || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
         return false;
     }
+
     uint64_t real = raft_clock_read(CLOCK_BOOTTIME);
     uint64_t shown = raft_inside_shown(clock, real);
     if (!is_again) {
@@ -257,6 +270,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     }
     uint64_t left = raft_timers_left(clock, real, thread->deadline);
     bool sleeps_in_real_time = clock->rate == 0 && is_short_sleep(call, &wait);
+
     if (call->kind == RAFT_CALLS_TIMER) {
         const struct raft_timer_fd timer = {thread->pid, (int)registers.rdi, thread->deadline,
                                             wait.interval};
@@ -273,6 +287,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     } else if (wait.is_absolute || (left != wait.ns && !sleeps_in_real_time)) {
         change_timeout(thread, call, &wait, left, data);
     }
+
     return has_changed_argument(thread);
 }
 
@@ -307,10 +322,12 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     if (!has_changed_argument(thread)) {
         return;
     }
+
     raft_tracee_get(thread, &registers);
     *raft_tracee_argument(&registers, thread->changed) = thread->given;
     thread->changed = -1;
     raft_tracee_set(thread, &registers);
+
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
     int rest = find_remainder_argument(&registers);
     if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
@@ -340,20 +357,24 @@ void raft_waits_restart(struct raft_tracee *thread)
     if (thread->page == 0 || !is_interrupted(&registers)) {
         return;
     }
+
     long number = find_interrupted_call(thread, &registers);
     const struct raft_calls *call = raft_calls_find(number);
     if (number == SYS_close) { /* close() must not be repeated: the descriptor is gone. */
         return;
     }
+
     if (thread->is_go && raft_calls_is_light(&registers)) {
         registers.rax = (unsigned long long)-EINTR;
         registers.orig_rax = (unsigned long long)-1;
         raft_tracee_set(thread, &registers);
         return;
     }
+
     thread->is_again = call != NULL && read_wait(thread, call, &registers, &wait);
     thread->restarted = (struct raft_tracee_interrupted){
         .where = registers.rip - CALL_BYTES, .number = number, .error = (long)registers.rax};
+
     /* Moves the thread back to its syscall instruction. */
     registers.rip -= CALL_BYTES;
     registers.rax = (unsigned long long)number;
@@ -378,6 +399,7 @@ void raft_waits_signal(struct raft_tracee *thread, int signal)
     if (!was_restarted && !is_interrupted(&registers)) {
         return;
     }
+
     if (!has_handler(thread, signal)) {
         raft_waits_restart(thread);
     } else if (was_restarted) { /* Undoes the restart, so that the handler interrupts the call. */

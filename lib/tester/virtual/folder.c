@@ -31,6 +31,7 @@ static int start_remover(struct raft_virtual_folder *folder)
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return errno;
     }
+
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, ends[0], STDIN_FILENO);
     posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
@@ -38,10 +39,12 @@ static int start_remover(struct raft_virtual_folder *folder)
     posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+
     int error = posix_spawn(&folder->remover, "/bin/sh", &actions, &attributes, argv,
                             (char *[]){"PATH=/usr/bin:/bin", NULL});
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);
+
     close(ends[0]);
     folder->guard = ends[1];
     if (error != 0) {
@@ -59,13 +62,16 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
     } else if (parent == NULL || parent[0] != '/' || strlen(parent) > sizeof folder->path / 2) {
         parent = "/tmp";
     }
+
     *folder = (struct raft_virtual_folder){.owner = getpid()};
     (void)snprintf(folder->path, sizeof folder->path, "%s/raftctl-sim-%016" PRIx64, parent,
                    raft_random_system());
+
     int error = start_remover(folder); /* before mkdir(), so that no folder can remain */
     if (error == 0 && mkdir(folder->path, 0700) != 0) {
         error = errno;
     }
+
     return error == 0 ||
            raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot make a folder in %s: %s", parent,
                              strerror(error));
@@ -90,6 +96,7 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder)
     if (folder->remover == 0) {
         return;
     }
+
     /* Forks may keep the pipe open, so the owner removes the folder itself and ends the remover. */
     if (folder->owner == getpid()) {
         raft_virtual_empty_folder(folder->path);
@@ -99,6 +106,7 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder)
             }
         }
     }
+
     close(folder->guard);
     folder->remover = 0;
 }

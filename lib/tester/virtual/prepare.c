@@ -49,6 +49,7 @@ static char **copy_environment(char *const *from, const char *folder)
     while (from[count] != NULL) {
         count++;
     }
+
     char **list = (char **)raft_calloc(count + 3, sizeof *list);
     char **to = list;
     for (; *from != NULL; from++) {
@@ -58,6 +59,7 @@ static char **copy_environment(char *const *from, const char *folder)
             *to++ = raft_strdup(*from);
         }
     }
+
     *to++ = raft_strdup("PYTHONFAULTHANDLER=1"); /* for raft_virtual_quit() */
     *to = raft_calloc(PATH_MAX, 1);
     raft_text_append(*to, PATH_MAX, "TMPDIR=%s", folder);
@@ -75,9 +77,11 @@ static bool set_command(struct raft_virtual_program *program, char *const *argv,
     while (argv[count] != NULL) {
         count++;
     }
+
     free_list(program->environment);
     program->environment = copy_environment(environment, RAFT_VIRTUAL_FOLDER);
     raft_words_finish(&program->words);
+
     /* The error in case this function fails; the calls below may replace its text. */
     *end =
         (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM, .text = "no program is given"};
@@ -99,6 +103,7 @@ static void find_executable(struct raft_virtual_program *program)
         (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
         at = access(path, X_OK) == 0 ? NULL : at + bytes + (at[bytes] == ':');
     }
+
     if (realpath(path, program->path) == NULL) {
         program->path[0] = 0;
     }
@@ -124,12 +129,14 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
      * get a trap for cpuid, because in a virtual machine it makes a turn up to twice as slow. */
     program->hides_rdrand = file_contains(program->path, "random_device");
     program->is_go = file_contains(program->path, "\xff Go buildinf:");
+
     struct raft_virtual *cluster = raft_virtual_open(program, end);
     struct raft_virtual_output output;
     char tail[2 * TAIL_BYTES + 2] = "";
     if (cluster == NULL) {
         return false;
     }
+
     raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
     for (;;) {
         while (raft_virtual_read(cluster, 0, &output)) {
@@ -140,6 +147,7 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
                 memmove(tail + 1, tail + bytes - TAIL_BYTES + 1, TAIL_BYTES);
             }
         }
+
         const struct raft_virtual_turn turn = {.now = raft_virtual_due(cluster, 0),
                                                .horizon = TRY_NS};
         if (turn.now > TRY_NS) {
@@ -147,11 +155,13 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
         }
         raft_virtual_run(cluster, 0, &turn);
     }
+
     *end = *raft_virtual_end(cluster, 0);
     if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED ||
         end->cause == RAFT_VIRTUAL_DENIED) {
         raft_text_append(end->text, sizeof end->text, " before it got any input%s", tail);
     }
+
     raft_virtual_close(&cluster);
     return end->cause == RAFT_VIRTUAL_ALIVE;
 }
@@ -190,6 +200,7 @@ static pid_t find_reader(pid_t first, const struct raft_program_options *options
             has_same_file(pids[i], STDOUT_FILENO, options->output)) {
             reader = pids[i];
         }
+
         (void)snprintf(path, sizeof path, "/proc/%d/task", pids[i]);
         DIR *threads = opendir(path);
         for (const char *name; (name = raft_file_next(&threads)) != NULL;) {
@@ -210,11 +221,13 @@ static char **read_list(pid_t pid, const char *name)
     char path[64];
     char *text = raft_malloc(LIST_BYTES);
     char **list = (char **)raft_calloc(LIST_MAX + 1, sizeof *list);
+
     (void)snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
     size_t bytes = raft_file_read(path, text, LIST_BYTES);
     for (size_t at = 0, count = 0; at < bytes && count < LIST_MAX; at += strlen(text + at) + 1) {
         list[count++] = raft_strdup(text + at);
     }
+
     free(text);
     return list;
 }
@@ -226,6 +239,7 @@ static bool copy_command_of(struct raft_virtual_program *program, pid_t pid,
     char path[64];
     char **argv = read_list(pid, "cmdline");
     char **environment = read_list(pid, "environ");
+
     (void)snprintf(path, sizeof path, "/proc/%d/exe", pid);
     bool is_taken = argv[0] != NULL && realpath(path, program->path) != NULL;
     if (!is_taken) {
@@ -236,8 +250,10 @@ static bool copy_command_of(struct raft_virtual_program *program, pid_t pid,
         free(argv[0]);
         argv[0] = raft_strdup(program->path);
     }
+
     (void)snprintf(path, sizeof path, "/proc/%d/cwd", pid);
     is_taken = is_taken && set_command(program, argv, environment, path, end);
+
     free_list(argv);
     free_list(environment);
     return is_taken;
@@ -269,6 +285,7 @@ static bool await_read(const struct raft_program *running,
     int code = 0;
     int signal = 0;
     uint64_t work = 0;
+
     /* Gives up after SLEEP_MS in which all its processes only slept, or after BUILD_MS in all. */
     for (int slept_ms = 0, ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS; ms += POLL_MS) {
         if (raft_program_has_ended(running, &code, &signal)) {
@@ -283,9 +300,11 @@ static bool await_read(const struct raft_program *running,
                                      signal != 0 ? "by signal" : "with exit code",
                                      signal != 0 ? signal : code, got > 0 ? "\n" : "", tail);
         }
+
         if (ioctl(options->input, FIONREAD, &unread) == 0 && unread == 0) {
             return true;
         }
+
         poll(&ended, 1, POLL_MS);
         slept_ms =
             raft_family_sleeps((pid_t)raft_program_pid(running), &work) ? slept_ms + POLL_MS : 0;
@@ -302,6 +321,7 @@ static bool unwrap_command(struct raft_virtual_program *program, const char *fol
     struct raft_program *running = NULL;
     int input[2] = {-1, -1};
     bool is_found = pipe2(input, O_CLOEXEC) == 0 && write(input[1], " ", 1) == 1;
+
     struct raft_program_options options = {.argv = argv,
                                            .environment = environment,
                                            .folder = folder,
@@ -309,12 +329,14 @@ static bool unwrap_command(struct raft_virtual_program *program, const char *fol
                                            .output = memfd_create("stdout", MFD_CLOEXEC),
                                            .errors = memfd_create("stderr", MFD_CLOEXEC)};
     memcpy(argv, program->words.words, program->words.count * sizeof *argv);
+
     *end =
         (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM, .text = "cannot make a pipe"};
     is_found = is_found &&
                raft_program_start(&options, &running, end->text, sizeof end->text) == RAFT_OK &&
                await_read(running, &options, end) &&
                copy_command_of_reader(program, (pid_t)raft_program_pid(running), &options, end);
+
     raft_program_end(&running);
     raft_file_close(&input[0]);
     raft_file_close(&input[1]);
@@ -338,20 +360,24 @@ static bool prepare(struct raft_virtual_program *program,
     raft_text_append(program->shim, PATH_MAX, "%.*s%s",
                      options->shim == NULL && slash != NULL ? (int)(slash - self) : 0, self,
                      options->shim != NULL ? options->shim : "/raftshim");
+
     if (!set_command(program, options->argv,
                      options->environment != NULL ? options->environment : environ, ".", end)) {
         return false;
     }
+
     char folder[PATH_MAX]; /* With "/." realpath() fails for what is no folder. */
     (void)snprintf(folder, sizeof folder, "%s/.", options->folder != NULL ? options->folder : "");
     if (options->folder != NULL && realpath(folder, program->working) == NULL) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot use %s: %s", options->folder,
                                  strerror(errno));
     }
+
     find_executable(program);
     if (try_program(program, end)) {
         return true;
     }
+
     /* Before a wrapper starts its child, it may write to a cache or miss its project's files. */
     bool may_be_wrapper = end->cause == RAFT_VIRTUAL_CHILDREN ||
                           end->cause == RAFT_VIRTUAL_NO_PROGRAM ||
@@ -360,6 +386,7 @@ static bool prepare(struct raft_virtual_program *program,
     if (!may_be_wrapper || !raft_virtual_make_folder(&program->folder, false, end)) {
         return false;
     }
+
     /* Tries the current folder last, because the program may make files before it reads. */
     bool is_given = options->folder != NULL;
     bool is_found =
@@ -367,6 +394,7 @@ static bool prepare(struct raft_virtual_program *program,
     if (!is_found && !is_given && end->cause == RAFT_VIRTUAL_NO_PROGRAM) {
         is_found = unwrap_command(program, ".", end);
     }
+
     return is_found && try_program(program, end);
 }
 
@@ -377,6 +405,7 @@ struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_opti
     program->calls_max =
         options->calls_max != 0 ? (int64_t)(options->calls_max & INT64_MAX) : CALLS_MAX;
     program->spin_ms = options->spin_ms != 0 ? options->spin_ms : SPIN_MS;
+
     if (!prepare(program, options, end)) {
         blame_limits(program, end);
         raft_virtual_release(&program);

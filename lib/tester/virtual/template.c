@@ -55,6 +55,7 @@ static int spawn(struct raft_template *template, const struct raft_virtual_progr
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     memcpy(argv + 2, program->words.words, program->words.count * sizeof *argv);
+
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, memory, STDIN_FILENO);
     posix_spawn_file_actions_adddup2(&actions, start->guard, GUARD_FD);
@@ -64,6 +65,7 @@ static int spawn(struct raft_template *template, const struct raft_virtual_progr
     posix_spawn_file_actions_addchdir_np(&actions, start->folder);
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+
     int error = posix_spawn(&template->pid, program->shim, &actions, &attributes, argv,
                             program->environment);
     posix_spawnattr_destroy(&attributes);
@@ -80,6 +82,7 @@ bool raft_template_start(struct raft_template *template, const struct raft_virtu
         channel = mmap(NULL, sizeof *channel, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
     }
     int error = errno;
+
     if (channel != MAP_FAILED) {
         channel->driver = getpid();
         channel->hides_rdrand = program->hides_rdrand;
@@ -93,10 +96,12 @@ bool raft_template_start(struct raft_template *template, const struct raft_virtu
         error = spawn(template, program, start, memory);
     }
     close(memory);
+
     if (channel == MAP_FAILED || error != 0) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot start %s: %s", program->shim,
                                  strerror(error));
     }
+
     channel->pid = template->pid;
     bool is_up = raft_template_await(template, program, 0, end);
     template->now = channel->now;
@@ -113,10 +118,12 @@ void raft_template_wake(_Atomic uint32_t *counter)
  * exit or a signal, a system call that the shim has denied is named as the likely reason. */
 static void explain_end(const struct raft_channel *channel, struct raft_virtual_end *end)
 {
+    /* The program can overwrite the channel, so its text may lack the NUL byte. */
     char detail[sizeof channel->detail + 1] = "";
     enum raft_virtual_cause cause = (enum raft_virtual_cause)channel->cause;
     int number = channel->number;
     memcpy(detail, channel->detail, sizeof channel->detail);
+
     raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM,
                       "the program was killed from outside, perhaps for lack of memory");
     switch (cause) {
@@ -167,6 +174,7 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
         break;
     }
     end->number = number;
+
     if ((cause == RAFT_VIRTUAL_EXITED || cause == RAFT_VIRTUAL_SIGNALED) &&
         channel->denied[0] != 0) {
         const struct raft_virtual_end plain = *end;
@@ -189,12 +197,15 @@ static bool makes_progress(const struct raft_channel *channel, uint32_t limit_ms
         clock_gettime(clock, &used);
     }
     uint64_t used_ns = (uint64_t)used.tv_sec * 1000000000 + (uint64_t)used.tv_nsec;
+
     if (progress->calls_left != channel->calls_left || progress->pid != pid) {
         *progress = (struct raft_template_progress){channel->calls_left, pid, used_ns, 0, 0};
     }
+
     bool sleeps = raft_process_read_state(pid, &state, &ticks) && state == 'S';
     progress->slept_ms = sleeps ? progress->slept_ms + POLL_MS : 0;
     progress->passed_ms += POLL_MS;
+
     if (used_ns > progress->used_ns + limit_ms * UINT64_C(1000000)) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_SPINS,
                                  "the program spins: it has computed for %g s without a system "
@@ -204,6 +215,7 @@ static bool makes_progress(const struct raft_channel *channel, uint32_t limit_ms
                                                   "it makes Go's own runtime spin here"
                                                 : "");
     }
+
     return (progress->slept_ms <= limit_ms && progress->passed_ms < STUCK_MS) ||
            raft_virtual_fail(end, RAFT_VIRTUAL_BLOCKS,
                              "the program waits for something outside of the simulation, such as a "
@@ -245,6 +257,7 @@ bool raft_template_await(struct raft_template *template, const struct raft_virtu
             errno == EAGAIN) {
             continue;
         }
+
         if (waitpid(template->pid, NULL, WNOHANG) != 0) { /* The template has ended. */
             template->pid = 0;
             channel->replies |= RAFT_CHANNEL_ENDED;
@@ -256,6 +269,7 @@ bool raft_template_await(struct raft_template *template, const struct raft_virtu
             return false;
         }
     }
+
     if ((channel->replies & RAFT_CHANNEL_ENDED) != 0) {
         explain_end(channel, end);
         return false;

@@ -77,6 +77,7 @@ struct raft_virtual *raft_virtual_open(const struct raft_virtual_program *progra
     cluster->program = program;
     cluster->calls_left = program->calls_max;
     cluster->opened = (int64_t)(raft_clock_read(CLOCK_REALTIME_COARSE) / 1000000000);
+
     if (!raft_virtual_make_folder(&cluster->folder, true, end)) {
         raft_virtual_close(&cluster);
     }
@@ -88,6 +89,7 @@ void raft_virtual_close(struct raft_virtual **cluster)
     if (*cluster == NULL) {
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_VIRTUAL_NODES; i++) {
         struct raft_virtual_node *node = &(*cluster)->nodes[i];
         raft_virtual_kill(*cluster, i);
@@ -100,6 +102,7 @@ void raft_virtual_close(struct raft_virtual **cluster)
         free(node->partial_lines[0].text);
         free(node->partial_lines[1].text);
     }
+
     raft_virtual_remove_folder(&(*cluster)->folder);
     free(*cluster);
     *cluster = NULL;
@@ -112,6 +115,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
         raft_virtual_wipe(cluster, i);
         cluster->nodes[i].lives = 0;
     }
+
     cluster->calls_left = cluster->program->calls_max;
     cluster->denied[0] = 0;
     cluster->has_synced = false;
@@ -138,12 +142,14 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64
     }
     uint64_t number = node->swaps_templates ? node->lives ^ 1 : node->lives;
     node->lives++;
+
     struct raft_template *template = &node->templates[number < SHARED_SLOT ? number : SHARED_SLOT];
     char path[PATH_MAX];
     node->template = template;
     if (template->pid != 0 && number < SHARED_SLOT) {
         return true;
     }
+
     raft_template_end(template);
     name_folder(cluster, index, path);
     node->has_folder =
@@ -152,6 +158,7 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64
         return raft_virtual_fail(&node->end, RAFT_VIRTUAL_SYSTEM, "cannot make %s: %s", path,
                                  strerror(errno));
     }
+
     const struct raft_template_start start = {.folder = path,
                                               .guard = cluster->folder.guard,
                                               .seed = number * RAFT_VIRTUAL_NODES + index,
@@ -168,6 +175,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     node->start_time = node->due = life->now;
     node->partial_lines[0].bytes = node->partial_lines[1].bytes = 0;
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
+
     node->is_up = choose_template(cluster, index, life->seed);
     struct raft_channel *channel = node->template->channel;
     bool may_have_said_why = !node->is_up && channel != NULL; /* in the output of a failed start */
@@ -176,6 +184,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
         raft_template_kill(node->template);
         return false;
     }
+
     channel->seed = life->seed;
     channel->date = (int64_t)life->now;
     channel->switch_odds = life->switch_odds;
@@ -184,6 +193,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->replies = 0;
     channel->moment = (struct raft_disk_moment){0};
     channel->has_synced = channel->is_blind = false;
+
     raft_template_wake(&channel->forks); /* The template forks the life. */
     return true;
 }
@@ -208,14 +218,17 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     uint32_t replies = channel->replies;
     channel->output_bytes = 0;
     channel->calls_left = cluster->calls_left;
+
     raft_template_wake(&channel->turns);
     node->is_up = raft_template_await(node->template, cluster->program, replies, &node->end);
+
     cluster->calls_left = channel->calls_left;
     cluster->has_synced |= channel->has_synced != 0;
     node->is_blind |= channel->is_blind != 0;
     if (channel->denied[0] != 0 && !channel->must_end) {
         memcpy(cluster->denied, channel->denied, sizeof cluster->denied - 1);
     }
+
     if (node->end.cause == RAFT_VIRTUAL_SYSTEM && !channel->must_end) {
         raft_template_kill(node->template); /* The template may have ended too. */
     }
@@ -231,18 +244,22 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     struct raft_virtual_output unread;
     while (raft_virtual_read(cluster, index, &unread)) { /* Drops the output of the last turn. */
     }
+
     channel->input_bytes = 0;
     if (turn->line.bytes > 0 && turn->line.bytes < RAFT_CHANNEL_INPUT) {
         memcpy(channel->input, turn->line.data, turn->line.bytes);
         channel->input[turn->line.bytes] = '\n';
         channel->input_bytes = (int64_t)turn->line.bytes + 1;
     }
+
     channel->must_end = false;
     channel->stops_at_line = turn->stops_at_line;
     channel->stops_before = turn->stops_before;
     channel->now = to_shim_time(node, turn->now);
     channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
+
     bool is_up = give_turn(cluster, node);
+
     node->is_stopped = channel->due <= channel->now;
     node->due = from_shim_time(node, channel->due);
     begin_reading(node, channel->output_bytes);
@@ -282,16 +299,19 @@ bool raft_virtual_read(struct raft_virtual *cluster, uint32_t index,
         const char *from = node->template->channel->output + node->read_bytes;
         const char *line_end = memchr(from, '\n', node->write.bytes);
         uint32_t bytes = line_end != NULL ? (uint32_t)(line_end - from) : node->write.bytes;
+
         partial->text =
             raft_array_reserve(partial->text, &partial->capacity, partial->bytes + bytes + 1, 1);
         memcpy(partial->text + partial->bytes, from, bytes);
         partial->bytes += bytes;
         node->read_bytes += bytes + (line_end != NULL);
         node->write.bytes -= bytes + (line_end != NULL);
+
         if (line_end != NULL || partial->bytes >= RAFT_CHANNEL_INPUT) {
             return output_line(node, node->write.is_stderr != 0, output);
         }
     }
+
     /* The last line of stderr before a crash may lack its line end. */
     return node->end.cause != RAFT_VIRTUAL_ALIVE && node->partial_lines[1].bytes > 0 &&
            output_line(node, true, output);
@@ -354,9 +374,11 @@ void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_
     struct raft_virtual_node *node = &cluster->nodes[index];
     ASSERT(!node->is_up);
     *loss = (struct raft_disk_loss){.files = 0};
+
     if (node->is_blind) {
         raft_disk_note_blind(&node->disk);
     }
+
     /* After an error the records are out of date, so the next cut must not use them. */
     node->is_blind = node->has_folder && !raft_disk_cut(&node->disk, torn, loss);
 }
