@@ -8,6 +8,7 @@ join: ' '
 files: {c.json: '{"disable_update_check": true, "retry_interval": "1s", "autopilot": {"cleanup_dead_servers": false},
   "client_addr": "", "addresses": {"http": "{host}"}, "performance": {"raft_multiplier": 1}, "ports": {"server": {port}, "http": {port2}, "serf_lan": {port3}, "serf_wan": -1, "dns": -1}}'}
 client: http://{host}:{port2}
+tuning: 'the recipe shortens the timeouts of Consul: raft_multiplier is 1, not 5'
 election_timeout_ms: 1000
 probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats.raft.term, commit: .Stats.raft.commit_index, leader: .Stats.consul.leader_addr, self: .Config.NodeID, voters: 'Suffrage:Voter ID:(\S+)'}
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{value}', ok: '^true$'}

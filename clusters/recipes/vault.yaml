@@ -27,6 +27,7 @@ files:
       {peers}
     }
 client: http://{host}:{port2}
+tuning: 'the recipe shortens the timeouts of Vault: performance_multiplier is 1, not 5'
 election_timeout_ms: 1000
 headers: {X-Vault-Token: '{setup.token}', X-Vault-No-Request-Forwarding: 'true'}
 # An empty answer is a success, or a redirect: then another node leads, so an interrupted setup was nearly done.

@@ -7,6 +7,7 @@ package: apt-get install zookeeper
 each: server.{id}={host}:{port2}:{port3}
 join: "\n"
 files: {data/myid: '{id}', zoo.cfg: "tickTime=500\nmaxSessionTimeout=40000\ninitLimit=20\nsyncLimit=4\ndataDir=./data\nclientPortAddress={host}\nclientPort={port}\nadmin.enableServer=false\n4lw.commands.whitelist=srvr,conf\n{all}\n"}
+tuning: 'the recipe shortens the timeouts of ZooKeeper: tickTime is 500 ms, not the usual 2000'
 election_timeout_ms: 2000
 probe: {tcp: '{port}', send: srvr, role: '(?:Mode: |is )(leader|follower|standalone|not)', term: 'Zxid: 0x(\w+)\w{8}\nMode: leader'}
 roles: {not: candidate, standalone: leader}

@@ -233,11 +233,13 @@ END
   cat > recipe.yaml << END
 run: python3 node.py {port} $PWD/terms
 election_timeout_ms: 100
+tuning: the timeouts are short
 probe: {file: log, role: 'I am (\w+)', term: 'in term (\d+)'}
 END
   raftctl up -d -f recipe.yaml
   raftctl bench failover --times 1 --json > result.json
   holds 'r["new_leader_ms"] is not None and r["next_write_ms"] is None and not r["over"]'
+  assert grep -q '"setting": *"[^"]*; the timeouts are short' result.json
 }
 
 @test "bench failover shows no outage if the leader goes on writing" {

@@ -24,7 +24,8 @@ teardown() { cluster_down; }
   raftctl start down
   raftctl wait converged healthy
   raftctl down
-  cluster_up --like vault
+  run -0 raftctl up -d --like vault
+  assert_line 'the recipe shortens the timeouts of Vault: performance_multiplier is 1, not 5'
   assert_equal "$(raftctl get colour)" 'dark "green"'
   run -1 raftctl get other
   run -1 grep -F "$token" <<< "$(raftctl events && raftctl logs && raftctl config -v)"

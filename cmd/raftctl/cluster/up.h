@@ -53,6 +53,9 @@ bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_n
 /* For a program that did not start: says if its command line seems meant for a server. */
 void up_hint_at_recipes(const struct call *call);
 
+/* Prints the recipe's sentence about the timeouts that it changes, if it has one. */
+void up_say_tuning(const struct call *call);
+
 /* Does `disk all sync` if the recipe has sync_at_up, and the cluster has disk faults. */
 void up_sync_disks(struct call *call);
 

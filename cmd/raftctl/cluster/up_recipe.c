@@ -134,6 +134,19 @@ static bool starts_same_servers(const struct raft_recipe *a, const struct raft_r
            a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);
 }
 
+void up_say_tuning(const struct call *call)
+{
+    static struct raft_spec spec;
+    static struct raft_recipe recipe;
+    char why[256];
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+
+    if (recipe.tuning[0] != 0) {
+        say(call, "%s", recipe.tuning);
+    }
+}
+
 void up_sync_disks(struct call *call)
 {
     static struct raft_spec spec;

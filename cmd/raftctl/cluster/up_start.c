@@ -345,6 +345,7 @@ int up_start(struct up *up, uint64_t *seq)
 
     if (code == EXIT_DONE && !up->runs && runs_servers(call->view)) {
         up_sync_disks(call);
+        up_say_tuning(call);
     }
 
     if (code == EXIT_DONE && !up->runs && call->view->frozen) {

@@ -113,6 +113,36 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     raft_json_add_string(result->settings, "version", RAFTCTL_VERSION);
 }
 
+/* A reader would take the times for those of the server's default timeouts. */
+static void note_tuning(const struct raft_spec *spec, struct failover_result *result)
+{
+    static struct raft_recipe recipe;
+    char text[FAILOVER_TEXT];
+    if (spec->recipe[0] == 0 ||
+        raft_recipe_read(spec, "recipe", &recipe, text, sizeof text) != RAFT_OK ||
+        recipe.tuning[0] == 0) {
+        return;
+    }
+
+    raft_text_escape((struct raft_span){recipe.tuning, strlen(recipe.tuning)}, text, sizeof text);
+    append(result->setting, sizeof result->setting, "; %s", text);
+}
+
+/* Returns the position of COMMAND in `raftctl exec [--drop] NAME -- COMMAND`; 0 for other words. */
+static size_t skip_exec(const char *const *words, size_t count)
+{
+    if (count < 2 || strcmp(basename(words[0]), "raftctl") != 0 || strcmp(words[1], "exec") != 0) {
+        return 0;
+    }
+
+    for (size_t i = 3; i + 1 < count; i++) {
+        if (strcmp(words[i], "--") == 0) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
 /* Its arguments may be secrets, so only their digest is kept. */
 static void note_command(const char *const *words, struct failover_result *result)
 {
@@ -122,11 +152,9 @@ static void note_command(const char *const *words, struct failover_result *resul
     for (; words[count] != NULL; count++) {
         digest = raft_hash_bytes(digest, words[count], strlen(words[count]) + 1);
     }
-    bool is_under_exec = count > 4 && strcmp(words[1], "exec") == 0 &&
-                         strcmp(words[3], "--") == 0 && strcmp(basename(words[0]), "raftctl") == 0;
-    size_t first = is_under_exec ? 4 : 0;
+    size_t first = skip_exec(words, count);
     raft_summary_program(words + first, count - first, text);
-    append(text, sizeof text, "%s", is_under_exec ? " under exec" : "");
+    append(text, sizeof text, "%s", first > 0 ? " under exec" : "");
     raft_text_escape((struct raft_span){text, strlen(text)}, result->command,
                      sizeof result->command);
     raft_text_format(text, sizeof text, "%s, digest %08x", result->command, (uint32_t)digest);
@@ -192,6 +220,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
         is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);
     subject->result->method = reads_messages ? FAILOVER_FROM_VOTE : FAILOVER_FROM_ROLE;
     note_settings(call, &spec, subject->result);
+    note_tuning(&spec, subject->result);
     if (plan->command != NULL) {
         note_command(plan->command, subject->result);
     }

@@ -330,6 +330,7 @@ static const struct raft_fields_row rows[] = {
     {"join", TEXT((raft_recipe, join)), .wanted = "a text of 1 to 255 bytes"},
     {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES},
     {"package", TEXT((raft_recipe, package)), .wanted = "a text of 1 to 255 bytes"},
+    {"tuning", TEXT((raft_recipe, tuning)), .wanted = "a text of 1 to 255 bytes"},
     {"wire", RAFT_FIELD_WORD, RECIPE(wire), .words = wires, .wanted = "auto, bytes or etcd"},
     {"reads", RAFT_FIELD_WORD, RECIPE(is_linearizable), .words = reads,
      .wanted = "linearizable or stale"},

@@ -116,6 +116,7 @@ struct raft_recipe {
     char join[RAFT_RECIPE_RULE_BYTES];    /* the separator between these texts */
     char client[RAFT_RECIPE_RULE_BYTES];  /* the address for a node's clients */
     char package[RAFT_RECIPE_RULE_BYTES]; /* how to install the server */
+    char tuning[RAFT_RECIPE_RULE_BYTES];  /* a sentence: which timeouts are not the server's own */
     char identity[17]; /* with has_rest: the cluster's id, which each request names */
     /* "NAME: VALUE" for each request by HTTP; "" = none. They may be secrets. */
     char headers[RAFT_RECIPE_HEADERS_MAX][4 * RAFT_RECIPE_TEXT_BYTES];

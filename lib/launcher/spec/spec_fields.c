@@ -148,6 +148,7 @@ static const struct raft_fields_row rows[] = {
     {"base_port", OF_RECIPE},
     {"client", OF_RECIPE},
     {"package", OF_RECIPE},
+    {"tuning", OF_RECIPE},
     {"udp", OF_RECIPE},
     {"wire", OF_RECIPE},
     {"proto", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(proto),
