@@ -49,7 +49,13 @@ class Cluster:
         return [self.env.get("RAFTCTL_BIN") or "raftctl", *map(str, words)]
 
     def start(self, *words: object) -> subprocess.Popen[bytes]:
-        """Starts a command in the background, such as load. It ends with the test at the latest."""
+        """Starts a command in the background, such as load. It ends with the test at the latest.
+
+        For exec it returns when the client's name is known, so that a fault can name it.
+        """
+        own = words[:words.index("--")] if "--" in words else ()
+        if "exec" in own:
+            self.run(*own, "--", "true")  # After an error the real command fails too, and says why.
         process = subprocess.Popen(self._command(words), env=self.env, stdin=subprocess.DEVNULL)
         self._started.append(process)
         return process

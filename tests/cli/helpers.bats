@@ -116,6 +116,8 @@ def test_failure(cluster):
 def test_failover(cluster):
     cluster.up(3, "--timing", "1500")  # followers() needs a leader, also after a stall
     cluster.start("load")
+    cluster.start("exec", "app", "--", "sleep", 600)
+    cluster("partition", "isolate", "app")
     cluster("put", "colour", "blue")
     assert cluster.kill_leader() not in cluster.followers()
     assert cluster("get", "colour") == "blue" and "127.0.0.1" in cluster.address("n1")
