@@ -16,6 +16,7 @@
 #include "common/command.h"
 #include "common/disk_faults.h"
 #include "common/successor.h"
+#include "shm/clients.h"
 
 static int run_start(struct call *call);
 static int run_stop(struct call *call);
@@ -257,6 +258,11 @@ static int change_nodes(struct call *call, const char *done, int signal)
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
     const struct raft_json *answer =
         must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
+
+    /* A power cut is also a cut for the clients of `exec --drop`. */
+    if (raft_json_get(answer, "lost") != NULL) {
+        raft_shm_faults_await_subscribers(call->shm);
+    }
 
     if (signal == SIGKILL || call->command == &command_stop) {
         await_program_ends(call, &target);

@@ -12,6 +12,9 @@
 #include <sys/wait.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "common/command.h"
 #include "process/foreground.h"
 #include "relay/relay.h"
@@ -19,6 +22,14 @@
 enum { TIMEOUT_MS = 30000, FLUSH_MS = 2000 };
 
 static int run_exec(struct call *call);
+
+static const struct option_row exec_options[] = {
+    {.kind = OPTION_FLAG,
+     .name = "drop",
+     .help = "a cut drops packets, so keepalive and TCP's timeouts fire",
+     .since = 7},
+    {.kind = OPTION_END},
+};
 
 const struct command command_exec = {
     .name = "exec",
@@ -32,7 +43,10 @@ const struct command command_exec = {
                "  raftctl partition isolate app         it reaches no node\n"
                "  raftctl partition one-way leader:app  its requests arrive, the replies wait\n"
                "  raftctl heal --reset                  these replies are lost\n"
+               "In a cut its packets are still acknowledged. With --drop they are lost, as on a\n"
+               "real network; TCP's back-off then delays the effect of heal.\n"
                "help servers has two tests, and help rest the HTTP of raftctl's own nodes.",
+    .options = exec_options,
     .completes = "clients",
     .completes_rest = "program",
     .flags = COMMAND_NO_JSON,
@@ -94,6 +108,7 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
 {
     const struct raft_view *view = call->view;
     struct raft_relay_options options = {.is_client = true,
+                                         .drops_packets = options_given(&call->options, "drop"),
                                          .slot = slot,
                                          .seed = raft_random_system(),
                                          .shm = call->shm,
@@ -102,8 +117,9 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
     for (uint32_t i = 0; has_claims && i < view->nodes_count; i++) {
         options.slots_count = MAX(options.slots_count, view->nodes[i].slot + 1);
     }
-    struct rlimit
-        files; /* A connection needs four descriptors here. The command keeps its limit. */
+
+    /* A connection needs four descriptors here. The command keeps its limit. */
+    struct rlimit files;
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files); /* The relay reports a lack of them. */
@@ -119,22 +135,80 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
 static void serve(const struct call *call, const struct raft_foreground *command,
                   struct raft_relay *relay)
 {
-    enum { RELAY, SIGNALS, END, COUNT };
+    enum { RELAY, SIGNALS, GUARD, COUNT };
     struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
                                   [SIGNALS] = {.fd = command->signals, .events = POLLIN},
-                                  [END] = {.fd = command->socket, .events = POLLIN}};
+                                  [GUARD] = {.fd = command->socket, .events = POLLIN}};
     struct raft_shm_cluster cluster = {.going_down = 0};
-    while (ready[END].revents == 0) {
+    enum raft_foreground_state state = RAFT_FOREGROUND_RUNS;
+    while (state != RAFT_FOREGROUND_ENDED) {
         (void)raft_relay_poll(relay); /* Its result is for servers. */
+
         if (cluster.going_down == 0 && raft_shm_cluster_read(call->shm, &cluster) &&
             cluster.going_down != 0) {
             call_warn(call, "cluster %s goes down: after the next up, faults miss this run of %s",
                       call->paths.name, call->argv[0]);
         }
-        if (poll(ready, COUNT, -1) > 0 && ready[SIGNALS].revents != 0) {
-            raft_foreground_pass_signals(command);
+
+        if (poll(ready, COUNT, -1) <= 0 || (ready[SIGNALS].revents | ready[GUARD].revents) == 0) {
+            continue;
+        }
+
+        /* After a pause the relay polls first, so the command goes on under the present faults. */
+        state = raft_foreground_follow(command);
+        if (state == RAFT_FOREGROUND_PAUSED) {
+            raft_relay_pause(relay);
+            raft_foreground_pause();
+            raft_relay_resume(relay);
         }
     }
+}
+
+/* Runs the relay until the command's last bytes have arrived, as a network would deliver them. It
+ * also waits for the end of each stream: a server may cancel a request if that comes too early. */
+static void flush_relay(const struct call *call, struct raft_relay *relay)
+{
+    enum { RELAY, SIGNALS, COUNT };
+    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0}, NULL);
+    struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
+                                  [SIGNALS] = {.fd = signals, .events = POLLIN}};
+    uint64_t end_ms = raft_clock_ms() + FLUSH_MS;
+    bool is_delayed = false;
+
+    struct raft_relay_backlog backlog = raft_relay_flush(relay);
+    while (backlog.is_sending && raft_clock_ms() < end_ms && ready[SIGNALS].revents == 0) {
+        if (!is_delayed && backlog.bytes > 0 && backlog.delay_ms > 0) {
+            is_delayed = true;
+            end_ms += backlog.delay_ms;
+            say(call, "%s has ended; waiting up to %g s until its delayed bytes have arrived",
+                call->argv[0], (backlog.delay_ms + FLUSH_MS) / 1000.0);
+        }
+
+        (void)poll(ready, COUNT, (int)raft_clock_left_ms(end_ms)); /* The loop checks all. */
+        backlog = raft_relay_flush(relay);
+    }
+
+    if (backlog.bytes > 0) {
+        call_warn(call, "the last bytes of %s have not arrived, and are lost", call->argv[0]);
+    }
+    raft_file_close(&signals);
+}
+
+/* A start script ends with 0, and its user believes that the application runs. */
+static void warn_of_killed(const struct call *call, const struct raft_family_killed *killed)
+{
+    if (killed->count == 0) {
+        return;
+    }
+
+    char others[48] = "";
+    if (killed->count > 1) {
+        append(others, sizeof others, " and %u more", killed->count - 1);
+    }
+    call_warn(call,
+              "%s has ended, so exec has killed what it left running: %s%s. Keep a daemon in the "
+              "foreground",
+              call->argv[1], killed->name, others);
 }
 
 static int pass_end(const struct call *call, struct raft_foreground_end end)
@@ -175,7 +249,8 @@ static int run_exec(struct call *call)
     struct raft_relay *relay = open_relay(call, slot, command.calls);
     serve(call, &command, relay);
     const struct raft_foreground_end end = raft_foreground_finish(&command);
-    raft_relay_flush(relay, FLUSH_MS);
+    warn_of_killed(call, &end.killed);
+    flush_relay(call, relay);
     raft_relay_close(&relay);
     return pass_end(call, end);
 }

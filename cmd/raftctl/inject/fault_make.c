@@ -12,6 +12,7 @@
 #include "common/successor.h"
 #include "faults/split.h"
 #include "process/sockets.h"
+#include "shm/clients.h"
 #include "spec/spec_faults.h"
 #include "view/checks.h"
 
@@ -190,6 +191,28 @@ static void name_reconnected(const struct call *call, const struct raft_fault *p
     }
 }
 
+/* The relay of a client carries only its connections to nodes. */
+static void warn_of_clients_apart(const struct call *call, const struct raft_fault *partition)
+{
+    const struct raft_fault_clients *clients = &call->view->clients;
+    uint64_t apart = 0;
+    for (uint64_t left = clients->slots; left != 0; left &= left - 1) {
+        int slot = __builtin_ctzll(left);
+        uint64_t others = partition->row[slot] & clients->slots;
+        if (others != 0) {
+            apart |= others | UINT64_C(1) << slot;
+        }
+    }
+
+    char names[256] = "";
+    raft_fault_clients_append(clients, apart, ", ", names, sizeof names);
+    if (apart != 0) {
+        call_warn(call,
+                  "the clients %s still reach each other: a fault cuts a client only from nodes",
+                  names);
+    }
+}
+
 int fault_make(struct call *call, const struct raft_fault_line *line)
 {
     struct raft_fault_site site = make_site(call);
@@ -219,6 +242,11 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     add_fault(request, call->view, &fault);
     raft_json_add_count(request, "for_ms", line->duration / 1000);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+    if (line->kind == RAFT_FAULT_PARTITION) {
+        raft_shm_faults_await_subscribers(call->shm);
+        warn_of_clients_apart(call, &fault);
+    }
+
     raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);
     if (!keeps_cuts) {
         name_reconnected(call, &fault);

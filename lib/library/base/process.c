@@ -118,8 +118,8 @@ pid_t raft_process_parent(pid_t pid)
     return field != NULL && strlen(field) > skip ? (pid_t)strtol(field + skip, NULL, 10) : 0;
 }
 
-/* Whether pid is a descendant of ancestor. A direct child counts only for SIGTERM. */
-static bool gets_signal(pid_t pid, pid_t ancestor, int signal)
+/* Returns 1 for a child of `ancestor`, 2 for a grandchild, and so on; 0 = it is no descendant. */
+static uint32_t find_depth(pid_t pid, pid_t ancestor)
 {
     uint32_t depth = 0;
     pid_t current = pid;
@@ -130,8 +130,17 @@ static bool gets_signal(pid_t pid, pid_t ancestor, int signal)
         current = has_ended ? pid : parent;
         depth = has_ended ? 0 : depth + 1;
     } while (current > 1 && (current != ancestor || depth == 0));
-    return current == ancestor && (depth > 1 || signal == SIGTERM);
+    return current == ancestor ? depth : 0;
 }
+
+/* Whether pid is a descendant of ancestor. A direct child counts only for SIGTERM. */
+static bool gets_signal(pid_t pid, pid_t ancestor, int signal)
+{
+    uint32_t depth = find_depth(pid, ancestor);
+    return depth > 1 || (depth == 1 && signal == SIGTERM);
+}
+
+enum { SEARCHES_MAX = 8 };
 
 struct pid_set {
     pid_t *pids;
@@ -235,7 +244,6 @@ static void signal_candidates(const struct pid_set *set, size_t first, pid_t anc
 
 void raft_process_signal_below(pid_t pid, int signal)
 {
-    enum { SEARCHES_MAX = 8 };
     struct pid_set set = {.count = 0};
     size_t signalled = 0;
     size_t known = SIZE_MAX;
@@ -250,6 +258,29 @@ void raft_process_signal_below(pid_t pid, int signal)
         }
     }
     signal_candidates(&set, signalled, pid, signal);
+    free(set.pids);
+}
+
+void raft_process_visit_below(pid_t pid, void (*visit)(pid_t descendant, const void *context),
+                              const void *context)
+{
+    struct pid_set set = {.count = 0};
+    size_t visited = 0;
+
+    /* A search can miss a process while others start or end, so it is repeated. */
+    for (int i = 0; i < SEARCHES_MAX; i++) {
+        add_candidates(&set, pid);
+        if (set.count == visited) {
+            break;
+        }
+
+        for (; visited < set.count; visited++) {
+            if (find_depth(set.pids[visited], pid) > 0) {
+                visit(set.pids[visited], context);
+            }
+        }
+    }
+
     free(set.pids);
 }
 

@@ -46,6 +46,10 @@ bool raft_process_signal(int pidfd, int signal);
  * direct children, because it has a meaning for a keeper (process/keeper.h). */
 void raft_process_signal_below(pid_t pid, int signal);
 
+/* Calls `visit` once for each descendant of `pid`, also for those that start meanwhile. */
+void raft_process_visit_below(pid_t pid, void (*visit)(pid_t descendant, const void *context),
+                              const void *context);
+
 struct raft_process_times {
     uint64_t ran_ns;
     uint64_t waited_ns; /* for a processor */

@@ -2,14 +2,28 @@
  *
  * A client is stored as a service record with a name and no id. Older programs take its slot for a
  * free one.
+ *
+ * A subscription is a read lock on the file of the table, far beyond its end. Each byte there
+ * stands for a nanosecond, and the lock covers all times that the subscriber has not confirmed.
  */
 #include "shm/clients.h"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "shm/layout.h"
+#include "shm/notes.h"
+
+#define TIMES_OFFSET (INT64_C(1) << 48)
+
+enum { SUBSCRIBERS_TIMEOUT_MS = 2000 };
+
+/* Only nodes store what their faults miss, so this note is free in the slot of a client. */
+static const enum raft_shm_note_kind attempt_note = RAFT_SHM_NOTE_MISSED;
 
 _Static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is copied whole");
 
@@ -17,6 +31,7 @@ void raft_shm_client_add(struct raft_shm *shm, uint32_t slot, const char *name)
 {
     struct raft_shm_service record = {.exit_code = -1};
     (void)snprintf(record.name, sizeof record.name, "%s", name);
+    (void)raft_shm_note_write(shm, attempt_note, slot, ""); /* An old one only hides a warning. */
     raft_shm_service_write(shm, slot, &record);
 }
 
@@ -29,6 +44,56 @@ void raft_shm_clients_read(const struct raft_shm *shm, struct raft_fault_clients
             clients->slots |= UINT64_C(1) << slot;
             memcpy(clients->names[slot], record.name, sizeof record.name);
         }
+    }
+}
+
+void raft_shm_client_note_attempt(const struct raft_shm *shm, uint32_t slot)
+{
+    (void)raft_shm_note_write(shm, attempt_note, slot, "{}"); /* It decides only a warning. */
+}
+
+bool raft_shm_client_has_attempted(const struct raft_shm *shm, uint32_t slot)
+{
+    char text[RAFT_SHM_NOTE_BYTES];
+    return raft_shm_note_read(shm, attempt_note, slot, text) > 0;
+}
+
+/* Locks or unlocks the times before this one; 0 = all times. Without locks no command waits. */
+static void lock_times(const struct raft_shm *shm, short type, uint64_t before_ns)
+{
+    struct flock lock = {.l_type = type, .l_start = TIMES_OFFSET, .l_len = (off_t)before_ns};
+    (void)fcntl(shm->fd, F_OFD_SETLK, &lock);
+}
+
+void raft_shm_faults_subscribe(const struct raft_shm *shm)
+{
+    lock_times(shm, F_RDLCK, 0);
+}
+
+void raft_shm_faults_unsubscribe(const struct raft_shm *shm)
+{
+    lock_times(shm, F_UNLCK, 0);
+}
+
+void raft_shm_faults_confirm(const struct raft_shm *shm, uint64_t before_ns)
+{
+    lock_times(shm, F_UNLCK, before_ns);
+}
+
+static bool is_confirmed(const struct raft_shm *shm, uint64_t before_ns)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_start = TIMES_OFFSET, .l_len = (off_t)before_ns};
+    return fcntl(shm->fd, F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK;
+}
+
+void raft_shm_faults_await_subscribers(const struct raft_shm *shm)
+{
+    uint64_t now_ns = raft_clock_ns();
+    uint64_t end_ms = raft_clock_ms() + SUBSCRIBERS_TIMEOUT_MS;
+
+    /* A wait for a lock has no time limit, so this polls. */
+    while (!is_confirmed(shm, now_ns) && raft_clock_ms() < end_ms) {
+        (void)poll(NULL, 0, 1);
     }
 }
 

@@ -24,29 +24,58 @@ static pid_t next_pid(char **list)
     return **list == ' ' ? pid : 0; /* Without a space after it, the number may be cut off. */
 }
 
-void raft_family_kill(pid_t leader)
+/* Takes the next event of a child, and counts it if SIGKILL has ended it. Returns its pid, 0 if
+ * none has an event, or -1 if there is no child. */
+static pid_t reap_child(int options, struct raft_family_killed *killed)
 {
-    char children[CHILDREN_BYTES];
-    pid_t reaped;
-    siginfo_t member;
+    siginfo_t child = {.si_pid = 0};
+    if (waitid(P_ALL, 0, &child, WEXITED | WNOWAIT | __WALL | options) != 0) {
+        return -1;
+    }
+    if (child.si_pid == 0) {
+        return 0;
+    }
+
+    /* Its name can be read only until it is reaped. */
+    bool is_killed = child.si_code == CLD_KILLED && child.si_status == SIGKILL;
+    if (is_killed && killed->count++ == 0) {
+        char path[48];
+        snprintf(path, sizeof path, "/proc/%d/comm", child.si_pid);
+        raft_file_read(path, killed->name, sizeof killed->name);
+        killed->name[strcspn(killed->name, "\n")] = '\0';
+    }
+
+    waitpid(child.si_pid, NULL, __WALL | WNOHANG); /* A tracee may have left its stop. */
+    return child.si_pid;
+}
+
+struct raft_family_killed raft_family_kill(pid_t leader)
+{
     /* Without a child of ours in it, the group may have ended and its id may have been reused. */
+    siginfo_t member;
     if (waitid(P_PGID, (id_t)leader, &member, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0) {
         kill(-leader, SIGKILL);
     }
+
     /* The children of a killed child become ours, so this repeats until no child is left. */
-    while ((reaped = waitpid(-1, NULL, __WALL | WNOHANG)) >= 0) {
+    struct raft_family_killed killed = {.count = 0};
+    for (pid_t reaped; (reaped = reap_child(WNOHANG, &killed)) >= 0;) {
         if (reaped > 0) {
             continue;
         }
+
+        char children[CHILDREN_BYTES];
         if (!raft_file_read("/proc/thread-self/children", children, sizeof children)) {
             break; /* A kernel without this file */
         }
+
         char *list = children;
         for (pid_t child; (child = next_pid(&list)) > 0;) {
             kill(child, SIGKILL);
         }
-        waitpid(-1, NULL, __WALL);
+        reap_child(0, &killed);
     }
+    return killed;
 }
 
 /* The processes that are still to be visited. */

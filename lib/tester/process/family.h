@@ -9,10 +9,15 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct raft_family_killed {
+    uint32_t count;
+    char name[17]; /* of the first one, as ps shows it */
+};
+
 /* Kills the process group of this leader if a child of this process is in it, then all children,
  * and reaps them. A subreaper (PR_SET_CHILD_SUBREAPER) so reaches all that its children have
  * started. It allocates no memory, so that the child of a fork may call it. */
-void raft_family_kill(pid_t leader);
+struct raft_family_killed raft_family_kill(pid_t leader);
 
 /* Returns whether each thread of the process and its descendants sleeps. *work changes when one of
  * them has run since. */

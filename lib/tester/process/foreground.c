@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Three processes run this code: the caller, the guard, and the command until its exec. The caller
- * sends the numbers of signals to the guard, and gets a struct raft_foreground_end.
+ * The caller's part: starts the guard and the sentinel, and tells the guard which signals arrive.
  */
 #include "process/foreground.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <poll.h>
-#include <signal.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -19,82 +16,16 @@
 
 #include "base/file.h"
 #include "base/process.h"
-#include "process/family.h"
+#include "process/guard.h"
 #include "process/sockets.h"
 
+/* -- start ------------------------------------------------------------------------------------- */
+
 struct guard_launch {
-    char *const *argv;
-    sigset_t mask;  /* that the command starts with */
-    int sockets[2]; /* the caller's end, and the guard's */
+    struct raft_guard_options options;
     pid_t guard;
     int error; /* errno of the fork */
 };
-
-_Noreturn static void report_end(int socket, struct raft_foreground_end end)
-{
-    (void)send(socket, &end, sizeof end, MSG_NOSIGNAL); /* The caller may have ended. */
-    _exit(0);
-}
-
-_Noreturn static void run_command(const struct guard_launch *launch, pid_t guard)
-{
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != guard) {
-        _exit(0);
-    }
-    signal(SIGPIPE, SIG_DFL); /* raftctl ignores these two. */
-    signal(SIGXFSZ, SIG_DFL);
-    sigprocmask(SIG_SETMASK, &launch->mask, NULL);
-    execvp(launch->argv[0], launch->argv);
-    report_end(launch->sockets[1], (struct raft_foreground_end){.start_error = errno});
-}
-
-/* Returns the status of the command, or that of a SIGKILL if the caller has ended first. */
-static int await_command(int socket, pid_t command)
-{
-    int signals = raft_process_catch((const int[]){SIGCHLD, SIGTERM, 0}, NULL);
-    struct pollfd ready[] = {{.fd = socket, .events = POLLIN}, {.fd = signals, .events = POLLIN}};
-    for (;;) {
-        struct signalfd_siginfo info;
-        int status;
-        int number;
-        for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
-            if (ended == command) {
-                return status;
-            }
-        }
-        (void)poll(ready, 2, -1); /* After an error the reads find nothing. */
-        if (read(signals, &info, sizeof info) > 0 && info.ssi_signo == SIGTERM) {
-            kill(command, SIGTERM);
-        }
-        ssize_t got = recv(socket, &number, sizeof number, MSG_DONTWAIT);
-        if (got > 0) {
-            kill(command, number);
-        } else if (got == 0 || errno != EAGAIN) {
-            return SIGKILL;
-        }
-    }
-}
-
-_Noreturn static void run_guard(const struct guard_launch *launch)
-{
-    int socket = launch->sockets[1];
-    pid_t self = getpid();
-    prctl(PR_SET_CHILD_SUBREAPER, 1);
-    pid_t command = fork();
-    if (command == 0) {
-        run_command(launch, self);
-    }
-    if (command < 0) {
-        report_end(socket, (struct raft_foreground_end){.start_error = errno});
-    }
-    setpgid(0, 0); /* So kill -9 of the process group does not reach the guard. */
-    raft_process_close(0, socket - 1);
-    raft_process_close(socket + 1, INT_MAX);
-    int status = await_command(socket, command);
-    raft_family_kill(command);
-    report_end(socket, (struct raft_foreground_end){.status = status});
-}
 
 static void start_guard(void *context)
 {
@@ -102,12 +33,12 @@ static void start_guard(void *context)
     launch->guard = fork();
     launch->error = errno;
     if (launch->guard == 0) {
-        run_guard(launch);
+        raft_guard_run(&launch->options);
     }
 }
 
-/* Blocks all signals but those that concern this process itself. Returns their signalfd. */
-static int catch_signals(sigset_t *former)
+/* Returns all signals but those that concern this process itself. */
+static sigset_t list_passed_signals(void)
 {
     static const int own[] = {SIGPIPE, SIGXFSZ, SIGTTIN, SIGTTOU, SIGSEGV, SIGBUS, SIGCHLD};
     sigset_t passed;
@@ -115,91 +46,246 @@ static int catch_signals(sigset_t *former)
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
         sigdelset(&passed, own[i]);
     }
+    return passed;
+}
+
+/* Blocks the signals that are passed on, and opens the descriptors. False: see errno. */
+static bool open_descriptors(struct raft_foreground *command, struct raft_guard_options *options)
+{
+    const sigset_t passed = list_passed_signals();
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
-    sigprocmask(SIG_BLOCK, &passed, former);
-    return signalfd(-1, &passed, SFD_NONBLOCK | SFD_CLOEXEC);
+    sigprocmask(SIG_BLOCK, &passed, &options->mask);
+
+    int sockets[2];
+    command->signals = signalfd(-1, &passed, SFD_NONBLOCK | SFD_CLOEXEC);
+    if (command->signals < 0 || pipe2(options->hold, O_CLOEXEC) != 0 ||
+        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) {
+        return false;
+    }
+
+    command->socket = sockets[0];
+    options->socket = sockets[1];
+    return true;
+}
+
+static bool start_processes(struct raft_foreground *command, struct guard_launch *launch, char *why,
+                            size_t why_bytes)
+{
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    command->calls = raft_sockets_watch_client(start_guard, launch, why, why_bytes);
+    if (command->calls < 0) {
+        return false;
+    }
+
+    command->guard = launch->guard;
+    if (command->guard < 0) {
+        (void)snprintf(why, why_bytes, "cannot start a process: %s", strerror(launch->error));
+        return false;
+    }
+
+    if (!raft_sentinel_start(&command->sentinel)) {
+        (void)snprintf(why, why_bytes, "cannot start a process: %s", strerror(errno));
+        raft_family_kill(command->guard);
+        return false;
+    }
+    return true;
 }
 
 bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
                            size_t why_bytes)
 {
-    struct guard_launch launch = {.argv = argv, .guard = -1};
-    *command = (struct raft_foreground){.signals = catch_signals(&launch.mask)};
-    if (command->signals < 0 ||
-        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, launch.sockets) != 0) {
+    struct guard_launch launch = {.options = {.argv = argv, .socket = -1, .hold = {-1, -1}}};
+    *command = (struct raft_foreground){.socket = -1, .signals = -1, .calls = -1};
+
+    bool is_started = false;
+    if (open_descriptors(command, &launch.options)) {
+        is_started = start_processes(command, &launch, why, why_bytes);
+    } else {
         (void)snprintf(why, why_bytes, "cannot open a socket: %s", strerror(errno));
+    }
+
+    raft_file_close(&launch.options.socket);
+    raft_file_close(&launch.options.hold[0]);
+    raft_file_close(&launch.options.hold[1]); /* This lets the command start. */
+
+    if (!is_started) {
+        raft_file_close(&command->calls);
+        raft_file_close(&command->socket);
         raft_file_close(&command->signals);
+    }
+    return is_started;
+}
+
+/* -- signals ----------------------------------------------------------------------------------- */
+
+/* Takes our pending signals that are in this set, and counts them. Returns whether there was one.
+ * SIGTSTP stays pending until raft_foreground_pause(), so that a SIGCONT can still cancel it. */
+static bool take_signals(sigset_t set, uint32_t counts[NSIG])
+{
+    bool has_taken = false;
+    sigdelset(&set, SIGTSTP);
+    for (int number; (number = sigtimedwait(&set, NULL, &(struct timespec){0})) > 0;) {
+        counts[number]++;
+        has_taken = true;
+    }
+    return has_taken;
+}
+
+static bool is_pause_pending(void)
+{
+    sigset_t pending;
+    sigpending(&pending);
+    return sigismember(&pending, SIGTSTP) == 1;
+}
+
+static void send_signal(const struct raft_foreground *command, int number,
+                        const sigset_t *for_group)
+{
+    const struct raft_guard_signal signal = {number, sigismember(for_group, number) == 1};
+
+    /* After an error the command has ended. */
+    (void)send(command->socket, &signal, sizeof signal, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+/* Returns whether SIGTSTP was among the signals. */
+static bool pass_signals(const struct raft_foreground *command)
+{
+    uint32_t counts[NSIG] = {0};
+    bool has_signals = take_signals(list_passed_signals(), counts);
+    bool pauses = is_pause_pending();
+    if (!has_signals && !pauses) {
         return false;
     }
-    prctl(PR_SET_CHILD_SUBREAPER, 1);
-    command->calls = raft_sockets_watch_client(start_guard, &launch, why, why_bytes);
-    command->guard = launch.guard;
-    command->socket = launch.sockets[0];
-    close(launch.sockets[1]);
-    if (command->guard > 0) {
-        return true;
+
+    /* The sentinel may name newer signals than those above. Take our copies of them too, or the
+     * next call would pass them on as if only we had got them. */
+    sigset_t for_group;
+    sigemptyset(&for_group);
+    do {
+        raft_sentinel_take(&command->sentinel, &for_group);
+    } while (take_signals(for_group, counts));
+
+    for (int number = 1; number < NSIG; number++) {
+        for (uint32_t i = 0; i < counts[number]; i++) {
+            send_signal(command, number, &for_group);
+        }
     }
-    if (command->calls >= 0) {
-        (void)snprintf(why, why_bytes, "cannot start a process: %s", strerror(launch.error));
+
+    /* A SIGTSTP that is still pending is newer than any SIGCONT, so it comes last. */
+    pauses |= sigismember(&for_group, SIGTSTP) == 1;
+    if (!pauses || !is_pause_pending()) {
+        return false;
     }
-    raft_file_close(&command->calls);
-    raft_file_close(&command->socket);
-    raft_file_close(&command->signals);
-    return false;
+
+    send_signal(command, SIGTSTP, &for_group);
+    return true;
 }
 
-/* The terminal sends these to the whole process group, so the command has got them already. */
-static bool is_from_terminal(const struct signalfd_siginfo *info)
+/* Whether a shell has given the terminal to this process, and waits until it stops or ends. */
+static bool is_foreground_job(void)
 {
-    uint32_t number = info->ssi_signo;
-    return info->ssi_code == SI_KERNEL &&
-           (number == SIGINT || number == SIGQUIT || number == SIGTSTP || number == SIGWINCH);
+    int terminal = open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC);
+    bool has_terminal = terminal >= 0 && tcgetpgrp(terminal) == getpid();
+    raft_file_close(&terminal);
+
+    /* The leader of a session has no shell above it. */
+    return has_terminal && getsid(0) != getpid();
 }
 
-static void raise_unblocked(int number)
+/* Reads the reports that the command has stopped. Returns whether it has ended instead. */
+static bool read_stops(const struct raft_foreground *command)
+{
+    for (;;) {
+        struct raft_guard_report report = {.stopped = 0};
+        ssize_t got = recv(command->socket, &report, sizeof report, MSG_PEEK | MSG_DONTWAIT);
+        if (got < 0 && errno == EAGAIN) {
+            return false;
+        }
+        if (report.stopped == 0) {
+            return true;
+        }
+        (void)recv(command->socket, &report, sizeof report,
+                   0); /* After an error it is read again. */
+
+        /* A command that stops itself would block the terminal. The report is old after `fg`. */
+        char state = 0;
+        uint64_t start_ticks;
+        (void)raft_process_read_state(report.stopped, &state, &start_ticks); /* or it has ended */
+        if (state == 'T' && is_foreground_job()) {
+            raise(SIGTSTP);
+        }
+    }
+}
+
+enum raft_foreground_state raft_foreground_follow(const struct raft_foreground *command)
+{
+    bool has_ended = read_stops(command);
+
+    /* Also after the end: the signal that has ended the command must not stay pending. */
+    bool pauses = pass_signals(command);
+
+    if (has_ended) {
+        return RAFT_FOREGROUND_ENDED;
+    }
+    return pauses ? RAFT_FOREGROUND_PAUSED : RAFT_FOREGROUND_RUNS;
+}
+
+/* Lets a pending signal take its effect. */
+static void unblock_once(int number)
 {
     sigset_t one;
     sigemptyset(&one);
     sigaddset(&one, number);
-    raise(number);
     sigprocmask(SIG_UNBLOCK, &one, NULL);
     sigprocmask(SIG_BLOCK, &one, NULL);
 }
 
-void raft_foreground_pass_signals(const struct raft_foreground *command)
+void raft_foreground_pause(void)
 {
-    struct signalfd_siginfo info;
-    while (read(command->signals, &info, sizeof info) > 0) {
-        int number = (int)info.ssi_signo;
-        if (!is_from_terminal(&info)) { /* After an error the command has ended. */
-            (void)send(command->socket, &number, sizeof number, MSG_NOSIGNAL | MSG_DONTWAIT);
+    unblock_once(SIGTSTP);
+}
+
+/* -- end --------------------------------------------------------------------------------------- */
+
+/* Returns false if the guard has ended without its last report. */
+static bool receive_end(int socket, struct raft_guard_report *report)
+{
+    for (;;) {
+        /* ECONNRESET comes first if the guard has not read our last signal. */
+        ssize_t got = recv(socket, report, sizeof *report, 0);
+        if (got < 0 && errno == ECONNRESET) {
+            continue;
         }
-        if (number == SIGTSTP) { /* The shell waits until this process stops. */
-            raise_unblocked(number);
+
+        if (got != (ssize_t)sizeof *report) {
+            return false;
+        }
+        if (report->stopped == 0) {
+            return true;
         }
     }
 }
 
 struct raft_foreground_end raft_foreground_finish(struct raft_foreground *command)
 {
-    struct raft_foreground_end end;
-    ssize_t got = recv(command->socket, &end, sizeof end, 0);
-    if (got < 0) { /* ECONNRESET comes first if the guard has not read our last signal. */
-        got = recv(command->socket, &end, sizeof end, 0);
-    }
-    if (got != (ssize_t)sizeof end) { /* The guard was killed. */
-        end = (struct raft_foreground_end){.status = SIGKILL};
+    raft_sentinel_stop(&command->sentinel);
+
+    struct raft_guard_report report;
+    if (!receive_end(command->socket, &report)) { /* The guard was killed. */
+        report.end = (struct raft_foreground_end){.status = SIGKILL};
         raft_family_kill(command->guard);
     }
+
     (void)waitpid(command->guard, NULL, 0); /* It may have been reaped above. */
     raft_file_close(&command->socket);
     raft_file_close(&command->signals);
-    return end;
+    return report.end;
 }
 
 void raft_foreground_raise(int number)
 {
     prctl(PR_SET_DUMPABLE, 0); /* Our core file must not replace that of the command. */
     signal(number, SIG_DFL);
-    raise_unblocked(number);
+    raise(number);
+    unblock_once(number);
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Runs a command as if the user had started it in place of this process, but with the filter for
- * clients (sockets.h). It has our descriptors, terminal and process group, and gets our signals.
+ * clients (sockets.h). It has our descriptors, terminal and process group, and gets each of our
+ * signals once (sentinel.h). SIGTSTP and SIGCONT also reach its descendants.
  *
- * A guard process is its parent. When the command or this process has ended, also by kill -9, the
- * guard kills all that the command has started. If the guard is killed, this process does that.
+ * A guard process is its parent (guard.h). When the command or this process has ended, also by
+ * kill -9, the guard kills all that the command has started. If the guard is killed, this process
+ * does that.
  */
 #ifndef RAFT_PROGRAM_FOREGROUND_H
 #define RAFT_PROGRAM_FOREGROUND_H
@@ -13,16 +15,27 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "process/family.h"
+#include "process/sentinel.h"
+
 struct raft_foreground {
     pid_t guard;
-    int socket;  /* to the guard; readable when the command has ended */
+    struct raft_sentinel sentinel;
+    int socket;  /* to the guard */
     int signals; /* a signalfd */
     int calls;   /* of sockets.h; the caller closes it */
 };
 
+enum raft_foreground_state {
+    RAFT_FOREGROUND_RUNS,
+    RAFT_FOREGROUND_PAUSED, /* call raft_foreground_pause() */
+    RAFT_FOREGROUND_ENDED   /* call raft_foreground_finish() */
+};
+
 struct raft_foreground_end {
-    int start_error; /* the errno if the command was not started, else 0 */
-    int status;      /* as waitpid() tells it */
+    int start_error;                  /* the errno if the command was not started, else 0 */
+    int status;                       /* as waitpid() tells it */
+    struct raft_family_killed killed; /* the processes that it has left */
 };
 
 /* Starts argv, which ends with NULL. Signals stay blocked in this process. False: nothing was
@@ -30,8 +43,11 @@ struct raft_foreground_end {
 bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
                            size_t why_bytes);
 
-/* Passes the signals on that have arrived. */
-void raft_foreground_pass_signals(const struct raft_foreground *command);
+/* Passes the signals on that have arrived. Call it when `socket` or `signals` is readable. */
+enum raft_foreground_state raft_foreground_follow(const struct raft_foreground *command);
+
+/* Stops this process until it gets SIGCONT. A shell sees only this process as its job. */
+void raft_foreground_pause(void);
 
 /* Waits until no process of the command is left. Closes `socket` and `signals`. */
 struct raft_foreground_end raft_foreground_finish(struct raft_foreground *command);

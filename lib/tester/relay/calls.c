@@ -329,6 +329,12 @@ static int64_t make_client_call(struct raft_relay_call *call)
     if (target.node == 0 || !raft_relay_is_local(&call->port)) {
         return RAFT_SOCKETS_PASS;
     }
+
+    if (!call->relay->has_attempted) {
+        call->relay->has_attempted = true;
+        raft_shm_client_note_attempt(call->relay->options.shm, call->relay->options.slot);
+    }
+
     if (protocol != IPPROTO_TCP) {
         raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
                           "faults miss its traffic to port %u of n%u, which is not TCP",

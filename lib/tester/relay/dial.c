@@ -7,6 +7,7 @@
  * 3. It hands `far` to the other relay, with a socket from which that reads our program's bytes.
  * If the link is cut, or the other relay has not read our earlier notes (peers.c), only step 2 is
  * done at once. raft_relay_dial_late() does the others. The relay of a client hands nothing over.
+ * If it drops packets, step 2 waits for the end of the cut too (attempts.c).
  *
  * In a connection (streams.c), `local` leads to the relay's own program: it is `near` here, and
  * `far` in the other relay. The bytes of the other program come from `remote`.
@@ -155,20 +156,22 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     raft_file_close(&far);
 }
 
-/* Accepts the connection that comes from the socket `fd`, and closes those of other processes. */
-static int accept_from(int listener, int fd)
+int raft_relay_accept_from(int listener, const struct raft_shm_port *source, int timeout_ms)
 {
-    const struct raft_shm_port wanted = raft_relay_own_port(fd, RAFT_SHM_TCP);
-    while (poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, ACCEPT_MS) > 0) {
+    while (poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, timeout_ms) > 0) {
         struct raft_relay_name name = {.bytes = sizeof name.ipv6};
-        struct raft_shm_port source;
         int near = accept4(listener, &name.any, &name.bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (near < 0 || (raft_relay_read_name(&name, &source) && source.port == wanted.port &&
-                         IN6_ARE_ADDR_EQUAL(&source.ip, &wanted.ip))) {
+        if (near < 0) {
+            return -1;
+        }
+
+        struct raft_shm_port from = {.protocol = RAFT_SHM_TCP};
+        if (raft_relay_read_name(&name, &from) && raft_relay_is_same_port(&from, source)) {
             return near;
         }
         close(near);
     }
+
     errno = ETIMEDOUT;
     return -1;
 }
@@ -179,56 +182,130 @@ static int connect_to_relay(struct raft_relay *relay, int fd, bool is_ipv4, int 
 {
     struct raft_shm_port port = raft_relay_loopback(is_ipv4, RAFT_SHM_TCP);
     int *listener = &relay->listeners[is_ipv4];
-    if (*listener < 0 &&
-        ((*listener = raft_relay_open_socket(&port)) < 0 || listen(*listener, SOMAXCONN) != 0)) {
-        raft_file_close(listener);
-        return -errno;
+    if (*listener < 0) {
+        *listener = raft_relay_open_socket(&port);
+        if (*listener < 0 || listen(*listener, SOMAXCONN) != 0) {
+            raft_file_close(listener);
+            return -errno;
+        }
     }
+
     port = raft_relay_own_port(*listener, RAFT_SHM_TCP);
     const struct raft_relay_name name = raft_relay_make_name(fd, &port);
     int result = raft_relay_connect(fd, &name);
-    if ((result == 0 || result == -EINPROGRESS) && (*near = accept_from(*listener, fd)) < 0) {
-        return -errno;
+    if (result != 0 && result != -EINPROGRESS) {
+        return result;
+    }
+
+    const struct raft_shm_port source = raft_relay_own_port(fd, RAFT_SHM_TCP);
+    *near = raft_relay_accept_from(*listener, &source, ACCEPT_MS);
+    return *near >= 0 ? result : -errno;
+}
+
+/* Chooses the family of our listener: one that the program's socket can reach. */
+static bool needs_ipv4(int fd, const struct raft_relay_dialling *dialling)
+{
+    if (!raft_relay_is_any(&dialling->source)) {
+        return raft_relay_is_ipv4(&dialling->source);
+    }
+
+    if (raft_relay_get_option(fd, IPPROTO_IPV6, IPV6_V6ONLY) == 1) {
+        return false;
+    }
+
+    return raft_relay_is_ipv4(&dialling->source) || raft_relay_is_ipv4(&dialling->peer.port);
+}
+
+/* Adds a connection that our program has opened. */
+static struct raft_relay_connection *
+add_opened(struct raft_relay *relay, const struct raft_relay_dialling *dialling, int near)
+{
+    const struct raft_relay_target *peer = &dialling->peer;
+    struct raft_relay_connection *connection =
+        add_connection(relay, &relay->connections, ++relay->id, peer, near);
+    connection->source = dialling->source;
+    connection->user = dialling->user;
+
+    if (raft_relay_only_reads(relay)) {
+        connection->decoding =
+            relay->options.decoder->open(connection, peer->node, peer->port.port, true);
+    }
+    return connection;
+}
+
+/* Does all three steps. If the peer refuses, the program's connect() gets that error. */
+static int open_now(struct raft_relay *relay, int fd, const struct raft_relay_dialling *dialling)
+{
+    int far = dial(&dialling->source, &dialling->peer.port, dialling->user);
+    if (far < 0) {
+        return far;
+    }
+
+    int near = -1;
+    int result = connect_to_relay(relay, fd, needs_ipv4(fd, dialling), &near);
+    if (near < 0) {
+        raft_file_close(&far);
+        return result;
+    }
+
+    hand_over(add_opened(relay, dialling, near), far);
+    return result;
+}
+
+/* Does only step 2. */
+static int open_late(struct raft_relay *relay, int fd, const struct raft_relay_dialling *dialling)
+{
+    int near = -1;
+    int result = connect_to_relay(relay, fd, needs_ipv4(fd, dialling), &near);
+    if (near < 0) {
+        return result;
+    }
+
+    /* The kernel removes the socket from this set when its last descriptor is closed. */
+    struct raft_relay_connection *connection = add_opened(relay, dialling, near);
+    connection->opener = epoll_create1(EPOLL_CLOEXEC);
+    if (connection->opener >= 0) {
+        epoll_ctl(connection->opener, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLOUT});
     }
     return result;
 }
 
 int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to)
 {
-    const struct raft_shm_port source = raft_relay_own_port(fd, RAFT_SHM_TCP);
-    bool must_wait =
-        raft_relay_is_cut(relay, relay->options.slot, to->slot) || !raft_relay_can_send(relay, to);
-    int near = -1;
-    uid_t user = find_user(relay, fd);
-    int far = must_wait ? -1 : dial(&source, &to->port, user);
-    if (!must_wait && far < 0) {
-        return far;
+    const struct raft_relay_dialling dialling = {
+        .peer = *to, .source = raft_relay_own_port(fd, RAFT_SHM_TCP), .user = find_user(relay, fd)};
+
+    if (relay->options.drops_packets) {
+        raft_relay_prepare_loss(fd);
+        if (raft_relay_has_loss(raft_relay_find_loss(relay, to->slot))) {
+            return raft_relay_begin_attempt(relay, fd, needs_ipv4(fd, &dialling), &dialling);
+        }
+        return open_now(relay, fd, &dialling);
     }
-    /* The family of our listener: one that the program's socket can reach. */
-    bool is_ipv4 = raft_relay_is_any(&source)
-                       ? raft_relay_get_option(fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1 &&
-                             (raft_relay_is_ipv4(&source) || raft_relay_is_ipv4(&to->port))
-                       : raft_relay_is_ipv4(&source);
-    int result = connect_to_relay(relay, fd, is_ipv4, &near);
-    if (near < 0) {
-        raft_file_close(&far);
-        return result;
+
+    if (raft_relay_is_cut(relay, relay->options.slot, to->slot) ||
+        !raft_relay_can_send(relay, to)) {
+        return open_late(relay, fd, &dialling);
     }
-    struct raft_relay_connection *connection =
-        add_connection(relay, &relay->connections, ++relay->id, to, near);
-    connection->source = source;
-    connection->user = user;
-    if (raft_relay_only_reads(relay)) {
-        connection->decoding =
-            relay->options.decoder->open(connection, to->node, to->port.port, true);
+    return open_now(relay, fd, &dialling);
+}
+
+void raft_relay_dial_accepted(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
+                              int near)
+{
+    /* It has the options of its listener, which a new cut may have set during the handshake. */
+    raft_relay_set_loss(near, (struct raft_relay_loss){.from_client = false});
+
+    struct raft_relay_connection *connection = add_opened(relay, dialling, near);
+    if (raft_relay_has_moved(relay, &dialling->peer)) {
+        connection->is_reset = true;
+    } else {
+        hand_over(connection, dial(&dialling->source, &dialling->peer.port, dialling->user));
     }
-    if (!must_wait) {
-        hand_over(connection, far);
-    } else if ((connection->opener = epoll_create1(EPOLL_CLOEXEC)) >= 0) {
-        /* The kernel removes the socket from this set when its last descriptor is closed. */
-        epoll_ctl(connection->opener, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLOUT});
+
+    if (connection->is_reset) {
+        raft_relay_abort(connection, true);
     }
-    return result;
 }
 
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,

@@ -111,7 +111,8 @@ struct raft_relay {
     uint32_t reported; /* a bit for each enum raft_relay_report */
     uint32_t ports_count;
     bool is_polling;
-    uint32_t found; /* the result of this poll */
+    bool has_attempted; /* the client has tried to connect to a node */
+    uint32_t found;     /* the result of this poll */
     int epoll;
     int listeners[2]; /* for the program's connections: [0] IPv6, [1] IPv4; -1 = not open yet */
     struct raft_relay_watch calls, timer, acceptor;
@@ -121,6 +122,7 @@ struct raft_relay {
     uint64_t newest_sent[RAFT_NODES_MAX]; /* id of a datagram, by slot */
     struct raft_relay_port *ports;
     struct raft_relay_connection *connections;
+    struct raft_relay_attempt *attempts;   /* of attempts.c */
     struct raft_relay_datagram *datagrams; /* that wait, oldest first */
     char buffer[RAFT_RELAY_DATAGRAM_BYTES];
     char copy[RAFT_RELAY_DATAGRAM_BYTES]; /* the bytes after a note */
@@ -235,8 +237,10 @@ void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_no
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close);
 /* Call it when the faults have changed. resets_healed: breaks each connection that has lost one. */
 void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed);
-/* Does a client have a connection without a fault on which it may still send? */
-bool raft_relay_is_sending(const struct raft_relay *relay);
+struct raft_relay_backlog raft_relay_find_backlog(struct raft_relay *relay);
+
+/* attempts.c. Accepts those that have arrived, and frees those that have ended, or all. */
+void raft_relay_run_attempts(struct raft_relay *relay, bool must_close);
 
 /* datagrams.c. Sends from this socket to a local port, now or later. The message has one part and
  * no address; its msg_flags apply unless it goes to another node. Returns 0 or -errno. */

@@ -5,7 +5,6 @@
  */
 #include "relay/relay.h"
 
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +50,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     raft_relay_watch(relay, &relay->calls, EPOLLIN);
     raft_relay_watch(relay, &relay->timer, EPOLLIN);
     relay->acceptor.fd = -1;
+    raft_relay_resume(relay);
     *opened = relay;
     return options->is_client || raft_relay_listen(relay) ? RAFT_OK : RAFT_EXISTS;
 }
@@ -71,6 +71,8 @@ void raft_relay_close(struct raft_relay **closed)
         return;
     }
     ASSERT(relay->gate == NULL);
+    raft_relay_pause(relay);
+    raft_relay_run_attempts(relay, true);
     raft_relay_run_streams(relay, true);
     raft_relay_release_ports(relay, true);
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -107,6 +109,21 @@ void raft_relay_poll_at(struct raft_relay *relay, uint64_t at)
     }
 }
 
+/* Applies the faults, and passes on what they allow. */
+static void run_traffic(struct raft_relay *relay)
+{
+    uint64_t began_ns = raft_clock_ns();
+    raft_relay_run_attempts(relay, false);
+    raft_relay_run_streams(relay, false);
+    raft_relay_run_datagrams(relay);
+
+    /* A command that makes a cut waits for this, even if the client has no connection. */
+    if (relay->options.drops_packets) {
+        raft_shm_faults_confirm(relay->options.shm, began_ns);
+        raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
+    }
+}
+
 uint32_t raft_relay_poll(struct raft_relay *relay)
 {
     struct epoll_event events[EVENTS_MAX];
@@ -122,8 +139,7 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
             relay->found |= RAFT_RELAY_CALLER_READY;
         }
     }
-    raft_relay_run_streams(relay, false);
-    raft_relay_run_datagrams(relay);
+    run_traffic(relay);
     if (raft_clock_ms() >= relay->checked + CHECK_MS) {
         relay->checked = raft_clock_ms();
         raft_relay_release_ports(relay, false);
@@ -133,15 +149,25 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
     return relay->found;
 }
 
-void raft_relay_flush(struct raft_relay *relay, uint32_t ms)
+void raft_relay_pause(const struct raft_relay *relay)
 {
-    uint64_t end = raft_clock_ms() + ms;
-    struct pollfd ready = {.fd = relay->epoll, .events = POLLIN};
+    if (relay->options.drops_packets) {
+        raft_shm_faults_unsubscribe(relay->options.shm);
+    }
+}
+
+void raft_relay_resume(const struct raft_relay *relay)
+{
+    if (relay->options.drops_packets) {
+        raft_shm_faults_subscribe(relay->options.shm);
+    }
+}
+
+struct raft_relay_backlog raft_relay_flush(struct raft_relay *relay)
+{
     raft_relay_unwatch(relay, &relay->calls); /* Without a program it is always ready. */
-    do {
-        (void)raft_relay_poll(relay);
-    } while (raft_relay_is_sending(relay) && raft_clock_ms() < end &&
-             poll(&ready, 1, (int)raft_clock_left_ms(end)) > 0);
+    (void)raft_relay_poll(relay);
+    return raft_relay_find_backlog(relay);
 }
 
 uint32_t raft_relay_count_ports(const struct raft_relay *relay)

@@ -11,7 +11,8 @@
  * or later, so the receiver sees the true source.
  *
  * The relay of a client (faults/clients.h) carries both flows of its TCP connections to nodes, so
- * these pass no gate and no decoder. A node without power is cut off from all.
+ * these pass no gate and no decoder. A node without power is cut off from all. With drops_packets,
+ * a cut does not stall a client's flows: the kernel drops their packets (drop.c).
  *
  * calls.c makes the calls, ports.c knows the owners, dial.c opens connections, streams.c carries
  * flows, datagrams.c datagrams, and peers.c has the sockets between the relays. missed.c and
@@ -55,7 +56,8 @@ struct raft_relay_decoder {
 
 struct raft_relay_options {
     bool is_client;
-    raft_id self; /* 0 for a client */
+    bool drops_packets; /* of a client, in a cut */
+    raft_id self;       /* 0 for a client */
     uint32_t slot;
     uint32_t slots_count; /* all nodes with a relay have a slot below it */
     uint64_t cluster;
@@ -84,9 +86,20 @@ enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
 uint32_t raft_relay_poll(struct raft_relay *relay);
 /* Makes the descriptor readable once, at this raft_clock_ns() or before. */
 void raft_relay_poll_at(struct raft_relay *relay, uint64_t at);
-/* For a client whose program has ended. Polls until its last bytes have left, at most so long.
- * It does not wait for a link with a fault. */
-void raft_relay_flush(struct raft_relay *relay, uint32_t ms);
+/* For a client: this process will stop. No command then waits for it to apply a cut. */
+void raft_relay_pause(const struct raft_relay *relay);
+void raft_relay_resume(const struct raft_relay *relay);
+
+/* What a client has sent on links without a cut, and has not arrived. */
+struct raft_relay_backlog {
+    bool is_sending; /* there are bytes, or the end of a stream, or more may come */
+    size_t bytes;
+    uint32_t delay_ms; /* the longest delay of these links, with its jitter */
+};
+
+/* For a client whose program has ended: polls once, and returns what is left. */
+struct raft_relay_backlog raft_relay_flush(struct raft_relay *relay);
+
 /* Returns how often the program has opened a port. */
 uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -100,10 +101,15 @@ void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed)
     for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
         uint64_t former = at->faults;
         at->faults = raft_relay_find_faults(at);
-        if (resets_healed && (former & ~at->faults) != 0) {
-            (void)connect(at->local.watch.fd, &nowhere, sizeof nowhere); /* Else close() ends it. */
-            at->is_reset = true;
+        if (!resets_healed || (former & ~at->faults) == 0) {
+            continue;
         }
+
+        if (relay->options.drops_packets) {
+            raft_relay_abort(at, true);
+        }
+        (void)connect(at->local.watch.fd, &nowhere, sizeof nowhere); /* Else close() ends it. */
+        at->is_reset = true;
     }
 }
 
@@ -178,9 +184,14 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
     raft_id peer = connection->peer.node;
     uint32_t from = connection->is_outgoing ? relay->options.slot : connection->peer.slot;
     uint32_t to = connection->is_outgoing ? connection->peer.slot : relay->options.slot;
+
+    /* Then the kernel holds the bytes for the client, and repeats them as the node's would. */
+    bool ignores_cuts = relay->options.drops_packets && !connection->is_outgoing;
+
     while (connection->first != NULL) {
         struct piece *piece = connection->first;
-        if (raft_relay_is_cut(relay, from, to) || connection->is_reset) {
+        bool is_cut = !ignores_cuts && raft_relay_is_cut(relay, from, to);
+        if (is_cut || connection->is_reset) {
             raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
             return;
         }
@@ -283,6 +294,23 @@ struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t
 
 /* -- all connections --------------------------------------------------------------------------- */
 
+static bool is_needed(const struct raft_relay *relay,
+                      const struct raft_relay_connection *connection)
+{
+    if (connection->is_reset) {
+        return false;
+    }
+
+    /* After close() the socket would keep dropping packets beyond the end of the cut. */
+    if (raft_relay_has_loss(connection->loss)) {
+        return true;
+    }
+
+    /* It is needed while this relay can still write in one of the directions that it carries. */
+    return !connection->local.is_shut ||
+           (relay->options.decoder != NULL && !connection->remote.is_shut);
+}
+
 /* Returns whether the connection is still needed. */
 static bool run_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
@@ -303,18 +331,25 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
     }
     flush(&connection->local);
     read_pieces(relay, connection);
+
+    /* This follows the read, so that no piece which is newer than a cut can pass it. */
+    if (relay->options.drops_packets) {
+        raft_relay_follow_loss(connection);
+    }
     pass_pieces(relay, connection);
     if (connection->remote.is_readable && !connection->remote.has_ended && has_room(connection)) {
         raft_relay_wake_in(relay, 0);
     }
-    /* It is needed while this relay can still write in one of the directions that it carries. */
-    return !connection->is_reset &&
-           (!connection->local.is_shut ||
-            (relay->options.decoder != NULL && !connection->remote.is_shut));
+    return is_needed(relay, connection);
 }
 
 static void close_connection(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
+    /* The relay ends in a cut. Otherwise the kernel would go on retransmitting for minutes. */
+    if (raft_relay_has_loss(connection->loss) && !connection->is_reset) {
+        raft_relay_abort(connection, true);
+    }
+
     if (connection->decoding != NULL) {
         relay->options.decoder->close(connection->decoding);
     }
@@ -334,15 +369,38 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
     free(connection);
 }
 
-bool raft_relay_is_sending(const struct raft_relay *relay)
+/* Returns the bytes that were read and are not written yet. */
+static size_t count_waiting(const struct raft_relay_connection *connection)
 {
-    for (const struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
-        if (at->is_outgoing && at->faults == 0 &&
-            raft_shm_has_power(relay->options.shm, at->peer.slot)) {
-            return true;
-        }
+    size_t bytes = connection->local.output_bytes;
+    for (const struct piece *piece = connection->first; piece != NULL; piece = piece->next) {
+        bytes += piece->bytes;
     }
-    return false;
+    return bytes;
+}
+
+struct raft_relay_backlog raft_relay_find_backlog(struct raft_relay *relay)
+{
+    struct raft_relay_backlog backlog = {.is_sending = false};
+    uint32_t own = relay->options.slot;
+    for (const struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+        if (!at->is_outgoing || raft_relay_is_cut(relay, own, at->peer.slot)) {
+            continue;
+        }
+
+        /* Without acknowledgements, the client's kernel may never send the end of the stream. */
+        size_t bytes = count_waiting(at);
+        if (bytes == 0 && raft_relay_has_loss(at->loss)) {
+            continue;
+        }
+
+        const struct raft_link link = raft_relay_find_link(relay, own, at->peer.slot);
+        raft_time delay = link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
+        backlog.is_sending = true;
+        backlog.bytes += bytes;
+        backlog.delay_ms = MAX(backlog.delay_ms, (uint32_t)((delay + 999) / 1000));
+    }
+    return backlog;
 }
 
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close)

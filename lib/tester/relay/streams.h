@@ -19,6 +19,19 @@ struct stream_socket {
     size_t output_bytes, output_room;
 };
 
+/* The directions in which the packets between a client and its relay are dropped. */
+struct raft_relay_loss {
+    bool from_client;
+    bool to_client;
+};
+
+/* A connect() of the program to another node. */
+struct raft_relay_dialling {
+    struct raft_relay_target peer;
+    struct raft_shm_port source; /* the address that the program dials from */
+    uid_t user;
+};
+
 struct raft_relay_connection {
     struct raft_relay *relay;
     struct raft_relay_connection *next;
@@ -35,6 +48,8 @@ struct raft_relay_connection {
     uint64_t faults;  /* of both directions as bits of raft_faults.used */
     bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
     bool is_reset;
+    struct raft_relay_loss loss; /* as it is set on the socket */
+    bool has_lost_peer;          /* the node has lost its power, and with it this connection */
 };
 
 static inline bool raft_relay_only_reads(const struct raft_relay *relay)
@@ -47,5 +62,31 @@ uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection);
 
 /* Dials the peer of a connection that had to wait, if that is possible. May set is_reset. */
 void raft_relay_dial_late(struct raft_relay_connection *connection);
+/* Adds a connection for the relay's end of it, and dials the peer. */
+void raft_relay_dial_accepted(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
+                              int near);
+/* Returns the next connection from this address, or -1. Closes those of other processes. */
+int raft_relay_accept_from(int listener, const struct raft_shm_port *source, int timeout_ms);
+
+/* drop.c, for a relay with drops_packets. Prepares a socket of the client before it connects. */
+void raft_relay_prepare_loss(int fd);
+/* Returns what the faults drop at present between the client and the node in this slot. */
+struct raft_relay_loss raft_relay_find_loss(struct raft_relay *relay, uint32_t slot);
+/* Applies it to a socket of the relay. */
+void raft_relay_set_loss(int near, struct raft_relay_loss loss);
+/* Applies the present faults to a connection. May set is_reset. */
+void raft_relay_follow_loss(struct raft_relay_connection *connection);
+/* Sends a TCP reset to the client, which is lost unless is_heard. Sets is_reset. */
+void raft_relay_abort(struct raft_relay_connection *connection, bool is_heard);
+
+static inline bool raft_relay_has_loss(struct raft_relay_loss loss)
+{
+    return loss.from_client || loss.to_client;
+}
+
+/* attempts.c. Lets the client's socket connect to a listener that answers only after the cut.
+ * Returns the result for its connect(): -errno. */
+int raft_relay_begin_attempt(struct raft_relay *relay, int fd, bool is_ipv4,
+                             const struct raft_relay_dialling *dialling);
 
 #endif
