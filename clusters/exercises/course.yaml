@@ -412,7 +412,7 @@
     n1 was removed after two of the four voters had been down at the same time.:
       - events --type trace,process,cluster
       # The members must not change before the second node is down.
-      - 'expect ~"-> 4 voters([[:space:]].*( process | trace +[^m ]|-> 4 voters|n4 is a |was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped).*([[:space:]].*(stopping| trace +[^m ]|-> 4 voters|n4 is a |was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
+      - 'expect ~"-> 4 voters([[:space:]].*( process | trace +[^m ]|-> 4 voters|n4 is a |as the new leader|was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped).*([[:space:]].*(stopping| trace +[^m ]|-> 4 voters|n4 is a |as the new leader|was edited).*)*[[:space:]].*n[1-4] +process +(killed|exit|stopped)(.|[[:space:]])*n1 is no member"'
     n1 is no member.: [member ls, 'expect 0 times ~"^n1 "']
     Another node than n1 leads. All members are up, and have applied its whole log.: [assert leader!=n1 converged "up all"]
   lesson: >-

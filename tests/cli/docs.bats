@@ -39,7 +39,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: raftctl-guide(7)" {
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
-  local LUCKY='number: term|failovers: median|with nodes=' LONG='rounds  median| to |with the first'
+  local LUCKY='number: term|failovers: median|outages, the|with nodes=' LONG='rounds  median| to |with the first'
   run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/; s/1\.\.20/1..2/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'

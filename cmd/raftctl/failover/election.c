@@ -12,13 +12,14 @@ void failover_election_begin(struct failover_election *election, const struct ra
                                  (struct raft_instant){.cluster_us = view->now});
 }
 
-/* The command comes a moment before its act. A fault such as a slow disk has no act. */
+/* The command comes a moment before its act. After `disk hold` the act is the handover, or the last
+ * commit before it. */
 static void take_failover(struct failover_election *election, const struct raft_failover *failover)
 {
-    bool has_act = failover->timing == RAFT_FAILOVER_EXACT && failover->cause != RAFT_FAILOVER_DISK;
-    if (has_act && failover->begin.ns > election->hit_at) {
+    if (failover->timing == RAFT_FAILOVER_EXACT && failover->begin.ns > election->hit_at) {
         election->hit_at = failover->begin.ns;
     }
+
     election->leader_at = failover->end.ns;
     election->leader = failover->new_leader.id;
     election->term = failover->new_leader.term;

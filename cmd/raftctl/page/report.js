@@ -107,7 +107,7 @@ function describeLeaders(spans) {
   const twice = sumTime(leaders) + none + unseen - data.length_ms;
   return [list(leaders) && `Leaders: ${list(leaders)}.`, none > 0 && `${data.watched ? "No watched node led" : data.other_voters ? "No node led" : "No leader"} for ${duration(none)}.`,
     unseen > 0.01 && `For ${duration(unseen)} it is not known who led.`, twice > 0.01 && `The times of the leaders overlap by ${duration(twice)}: a former leader counts until its end is seen.`,
-    (data.longest_outage_ms > none + 1 || data.failovers.some((one) => one.cause === "cut_off")) && "Here a leader without a majority counts as leader until it steps down or is replaced.",
+    data.outages.some((one) => ["cut_off", "no_quorum", "unknown"].includes(one.cause)) && "Here a leader without a majority counts as leader until it steps down or is replaced.",
     list(stale) && `Not counted are stale leaders: ${list(stale)}.`].filter(Boolean).join(" ");
 }
 
@@ -140,8 +140,8 @@ function showSummary(spans) {
   if (ended >= 0) add(parent, "p", whole.steps[ended].why, "bad");
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
   else if (data.checks.length > 0) showSafety(parent);
+  if (describeOutages()) add(parent, "p", describeOutages(), "figure");
   if (describeFailovers()) add(parent, "p", describeFailovers(), "figure");
-  if (data.longest_outage_ms > 0) add(parent, "p", `The longest time without a leader that reached a majority was ${duration(data.longest_outage_ms)}.`, "figure");
   add(parent, "p", `Timing: ${data.timing || "not known"}.`);
   for (const gap of data.gaps ?? []) add(parent, "p", gap.text);
   const source = sourceOf(listStepsOfRun().flatMap((step) => step.roles ?? []));
@@ -186,7 +186,8 @@ function drawSpan(node, i, y) {
 
 function drawLanes() {
   const { faults } = data;
-  const top = faults.length > 0 ? 46 : 24;
+  const belowFaults = faults.length > 0 ? 46 : 24;
+  const top = belowFaults + (data.outages.length > 0 ? 22 : 0);
   const commits = listCommits();
   const bottom = top + data.nodes.length * 30 + 6;
   const height = bottom + (commits.length > 1 ? commitsHeight : 0);
@@ -202,6 +203,7 @@ function drawLanes() {
     const [from, to] = [max(fault.begin_ms, view.from), min(fault.end_ms ?? data.length_ms, view.to)];
     if (to >= from) out += bar(xOf(from), 25, max(1.5, xOf(to) - xOf(from)), 16, 'fill="var(--bad)" opacity="0.35"', `<title>${escaped(fault.text)}</title>`);
   }
+  if (data.outages.length > 0) out += drawOutages(belowFaults + 1);
   data.nodes.forEach((node, row) => {
     const y = top + row * 30 + 15;
     out += words(0, y + 5, node.id, 15, 'font-weight="600"', laneLeft - 6) + node.spans.map((span, i) => drawSpan(node, i, y)).join("");
@@ -515,6 +517,7 @@ if (data.nodes) {
   $("to-details").onclick = () => $("report").scrollIntoView();
   const [spans, steps] = [listSpans(), listStepsOfRun()];
   showSummary(spans);
+  showOutages(steps);
   showFailovers(steps);
   showLeaderless(spans, steps);
   showElections(spans, steps);

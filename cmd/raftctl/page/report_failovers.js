@@ -58,14 +58,22 @@ function drawCommits(points, top) {
 
 /** @returns {string} */
 function describeFailovers() {
-  const { count: timed, median_ms: median, worst_ms: worst, approximate, transfers, untimed } = data.failover_summary;
-  const waited = data.failovers.filter((one) => one.no_majority_ms > 0 && one.cause !== "transfer").length;
-  const some = (/** @type {number} */ n) => timed > 1 ? `${n} of them` : "It";
+  const { count: timed, median_with_majority_ms: median, worst_ms: worst, no_majority: waited, approximate, transfers, untimed } = data.failover_summary;
+  const sentences = [];
+
+  if (timed === 1) sentences.push(`1 failover: ${duration(worst)}.`);
+  else if (timed > waited) sentences.push(`${count(timed, "failover")}: median ${duration(median)}, worst ${duration(worst)}.`);
+  else if (timed > 0) sentences.push(`${count(timed, "failover")}: worst ${duration(worst)}.`);
+
+  if (waited > 0 && waited < timed) sentences.push(`The median leaves out ${waited} that waited for a majority.`);
+  else if (waited > 0) sentences.push(`${timed > 1 ? "All" : "It"} waited for a majority.`);
+
+  if (approximate > 0 && timed === 1) sentences.push("It is approximate.");
+  else if (approximate > 0) sentences.push(`${approximate} of them ${approximate > 1 ? "are" : "is"} approximate.`);
+
   const left = [transfers > 0 && `${transfers} that handed over`, untimed > 0 && `${untimed} whose events are missing`].filter(Boolean);
-  return [timed > 0 && `${count(timed, "failover")}: ${timed > 1 ? `median ${duration(median)}, worst ` : ""}${duration(worst)}.`,
-    waited > 0 && `${some(waited)} waited for a majority.`,
-    approximate > 0 && `${some(approximate)} ${approximate > 1 ? "are" : "is"} approximate.`,
-    timed + untimed > 0 && left.length > 0 && `Not counted: ${left.join(", and ")}.`].filter(Boolean).join(" ");
+  if (timed + untimed > 0 && left.length > 0) sentences.push(`Not counted: ${left.join(", and ")}.`);
+  return sentences.join(" ");
 }
 
 /** @param {HTMLElement} row @param {Failover} one @param {{ms: number}[]} steps @returns {void} */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * timeline: one strip per node with its role and term over time, and the failovers.
+ * timeline: one strip per node with its role and term over time, the failovers and the outages.
  */
 #include <stdio.h>
 
@@ -20,11 +20,12 @@ static const struct option_row timeline_options[] = {
 const struct command command_timeline = {
     .name = "timeline",
     .group = GROUP_WATCH,
-    .summary = "show roles and failovers",
+    .summary = "show roles, failovers and outages",
     .usage = "",
     .details = "One line for each node, with a legend: L1=== is the leader of term 1. A column\n"
                "shows its most important role, or in a run with many changes the longest one.\n"
-               "--last 10s shows more detail. The last 20 failovers follow, with -v all.",
+               "--last 10s shows more detail. The last 20 failovers follow, and the last 10\n"
+               "outages: times in which the cluster could take no write. -v lists all.",
     .options = timeline_options,
     .run = run_timeline,
 };
@@ -58,6 +59,8 @@ static void print_json(const struct call *call, const struct raft_timeline *time
         }
     }
     raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
+    const struct raft_outage_list outages = raft_timeline_outages(timeline, call->view);
+    raft_timeline_add_outages(timeline, &outages, json);
     print_object(json);
 }
 
@@ -88,6 +91,7 @@ static int run_timeline(struct call *call)
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
+    uint64_t run_begin = timeline.begin;
     if (timeline.forgotten > timeline.begin) { /* Nodes were dropped up to this time. */
         timeline.begin = timeline.forgotten;
         fprintf(stderr,
@@ -106,7 +110,7 @@ static int run_timeline(struct call *call)
     } else if (timeline.nodes_count > 0) {
         timeline_print_strips(call, &timeline);
         timeline_print_failovers(call, &timeline);
-        timeline_print_outage(call, &timeline);
+        timeline_print_outages(call, &timeline, run_begin);
     }
     raft_timeline_free(&timeline);
     return EXIT_DONE;

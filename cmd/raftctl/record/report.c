@@ -396,6 +396,19 @@ static struct raft_json *list_leaderless(const struct report *report, const stru
     return json;
 }
 
+static void add_outages(const struct report *report, const struct raft_view *view,
+                        struct raft_json *json)
+{
+    const struct raft_timeline *timeline = &report->timeline;
+    const struct raft_outage_list list =
+        raft_timeline_outages(timeline, report->is_simulated ? NULL : view);
+    raft_timeline_add_outages(timeline, &list, json);
+
+    /* It covers the whole run, also if the report leaves out its beginning. */
+    raft_json_add_number(json, "longest_outage_ms",
+                         (double)raft_outage_summarize(&list, 0).longest_us / 1000);
+}
+
 static struct raft_json *make_data(const struct report *report, const struct raft_view *view,
                                    const char *title, struct raft_json *checks)
 {
@@ -421,9 +434,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     raft_json_add(json, "leaderless", list_leaderless(report, view));
     raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);
-    uint64_t longest_us = MAX(report->timeline.failovers.succession.longest_us,
-                              raft_timeline_outage_us(&report->timeline, view));
-    raft_json_add_number(json, "longest_outage_ms", (double)longest_us / 1000);
+    add_outages(report, view, json);
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
     raft_json_add(json, "samples", list_samples(report));
     raft_json_add(json, "faults", list_faults(report));

@@ -17,7 +17,7 @@
  */
 enum { NAME_COLUMNS = 5, STRIP_COLUMNS = 74, CLOCK_COLUMNS = 12 };
 enum { CROWDED_SPANS = 20 }; /* of one node */
-enum { FAILOVER_ROWS = 20 };
+enum { FAILOVER_ROWS = 20, OUTAGE_ROWS = 10 };
 
 /* How a state is drawn: its letter comes first, then its line as in the dashboard. */
 static const struct {
@@ -205,14 +205,18 @@ static void print_summary(const struct raft_timeline *timeline)
     char time[2][PRINT_DURATION_TEXT];
     struct raft_failover_summary sum =
         raft_failovers_summarize(&timeline->failovers, timeline->begin);
-    if (sum.count > 1) {
-        printf("%zu failovers: median %s, worst %s", sum.count,
-               print_duration(sum.median_us, time[0]), print_duration(sum.worst_us, time[1]));
+    print_duration(sum.majority_median_us, time[0]);
+    print_duration(sum.worst_us, time[1]);
+
+    if (sum.count > 1 && sum.no_majority_count == sum.count) {
+        printf("%zu failovers: worst %s; all waited for a majority\n", sum.count, time[1]);
+    } else if (sum.count > 1) {
+        printf("%zu failovers: median %s, worst %s\n", sum.count, time[0], time[1]);
         if (sum.no_majority_count > 0) {
-            printf("; %zu of them waited for a majority", sum.no_majority_count);
+            printf("not in the median: %zu that waited for a majority\n", sum.no_majority_count);
         }
-        printf("\n");
     }
+
     if (sum.count > 1 && sum.transfer_count > 0) {
         printf("not counted: %zu that handed over\n", sum.transfer_count);
     }
@@ -256,11 +260,64 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
     }
 }
 
-void timeline_print_outage(const struct call *call, const struct raft_timeline *timeline)
+static void print_outage(const struct raft_outage *outage, uint64_t run_begin, int at_columns)
 {
     char time[PRINT_DURATION_TEXT];
-    uint64_t us = raft_timeline_outage_us(timeline, call->view);
-    if (us > 0 && view_runs(call->view)) {
-        say(call, "No leader has reached a majority for the last %s.", print_duration(us, time));
+    char duration[PRINT_DURATION_TEXT + 1];
+    char text[RAFT_OUTAGE_TEXT];
+    snprintf(duration, sizeof duration, "%s%s", outage->is_approximate ? "~" : "",
+             print_outage_duration(raft_outage_us(outage), time));
+    raft_outage_describe(outage, text);
+
+    uint64_t at_ns = MAX(outage->begin.ns, run_begin) - run_begin;
+    printf("  at %*.1f s %8s  %s\n", at_columns, (double)at_ns / 1e9, duration, text);
+}
+
+static void print_outage_rows(const struct call *call, const struct raft_outage_list *list,
+                              const struct raft_outage_summary *summary, uint64_t run_begin)
+{
+    uint64_t last_ns = MAX(list->last.begin.ns, run_begin) - run_begin;
+    int at_columns = snprintf(NULL, 0, "%.1f", (double)last_ns / 1e9);
+    size_t rows = call->verbose ? summary->count : MIN(summary->count, OUTAGE_ROWS);
+    size_t first = list->count - rows;
+
+    if (summary->longest < first) {
+        print_outage(raft_outage_at(list, summary->longest), run_begin, at_columns);
+    }
+    for (size_t i = first; i < list->count; i++) {
+        print_outage(raft_outage_at(list, i), run_begin, at_columns);
+    }
+
+    if (rows < summary->count) {
+        printf("these are %sthe last %zu; -v lists all\n",
+               summary->longest < first ? "the longest and " : "", rows);
+    }
+}
+
+void timeline_print_outages(const struct call *call, const struct raft_timeline *timeline,
+                            uint64_t run_begin)
+{
+    if (timeline->reading.is_watched) {
+        return;
+    }
+
+    const struct raft_outage_list list = raft_timeline_outages(timeline, call->view);
+    const struct raft_outage_summary summary = raft_outage_summarize(&list, timeline->begin);
+    char longest[PRINT_DURATION_TEXT];
+    print_outage_duration(summary.longest_us, longest);
+
+    if (summary.count == 1) {
+        printf("\n1 outage of %s\n", longest);
+    } else if (summary.count > 1) {
+        printf("\n%zu outages, the longest %s\n", summary.count, longest);
+    }
+    if (summary.count > 0) {
+        print_outage_rows(call, &list, &summary, run_begin);
+    }
+
+    if (timeline->outages.has_unseen_waits) {
+        (void)fflush(stdout); /* The note goes to stderr. A failed write is reported at the end. */
+        say(call, "Waiting writes are not seen in this run: only times without a working leader\n"
+                  "count as outages.");
     }
 }

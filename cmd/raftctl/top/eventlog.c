@@ -14,6 +14,10 @@
 
 bool top_event_is_routine(const struct raft_shm_event *event)
 {
+    if (event->data.change == RAFT_SHM_CHANGE_READY) {
+        return true;
+    }
+
     if (event->type == RAFT_SHM_EVENT_ROLE) {
         return event->role.to != RAFT_ROLE_LEADER;
     }
@@ -109,6 +113,8 @@ static uint8_t choose_style(const struct raft_shm_event *event)
         return event->storage.state != RAFT_SHM_STORAGE_ROOM ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_TRACE:
         return is_disk_trouble(event->trace.code) ? TOP_RED : TOP_PLAIN;
+    case RAFT_SHM_EVENT_CAUSE:
+        return event->data.change == RAFT_SHM_CHANGE_STALLED ? TOP_RED : TOP_PLAIN;
     case RAFT_SHM_EVENT_COMMAND:
         return TOP_CYAN;
     default:

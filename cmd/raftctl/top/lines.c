@@ -78,6 +78,19 @@ static void write_failover(const struct top_model *model, char *text, size_t byt
     }
 }
 
+/* Writes how long the present outage lasts already; "" if there is none. */
+static void write_outage(const struct top_model *model, char *text, size_t bytes)
+{
+    const struct raft_outage_list list = raft_timeline_outages(&model->timeline, &model->view);
+    const struct raft_outage *present = raft_outage_find_present(&list);
+    char time[TOP_WORDS_TIME];
+
+    text[0] = '\0';
+    if (present != NULL) {
+        snprintf(text, bytes, "outage %s", top_words_outage(model, present, time));
+    }
+}
+
 /* Adds what the user has changed. */
 static void add_modes(const struct top_model *model, struct top_pen *pen)
 {
@@ -116,11 +129,13 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     enum { STATE_WIDTH = 54, FAILOVER_WIDTH = 6, NAME_MIN = 8 }; /* The name gets what is left. */
     char clock[32];
     char failover[48];
+    char outage[48];
     write_failover(model, failover, sizeof failover);
+    write_outage(model, outage, sizeof outage);
 
     struct top_pen pen = top_pen_at(frame, 1, 0);
     int room = frame->width - STATE_WIDTH - (int)strlen("raftctl:");
-    if (failover[0] != '\0') {
+    if (failover[0] != '\0' || outage[0] != '\0') {
         room -= FAILOVER_WIDTH;
     }
     if (room >= NAME_MIN) {
@@ -134,7 +149,11 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     }
 
     add_health(model, &pen);
-    add_piece(&pen, TOP_BOLD, "%s", failover);
+    if (outage[0] != '\0') {
+        add_piece(&pen, TOP_RED | TOP_BOLD, "%s", outage);
+    } else {
+        add_piece(&pen, TOP_BOLD, "%s", failover);
+    }
     add_modes(model, &pen);
 
     top_words_clock(model, model->real, false, clock, sizeof clock);

@@ -46,7 +46,8 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     }
 
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
-    if (summary.count < 2) {
+    size_t counted = summary.count - summary.no_majority_count; /* for the median */
+    if (summary.count < 2 || counted == 0) {
         return;
     }
 
@@ -55,16 +56,20 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     char rest[64];
     char note[192];
     snprintf(median, sizeof median, "median %s",
-             top_words_failover(model, summary.median_us, false, time));
+             top_words_failover(model, summary.majority_median_us, false, time));
     snprintf(worst, sizeof worst, ", worst %s",
              top_words_failover(model, summary.worst_us, false, time));
-    snprintf(rest, sizeof rest, " of %zu", summary.count);
-    if (summary.count < failovers->count) {
-        raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - summary.count);
+    snprintf(rest, sizeof rest, " of %zu", counted);
+    if (counted < failovers->count) {
+        raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - counted);
     }
 
-    bool has_room =
-        (int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN <= box->width;
-    snprintf(note, sizeof note, "%s%s%s", median, has_room ? worst : "", rest);
+    if ((int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN > box->width) {
+        snprintf(note, sizeof note, "%s%s", median, rest);
+    } else if (summary.no_majority_count > 0) { /* The worst one may be among those left out. */
+        snprintf(note, sizeof note, "%s%s%s", median, rest, worst);
+    } else {
+        snprintf(note, sizeof note, "%s%s%s", median, worst, rest);
+    }
     top_pane_note(frame, box, true, note);
 }

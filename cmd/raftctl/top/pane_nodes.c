@@ -192,6 +192,30 @@ static void draw_clients(const struct top_model *model, struct top_pen *pen)
     top_pen_text(pen, has_fault ? TOP_RED : TOP_PLAIN, text);
 }
 
+/* Names the longest outage in the lower border, with its cause if that fits. */
+static void note_longest_outage(const struct top_model *model, struct top_frame *frame,
+                                const struct top_box *box)
+{
+    const struct raft_outage_list list = raft_timeline_outages(&model->timeline, &model->view);
+    const struct raft_outage_summary summary = raft_outage_summarize(&list, 0);
+    if (summary.count == 0) {
+        return;
+    }
+
+    const struct raft_outage *longest = raft_outage_at(&list, summary.longest);
+    char time[TOP_WORDS_TIME];
+    char cause[RAFT_OUTAGE_TEXT];
+    char note[RAFT_OUTAGE_TEXT + 64];
+    top_words_outage(model, longest, time);
+    raft_outage_describe_cause(&longest->cause, cause);
+
+    /* A note is left out if it does not fit, or if the border has one already. */
+    snprintf(note, sizeof note, "longest outage %s: %s", time, cause);
+    top_pane_note(frame, box, true, note);
+    snprintf(note, sizeof note, "longest outage %s", time);
+    top_pane_note(frame, box, true, note);
+}
+
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
@@ -243,6 +267,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
 
     pen = top_pane_row(frame, box, row);
     draw_rate(model, &pen);
+    note_longest_outage(model, frame, box);
 }
 
 void top_pane_node_lines(const struct top_model *model, struct top_frame *frame,

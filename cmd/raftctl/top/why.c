@@ -101,6 +101,24 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
 
+/* Returns false if no writes are known to wait at the leader. */
+static bool explain_stall(const struct top_model *model, struct top_why *why)
+{
+    const struct raft_outage_list list = raft_timeline_outages(&model->timeline, &model->view);
+    const struct raft_outage *present = raft_outage_find_present(&list);
+    if (present == NULL || !present->cause.is_stall ||
+        present->cause.leader != model->view.leader || model->view.frozen) {
+        return false;
+    }
+
+    char cause[RAFT_OUTAGE_TEXT];
+    char text[RAFT_OUTAGE_TEXT + 64];
+    raft_outage_describe_cause(&present->cause, cause);
+    snprintf(text, sizeof text, "n%u leads, but takes no write: %s.", present->cause.leader, cause);
+    set_text(why, TOP_RED, text, "");
+    return true;
+}
+
 /* Names the keys that let the first stopped voter run again. */
 static void advise_start(const struct top_model *model, char *text, size_t bytes)
 {
@@ -180,7 +198,7 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         if (!model->readonly) {
             advise(model, reason.kind, why);
         }
-    } else if (raft_view_find(view, view->leader) != NULL) {
+    } else if (raft_view_find(view, view->leader) != NULL && !explain_stall(model, why)) {
         explain_leader(model, why);
         if (!model->simulated && raft_reasons_frozen(view, &reason)) {
             raft_text_append(why->more, sizeof why->more, " %s", reason.text);

@@ -271,16 +271,33 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes)
     snprintf(text, bytes, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
 }
 
+/* A probe sees a change only some time after it. */
+static bool has_polled_node(const struct top_model *model)
+{
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        if (raft_view_is_polled(&model->view.nodes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,
                                char text[TOP_WORDS_TIME])
 {
     char time[PRINT_DURATION_TEXT];
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        is_approximate |= raft_view_is_polled(&model->view.nodes[i]);
-    }
+    raft_text_format(text, TOP_WORDS_TIME, "%s%s",
+                     is_approximate || has_polled_node(model) ? "~" : "", print_duration(us, time));
+    return text;
+}
 
-    raft_text_format(text, TOP_WORDS_TIME, "%s%s", is_approximate ? "~" : "",
-                     print_duration(us, time));
+const char *top_words_outage(const struct top_model *model, const struct raft_outage *outage,
+                             char text[TOP_WORDS_TIME])
+{
+    char time[PRINT_DURATION_TEXT];
+    raft_text_format(text, TOP_WORDS_TIME, "%s%s",
+                     outage->is_approximate || has_polled_node(model) ? "~" : "",
+                     print_outage_duration(raft_outage_us(outage), time));
     return text;
 }
 

@@ -42,6 +42,9 @@ void top_words_duration(uint64_t ms, char *text, size_t bytes);
 enum { TOP_WORDS_TIME = 32 };
 const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,
                                char text[TOP_WORDS_TIME]);
+/* The same for an outage: "5.03 s". */
+const char *top_words_outage(const struct top_model *model, const struct raft_outage *outage,
+                             char text[TOP_WORDS_TIME]);
 
 /* Writes the local time, "12:04:31" or "12:04:31.118", or the simulated time, "1.250 s". */
 void top_words_clock(const struct top_model *model, uint64_t real, bool has_ms, char *text,

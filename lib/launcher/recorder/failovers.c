@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/assert.h"
@@ -21,6 +22,11 @@ static const struct {
     RAFT_FAILOVER_CAUSES(X)
 #undef X
 };
+
+const char *raft_failover_cause_name(enum raft_failover_cause cause)
+{
+    return causes[cause].name;
+}
 
 const char *raft_failover_cause_words(enum raft_failover_cause cause)
 {
@@ -59,11 +65,25 @@ static int compare_durations(const void *a, const void *b)
     return (*one > *other) - (*one < *other);
 }
 
+/* Sorts the durations. Returns 0 if there is none. */
+static uint64_t find_median(uint64_t *durations, size_t count)
+{
+    if (count == 0) {
+        return 0;
+    }
+
+    qsort(durations, count, sizeof *durations, compare_durations);
+    return (durations[(count - 1) / 2] + durations[count / 2]) / 2;
+}
+
 struct raft_failover_summary raft_failovers_summarize(const struct raft_failovers *failovers,
                                                       uint64_t from)
 {
     struct raft_failover_summary summary = {.count = 0};
     uint64_t *durations = raft_calloc(failovers->count + 1, sizeof *durations);
+    uint64_t *with_majority = raft_calloc(failovers->count + 1, sizeof *with_majority);
+    size_t with_majority_count = 0;
+
     for (size_t i = 0; i < failovers->count; i++) {
         const struct raft_failover *one = &failovers->list[i];
         if (one->end.ns < from) {
@@ -77,19 +97,25 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             summary.transfer_count++;
             continue;
         }
+
         durations[summary.count++] = one->duration_us;
+        summary.worst_us = MAX(summary.worst_us, one->duration_us);
         if (one->timing == RAFT_FAILOVER_APPROXIMATE) {
             summary.approximate_count++;
         }
+
+        /* Such a time says how long the user took to repair, and not how quick an election is. */
         if (one->no_majority_us > 0) {
             summary.no_majority_count++;
+        } else {
+            with_majority[with_majority_count++] = one->duration_us;
         }
     }
-    if (summary.count > 0) {
-        qsort(durations, summary.count, sizeof *durations, compare_durations);
-        summary.median_us = (durations[(summary.count - 1) / 2] + durations[summary.count / 2]) / 2;
-        summary.worst_us = durations[summary.count - 1];
-    }
+
+    summary.median_us = find_median(durations, summary.count);
+    summary.majority_median_us = find_median(with_majority, with_majority_count);
+
+    free(with_majority);
     free(durations);
     return summary;
 }
@@ -132,4 +158,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     raft_json_add_count(sums, "approximate", summary.approximate_count);
     raft_json_add_count(sums, "transfers", summary.transfer_count);
     raft_json_add_count(sums, "untimed", summary.untimed_count);
+    raft_json_add_count(sums, "no_majority", summary.no_majority_count);
+    add_ms(sums, "median_with_majority_ms", summary.count > summary.no_majority_count,
+           (int64_t)summary.majority_median_us);
 }

@@ -16,7 +16,8 @@ struct raft_failovers {
     struct raft_succession succession;
 };
 
-const char *raft_failover_cause_words(enum raft_failover_cause cause);
+const char *raft_failover_cause_name(enum raft_failover_cause cause);  /* "cut_off" */
+const char *raft_failover_cause_words(enum raft_failover_cause cause); /* "cut off" */
 
 /* Returns "~" for an approximate time, else "". */
 const char *raft_failover_mark(const struct raft_failover *failover);
@@ -35,6 +36,7 @@ struct raft_failover_summary {
     size_t transfer_count;
     size_t untimed_count;
     uint64_t median_us;
+    uint64_t majority_median_us; /* without those that waited for a majority, if any is left */
     uint64_t worst_us;
 };
 /* Sums up the failovers that have ended at `from` or later. */

@@ -252,10 +252,15 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     if (is_process || event->type == RAFT_SHM_EVENT_ROLE) {
         update_election(timeline, event, timeline->end);
     }
-    if (!reading->is_watched &&
-        raft_succession_event(&timeline->failovers.succession, reading, event, timeline->end)) {
+    if (reading->is_watched) {
+        return;
+    }
+
+    struct raft_succession *succession = &timeline->failovers.succession;
+    if (raft_succession_event(succession, reading, event, timeline->end)) {
         raft_failovers_add(&timeline->failovers);
     }
+    raft_outages_event(&timeline->outages, succession, reading, event, timeline->end);
 }
 
 void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time)
@@ -265,6 +270,7 @@ void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time)
         timeline->end++; /* A span that the last event has begun stays only if it has a length. */
     }
     timeline->contested = 0;
+    raft_outages_gap(&timeline->outages, &timeline->failovers.succession, &timeline->reading);
     raft_reading_gap(&timeline->reading);
     raft_succession_gap(&timeline->failovers.succession);
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
@@ -291,11 +297,16 @@ void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_arch
         }
     }
     collect_changes(timeline);
+    if (reading->is_watched) {
+        return;
+    }
+
     const struct raft_instant now = {state->view.now, timeline->end};
-    if (!reading->is_watched &&
-        raft_succession_resume(&timeline->failovers.succession, reading, now)) {
+    struct raft_succession *succession = &timeline->failovers.succession;
+    if (raft_succession_resume(succession, reading, now)) {
         raft_failovers_add(&timeline->failovers);
     }
+    raft_outages_resume(&timeline->outages, succession, now);
 }
 
 void raft_timeline_item(struct raft_timeline *timeline, const struct raft_archive_item *item)

@@ -11,6 +11,7 @@
 
 #include "archive/archive.h"
 #include "recorder/failovers.h"
+#include "recorder/outage_text.h"
 
 /* Each state with its name, and the plain role for readers that need no detail. The states are in
  * the order of importance: of several states in one time, the one latest in this list is shown. */
@@ -81,6 +82,7 @@ struct raft_timeline {
     uint32_t nodes_count;
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_failovers failovers;
+    struct raft_outages outages;
 };
 
 /* Returns the time of the next event: that of the last one, if it seems to be earlier. A process
@@ -110,10 +112,14 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
 /* Sets the end, and adds the nodes of the view that had no event. */
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time);
 
-/* Returns for how long no leader has worked at the end, in cluster time; 0 = one works, or it is
- * not known. `view` is that of the end. */
-uint64_t raft_timeline_outage_us(const struct raft_timeline *timeline,
-                                 const struct raft_view *view);
+/* Returns the outages up to the end. `view` is that of the end; NULL = the events have the times of
+ * the timeline, as in the report of a simulation. */
+struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
+                                              const struct raft_view *view);
+
+/* Adds "outages" and "outage_summary" to an object. */
+void raft_timeline_add_outages(const struct raft_timeline *timeline,
+                               const struct raft_outage_list *list, struct raft_json *json);
 
 /* The time from which on no span was forgotten. */
 uint64_t raft_timeline_known(const struct raft_timeline *timeline);

@@ -4,8 +4,8 @@
  */
 #include "recorder/timeline.h"
 
+#include <math.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 const char *raft_timeline_state_name(enum raft_timeline_state state)
 {
@@ -67,19 +67,33 @@ uint64_t raft_timeline_known(const struct raft_timeline *timeline)
     return known;
 }
 
-uint64_t raft_timeline_outage_us(const struct raft_timeline *timeline, const struct raft_view *view)
+struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
+                                              const struct raft_view *view)
 {
-    const struct raft_succession *succession = &timeline->failovers.succession;
-    if (!succession->is_out || view->leader != 0) {
-        return 0;
+    const struct raft_instant now = {view != NULL ? view->now : timeline->end / 1000,
+                                     timeline->end};
+
+    /* The cluster's clock goes on after the end of its run. */
+    bool has_ended = view != NULL && !view->supervised && view->health == RAFT_HEALTH_DOWN;
+    return raft_outages_list(&timeline->outages, &timeline->failovers.succession,
+                             &timeline->reading, has_ended ? NULL : &now);
+}
+
+void raft_timeline_add_outages(const struct raft_timeline *timeline,
+                               const struct raft_outage_list *list, struct raft_json *json)
+{
+    const struct raft_outage_summary summary = raft_outage_summarize(list, timeline->begin);
+    struct raft_json *rows = raft_json_add_array(json, "outages");
+    for (size_t i = summary.first; i < list->count; i++) {
+        raft_json_add(rows, NULL, raft_outage_json(raft_outage_at(list, i), timeline->begin));
     }
-    const struct raft_failover outage = raft_succession_outage(succession, &timeline->reading);
-    if (outage.timing == RAFT_FAILOVER_UNTIMED || timeline->end < outage.begin.ns ||
-        view->now < outage.begin.cluster_us) {
-        return 0;
-    }
-    /* The cluster's clock stops in a freeze, but goes on after the end of its run. */
-    return MIN((timeline->end - outage.begin.ns) / 1000, view->now - outage.begin.cluster_us);
+
+    bool is_measured = !timeline->reading.is_watched;
+    struct raft_json *sums = raft_json_add_object(json, "outage_summary");
+    raft_json_add_known(sums, "count", is_measured, (int64_t)summary.count);
+    raft_json_add_number(sums, "longest_ms", is_measured ? (double)summary.longest_us / 1000 : NAN);
+    raft_json_add_bool(sums, "sees_waiting_writes",
+                       is_measured && !timeline->outages.has_unseen_waits);
 }
 
 raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)
@@ -126,5 +140,6 @@ void raft_timeline_free(struct raft_timeline *timeline)
         free(timeline->nodes[i].spans);
     }
     free(timeline->failovers.list);
+    raft_outages_free(&timeline->outages);
     *timeline = (struct raft_timeline){.nodes_count = 0};
 }

@@ -154,7 +154,10 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
 
     raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
-    report_cluster(supervisor, why);
+
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                         .data.change = RAFT_SHM_CHANGE_GOING_DOWN};
+    raft_supervisor_report(supervisor, &event, "%s", why);
     fprintf(stderr, "supervisor: %s\n", why);
     raft_children_stop(supervisor, UINT64_MAX, 0);
 }

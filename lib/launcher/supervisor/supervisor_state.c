@@ -88,10 +88,13 @@ uint64_t raft_supervisor_report(struct raft_supervisor *supervisor,
 uint64_t raft_supervisor_report_command(struct raft_supervisor *supervisor,
                                         const struct raft_json *request)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND,
-                                         .command.pid =
-                                             (uint64_t)raft_json_integer(request, "pid", 0)};
     const char *verb = raft_json_string(request, "verb", "");
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND,
+                                   .command.pid = (uint64_t)raft_json_integer(request, "pid", 0)};
+    if (strcmp(verb, "down") == 0) {
+        event.data.change = RAFT_SHM_CHANGE_GOING_DOWN;
+    }
+
     return raft_supervisor_report(supervisor, &event, "%s",
                                   raft_json_string(request, "text", verb));
 }

@@ -21,7 +21,7 @@ struct step {
     struct raft_instant now;
 };
 
-static struct raft_instant go_back(struct raft_instant now, uint64_t us)
+struct raft_instant raft_succession_go_back(struct raft_instant now, uint64_t us)
 {
     us = MIN(us, now.cluster_us);
     return (struct raft_instant){now.cluster_us - us, now.ns - MIN(us * 1000, now.ns)};
@@ -63,8 +63,7 @@ static bool supports(const struct raft_succession *succession, const struct step
     const struct raft_leadership *leader = &succession->leader;
     if (node == step->leader) {
         return raft_reading_leads(state) && !is_new_leader(succession, node) && !state->is_frozen &&
-               !succession->is_transferring && !succession->has_hung_disk &&
-               state->process != RAFT_SHM_PROCESS_STOPPING;
+               !succession->is_transferring && state->process != RAFT_SHM_PROCESS_STOPPING;
     }
     /* Some programs do not show that they follow after a lost election. */
     bool has_lost = succession->voters[node - step->reading->nodes].has_lost;
@@ -93,7 +92,7 @@ static void update_voter(struct raft_succession *succession, const struct step *
     } else if (ago_us != 0 && !voter->has_contact) {
         voter->has_contact = true;
         if (ago_us != RAFT_SHM_NEVER_HEARD) { /* Else its former process may have heard it. */
-            voter->until = go_back(step->now, ago_us);
+            voter->until = raft_succession_go_back(step->now, ago_us);
         }
     } else if (did_support) {
         voter->until = step->now;
@@ -141,7 +140,7 @@ find_deciding_voter(const struct raft_succession *succession, const struct step 
     return last;
 }
 
-/* -- outages ------------------------------------------------------------------------------------*/
+/* -- interruptions ------------------------------------------------------------------------------*/
 
 /* Returns the act by which this event has stopped the leader; UNKNOWN = it is none. */
 static enum raft_failover_cause find_act(const struct raft_succession *succession,
@@ -178,40 +177,48 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     return RAFT_FAILOVER_UNKNOWN;
 }
 
-/* Returns how long before its event an act has happened. A killed process may take long to exit. */
-static uint64_t find_age_us(const struct raft_shm_event *event)
-{
-    if (is_trace(event, RAFT_TRACE_DISK_HANGS)) {
-        return event->trace.hung_ms * 1000;
-    }
-    return event->type == RAFT_SHM_EVENT_PROCESS ? event->data.killed_ago_us : 0;
-}
-
 static struct raft_instant keep_in_term(const struct raft_succession *succession,
                                         struct raft_instant instant)
 {
     return instant.cluster_us < succession->elected.cluster_us ? succession->elected : instant;
 }
 
-static void begin_outage(struct raft_succession *succession, const struct step *step)
+/* Returns when the act of this event has stopped the leader. */
+static struct raft_instant date_act(const struct raft_succession *succession,
+                                    const struct step *step, enum raft_failover_cause cause)
+{
+    /* A hung disk stops a leader before its handover only if the followers cannot commit for it. */
+    if (cause == RAFT_FAILOVER_DISK && succession->is_stalled) {
+        return succession->stall;
+    }
+
+    /* A killed process may take long to exit. */
+    if (step->event->type == RAFT_SHM_EVENT_PROCESS) {
+        return raft_succession_go_back(step->now, step->event->data.killed_ago_us);
+    }
+
+    return step->now;
+}
+
+static void begin_interruption(struct raft_succession *succession, const struct step *step)
 {
     enum raft_failover_cause cause = find_act(succession, step);
-    succession->outage = (struct raft_failover){
+    succession->interruption = (struct raft_failover){
         .cause = cause,
         .timing = cause != RAFT_FAILOVER_UNKNOWN ? RAFT_FAILOVER_EXACT : RAFT_FAILOVER_APPROXIMATE,
-        .begin = keep_in_term(succession, go_back(step->now, find_age_us(step->event)))};
+        .begin = keep_in_term(succession, date_act(succession, step, cause))};
     succession->starting_us = 0;
 }
 
-/* Returns the present outage from its true beginning. Most voters tell their last contact only
- * during the election, so this is known only at its end. */
-static struct raft_failover find_whole_outage(const struct raft_succession *succession,
-                                              const struct step *step)
+/* Returns the present interruption from its true beginning. Most voters tell their last contact
+ * only during the election, so this is known only at its end. */
+static struct raft_failover find_whole_interruption(const struct raft_succession *succession,
+                                                    const struct step *step)
 {
     const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
     struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
     raft_time timeout = step->reading->election_timeout;
-    struct raft_failover whole = succession->outage;
+    struct raft_failover whole = succession->interruption;
     for (uint32_t i = succession->repairs_count; i-- > 0;) {
         const struct raft_repair *repair = &succession->repairs[i];
         bool has_act = whole.cause != RAFT_FAILOVER_UNKNOWN;
@@ -224,7 +231,7 @@ static struct raft_failover find_whole_outage(const struct raft_succession *succ
             break;
         }
         uint64_t later_us = whole.no_majority_us;
-        whole = repair->outage;
+        whole = repair->interruption;
         whole.no_majority_us += later_us;
         if (!is_unheard && whole.timing == RAFT_FAILOVER_EXACT) {
             whole.timing = RAFT_FAILOVER_APPROXIMATE;
@@ -237,14 +244,12 @@ static struct raft_failover find_whole_outage(const struct raft_succession *succ
 }
 
 /* A voter that comes back by itself has heard the leader. After an act that is not known yet. */
-static void end_outage(struct raft_succession *succession, const struct raft_succession *before,
-                       const struct step *step)
+static void end_interruption(struct raft_succession *succession,
+                             const struct raft_succession *before, const struct step *step)
 {
-    const struct raft_failover whole = find_whole_outage(before, step);
-    if (whole.timing != RAFT_FAILOVER_UNTIMED) {
-        succession->longest_us =
-            MAX(succession->longest_us, measure_us(whole.begin.cluster_us, step->now.cluster_us));
-    }
+    succession->recovery = find_whole_interruption(before, step);
+    succession->has_recovered = true;
+
     if (raft_shm_is_own_act(step->event) && step->event->node != succession->leader.id) {
         succession->repairs_count = 0;
         return;
@@ -254,15 +259,16 @@ static void end_outage(struct raft_succession *succession, const struct raft_suc
                 --succession->repairs_count * sizeof succession->repairs[0]);
     }
     succession->repairs[succession->repairs_count++] =
-        (struct raft_repair){succession->outage, step->now.cluster_us};
+        (struct raft_repair){succession->interruption, step->now.cluster_us};
 }
 
-struct raft_failover raft_succession_outage(const struct raft_succession *succession,
-                                            const struct raft_reading *reading)
+struct raft_failover raft_succession_interruption(const struct raft_succession *succession,
+                                                  const struct raft_reading *reading)
 {
     const struct step step = {.reading = reading,
                               .leader = raft_reading_find(reading, succession->leader.id)};
-    return step.leader != NULL ? find_whole_outage(succession, &step) : succession->outage;
+    return step.leader != NULL ? find_whole_interruption(succession, &step)
+                               : succession->interruption;
 }
 
 /* Notes what the leader does that its state does not show. */
@@ -270,12 +276,13 @@ static void note_leader_event(struct raft_succession *succession, const struct s
 {
     const struct raft_shm_event *event = step->event;
     const struct raft_reading_state *state = &step->leader->state;
-    struct raft_failover *outage = &succession->outage;
+    struct raft_failover *interruption = &succession->interruption;
     if (is_trace(event, RAFT_TRACE_TRANSFER_STARTED)) {
         succession->is_transferring = true;
         succession->transferee = (raft_id)event->trace.peer;
-        if (succession->is_out && outage->cause == RAFT_FAILOVER_DOWN) { /* It was asked to stop. */
-            outage->cause = RAFT_FAILOVER_TRANSFER;
+        if (succession->is_out &&
+            interruption->cause == RAFT_FAILOVER_DOWN) { /* It was asked to stop. */
+            interruption->cause = RAFT_FAILOVER_TRANSFER;
         }
     } else if (is_trace(event, RAFT_TRACE_STEPPED_DOWN) &&
                event->trace.step_down == RAFT_STEP_DOWN_REMOVED) {
@@ -285,10 +292,15 @@ static void note_leader_event(struct raft_succession *succession, const struct s
         succession->has_hung_disk = false;
     } else if (is_trace(event, RAFT_TRACE_DISK_HANGS)) {
         succession->has_hung_disk = true;
+    } else if (event->data.change == RAFT_SHM_CHANGE_STALLED) {
+        succession->is_stalled = true;
+        succession->stall = raft_succession_go_back(step->now, event->stall.waited_us);
+    } else if (event->data.change == RAFT_SHM_CHANGE_UNSTALLED) {
+        succession->is_stalled = false;
     }
     bool is_down = state->process == RAFT_SHM_PROCESS_DOWN;
-    if (is_down && !succession->has_left && outage->cause == RAFT_FAILOVER_NO_QUORUM) {
-        outage->cause = RAFT_FAILOVER_DOWN; /* After `kill all` the nodes end in any order. */
+    if (is_down && !succession->has_left && interruption->cause == RAFT_FAILOVER_NO_QUORUM) {
+        interruption->cause = RAFT_FAILOVER_DOWN; /* After `kill all` the nodes end in any order. */
     }
     succession->has_left |=
         is_down || (state->role != RAFT_READING_LEADER && state->role != RAFT_READING_UNKNOWN);
@@ -315,13 +327,13 @@ static void count_no_majority(struct raft_succession *succession, const struct s
     uint64_t us = measure_us(succession->counted_us, step->now.cluster_us);
     succession->counted_us += us;
     if (succession->majority == RAFT_MAJORITY_MISSING) {
-        succession->outage.no_majority_us += us;
+        succession->interruption.no_majority_us += us;
     } else if (succession->majority == RAFT_MAJORITY_STARTING) {
         succession->starting_us += us;
     }
     if (!succession->is_out || can_elect(step, false)) {
         succession->majority = RAFT_MAJORITY_UP;
-        succession->outage.no_majority_us += succession->starting_us;
+        succession->interruption.no_majority_us += succession->starting_us;
         succession->starting_us = 0;
     } else {
         succession->majority =
@@ -342,9 +354,9 @@ static void watch_leader(struct raft_succession *succession, const struct step *
     }
     bool works = has_worked_since(succession, step, UINT64_MAX);
     if (works && succession->is_out) {
-        end_outage(succession, &before, step);
+        end_interruption(succession, &before, step);
     } else if (!works && !succession->is_out) {
-        begin_outage(succession, step);
+        begin_interruption(succession, step);
     }
     succession->is_out = !works;
     count_no_majority(succession, step);
@@ -374,7 +386,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     /* Both may seem to work, as after a probe that has missed a role. */
     struct raft_failover failover = {.timing = RAFT_FAILOVER_APPROXIMATE, .begin = end};
     if (succession->is_out) {
-        failover = find_whole_outage(succession, step);
+        failover = find_whole_interruption(succession, step);
     }
     enum raft_shm_process process = step->leader->state.process;
     bool is_before_timeout =
@@ -407,16 +419,18 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     bool has_predecessor = step->leader != NULL;
     bool is_its_role = step->event->type == RAFT_SHM_EVENT_ROLE && step->event->node == winner->id;
     uint32_t ago_us = is_its_role ? step->event->data.elected_ago_us : 0;
-    struct raft_instant elected = keep_in_term(succession, go_back(step->now, ago_us));
+    struct raft_instant elected =
+        keep_in_term(succession, raft_succession_go_back(step->now, ago_us));
     if (has_predecessor) {
         succession->last = make_failover(succession, step, leader, elected);
-        succession->longest_us = MAX(succession->longest_us, succession->last.duration_us);
     }
     *succession = (struct raft_succession){.leader = leader,
                                            .elected = elected,
                                            .counted_us = step->now.cluster_us,
                                            .last = succession->last,
-                                           .longest_us = succession->longest_us,
+                                           .is_new = true,
+                                           .has_recovered = succession->has_recovered,
+                                           .recovery = succession->recovery,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command};
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
@@ -467,6 +481,9 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
 {
     struct step step = {reading, raft_reading_find(reading, succession->leader.id), event,
                         (struct raft_instant){event->time, ns}};
+    succession->is_new = false;
+    succession->has_recovered = false;
+
     if (step.leader != NULL && may_matter(&step)) {
         find_hit(succession, &step);
         watch_leader(succession, &step);
@@ -488,9 +505,9 @@ void raft_succession_gap(struct raft_succession *succession)
                                            .elected = succession->elected,
                                            .is_out = true,
                                            .has_left = succession->has_left,
-                                           .outage.timing = RAFT_FAILOVER_UNTIMED,
+                                           .interruption.timing = RAFT_FAILOVER_UNTIMED,
                                            .last = succession->last,
-                                           .longest_us = succession->longest_us,
+
                                            .hit = succession->hit};
 }
 
@@ -500,7 +517,7 @@ bool raft_succession_resume(struct raft_succession *succession, const struct raf
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .time = now.cluster_us};
     bool has_ended = raft_succession_event(succession, reading, &event, now.ns);
     if (succession->is_out) {
-        succession->outage = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
+        succession->interruption = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
     }
     succession->repairs_count = 0;
     return has_ended;

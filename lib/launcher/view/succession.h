@@ -3,11 +3,14 @@
  * Follows the leader of a reading, and times each change of the leader.
  *
  * A leader "works" while it runs, and reaches a majority of voters that have not left it. A voter
- * leaves by a timeout or for a higher term. An outage begins when the leader stops working:
+ * leaves by a timeout or for a higher term. A leader whose disk hangs works until it hands over.
+ * An "interruption" begins when the leader stops working:
  * - If an act has caused that, such as a kill or a cut, it begins at this act.
  * - Else it begins at the leader's last contact with a majority, and is approximate.
  * It ends with an election, which makes it a failover, or when the same leader works again. But a
  * leader that is replaced after a repair, before a majority has heard it, has not worked again.
+ *
+ * outages.h adds what this does not see: whether a working leader commits.
  *
  * Durations are in cluster time, like the election timeout, so a freeze does not count.
  */
@@ -44,6 +47,9 @@ struct raft_instant {
     uint64_t ns; /* by the caller's clock */
 };
 
+/* Returns the instant that was this cluster time earlier, if the clock has had its normal rate. */
+struct raft_instant raft_succession_go_back(struct raft_instant now, uint64_t us);
+
 struct raft_leadership {
     raft_id id;     /* 0 = none */
     raft_term term; /* 0 = not known */
@@ -71,12 +77,15 @@ struct raft_succession {
     bool is_out;   /* it does not work */
     bool has_left; /* it was seen down or in another role */
     bool is_transferring;
-    raft_id transferee; /* the node that it has asked to take over; 0 = none was seen */
-    bool has_hung_disk;
-    struct raft_failover outage; /* while is_out */
+    raft_id transferee;        /* the node that it has asked to take over; 0 = none was seen */
+    bool has_hung_disk;        /* that is why it hands over */
+    bool is_stalled;           /* it has reported that it commits nothing */
+    struct raft_instant stall; /* since then */
+    struct raft_failover interruption; /* while is_out */
     uint32_t repairs_count;
-    struct raft_repair { /* an outage that an act has ended; the leader may not be heard since */
-        struct raft_failover outage;
+    struct raft_repair { /* an interruption that an act has ended; the leader may not be heard since
+                          */
+        struct raft_failover interruption;
         raft_time at_us;
     } repairs[RAFT_REPAIRS_MAX]; /* the oldest first */
     enum { RAFT_MAJORITY_UP, RAFT_MAJORITY_STARTING, RAFT_MAJORITY_MISSING } majority;
@@ -90,7 +99,9 @@ struct raft_succession {
         raft_time campaigned_us;   /* when it first became a candidate after that; 0 = it has not */
     } voters[RAFT_NODES_MAX];      /* by the places of the reading */
     struct raft_failover last;     /* the last failover */
-    uint64_t longest_us;           /* of the outages that have ended, with or without an election */
+    bool is_new;                   /* the last event has shown a new leader */
+    bool has_recovered; /* the last event has ended an interruption without an election */
+    struct raft_failover recovery; /* that one: its cause, timing and beginning */
     struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
 };
@@ -100,9 +111,10 @@ struct raft_succession {
 bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
                            const struct raft_shm_event *event, uint64_t ns);
 
-/* Returns the present outage so far, also if it ends without an election. Call it while is_out. */
-struct raft_failover raft_succession_outage(const struct raft_succession *succession,
-                                            const struct raft_reading *reading);
+/* Returns the present interruption so far, also if it ends without an election. Call it while
+ * is_out. */
+struct raft_failover raft_succession_interruption(const struct raft_succession *succession,
+                                                  const struct raft_reading *reading);
 
 /* Events are missing. If the leader is another one afterwards, that failover has no time. */
 void raft_succession_gap(struct raft_succession *succession);

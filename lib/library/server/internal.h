@@ -15,6 +15,7 @@
 
 #include "gate/gate.h"
 #include "node/kind.h"
+#include "publish/stall.h"
 #include "server/differences.h"
 #include "server/embed.h"
 #include "server/errors.h"
@@ -85,7 +86,7 @@ struct raft_server_publisher {
     uint64_t skipped[RAFT_SUBSTATE_COUNT];
     const struct raft_faults *faults; /* NULL = none */
     uint64_t refused;                 /* datagrams that the kernel had refused at the last check */
-    raft_index waiting_commit;        /* commit index when record.waiting was set */
+    struct raft_stall stall;          /* whether writes wait at this leader */
     struct raft_last contradicted;    /* term and commit index when a leader lacked a commit */
     raft_index asked_snapshot;        /* that `raftctl snapshot` waits for; 0 = none */
     enum raft_shm_cause_kind cause;   /* the problem that was reported last and is not over */

@@ -8,6 +8,7 @@
  * for a third-party server, whose state is read by probes (RAFT_SHM_POLLED). */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -16,6 +17,7 @@
 #include "publish/publish.h"
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/abilities.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
@@ -25,6 +27,9 @@ enum { REFRESH_US = 10000 };
 
 /* A cause must be absent this long before an event reports its end: the speed of a disk varies. */
 enum { CAUSE_OVER_US = 2000000 };
+
+/* A disk counts as the cause of a stall if a write takes this long, in real time. */
+enum { HANGING_WRITE_US = 500000 };
 
 /* The rate limit for the events of each substate that comes with every write: a burst, then one per
  * interval. A busy node has three such substates, and needs a minute or more to fill its ring of
@@ -89,12 +94,22 @@ static void add_contact(const struct raft_server_publisher *publisher, struct ra
                          raft_shm_last_contact(&publisher->record));
 }
 
+/* What a server has committed is read from its probes or its streams, and may be late or missing.
+ * So its outages are not timed by that. */
+static bool is_server(const struct raft_server_publisher *publisher)
+{
+    struct raft_shm_cluster cluster;
+    return raft_shm_cluster_read(publisher->shm, &cluster) &&
+           (cluster.lacks & RAFT_CAN_USE_TRANSPORT) != 0;
+}
+
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event =
         raft_publish_role(from, to, term, knows_term(&publisher->record, term));
     add_contact(publisher, &event);
+    event.data.reports_stalls = to == RAFT_ROLE_LEADER && !is_server(publisher);
     if (to == RAFT_ROLE_LEADER && publisher->elected != 0) {
         raft_time ago = raft_shm_now(publisher->shm) - publisher->elected;
         event.data.elected_ago_us = ago <= UINT32_MAX ? (uint32_t)ago : 0;
@@ -332,22 +347,45 @@ static void update_send_error(struct raft_server_publisher *publisher,
     publisher->refused = counters->refused;
 }
 
-/* Sets record.waiting. For a leader with uncommitted entries it is the time since which the commit
- * index has not moved. For other nodes it comes from raft_server_find_wait(), also for a leader
- * whose entries are all of older terms: it must not commit them (Raft paper 5.4.2). */
-static void update_waiting(struct raft_server_publisher *publisher, const struct raft_status *core,
-                           raft_time now)
+static bool disk_hangs(void *context, raft_id id)
 {
-    uint64_t *waiting = &publisher->record.waiting;
-    bool is_older = core->last_term != 0 && core->last_term < core->term; /* 0 = unknown */
-    bool has_uncommitted = core->role == RAFT_ROLE_LEADER && core->last > core->commit && !is_older;
-    bool has_no_time = *waiting == 0 || *waiting > now; /* RAFT_SHM_WAITS_ values are huge */
-    if (!has_uncommitted) {
-        *waiting = raft_server_find_wait(publisher, core);
-    } else if (has_no_time || publisher->waiting_commit != core->commit) {
-        *waiting = now;
+    const struct raft_server_publisher *publisher = context;
+    struct raft_shm_service service;
+    struct raft_shm_disk disk;
+
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        bool is_found = raft_shm_service_read(publisher->shm, slot, &service) && service.id == id;
+
+        /* A paused or killed process leaves its last write unfinished too. */
+        if (is_found && service.process == RAFT_SHM_PROCESS_UP) {
+            raft_shm_disk_read(publisher->shm, slot, &disk);
+            return disk.present > 0 && MAX(disk.present, disk.last) >= HANGING_WRITE_US;
+        }
     }
-    publisher->waiting_commit = core->commit;
+    return false;
+}
+
+/* Writes the events of publish/stall.h, and sets record.waiting. */
+static void report_stall(struct raft_server_publisher *publisher,
+                         const struct raft_node_status *status, raft_time now)
+{
+    const struct raft_stall_sample sample = {.status = status,
+                                             .now = now,
+                                             .election_timeout = publisher->record.election_timeout,
+                                             .disk_hangs = disk_hangs,
+                                             .context = publisher};
+    struct raft_stall *stall = &publisher->stall;
+    struct raft_shm_event event;
+    while (raft_stall_next(stall, &sample, &event)) {
+        if (event.data.change != RAFT_SHM_CHANGE_READY || !is_server(publisher)) {
+            (void)raft_server_publish_event(publisher, &event);
+        }
+    }
+
+    /* The record's field is about entries. A full disk has a field of its own. */
+    bool has_open_entry = stall->is_waiting && status->core.last > status->core.commit;
+    publisher->record.waiting =
+        has_open_entry ? stall->since : raft_server_find_wait(publisher, &status->core);
 }
 
 /* A cause is a reason why the node cannot work (shm/cause.h). Writes an event when a cause in
@@ -358,12 +396,17 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
         [RAFT_SHM_CAUSE_DISK_HANGS] = "the disk answers again",
         [RAFT_SHM_CAUSE_NETWORK] = "messages leave again",
         [RAFT_SHM_CAUSE_SILENT] = "it answers its probe again",
-        [RAFT_SHM_CAUSE_WAITS] = "it commits again, or leads no more",
         [RAFT_SHM_CAUSE_OVERLOAD] = "it is not overloaded any more",
         [RAFT_SHM_CAUSE_DISK_SLOW] = "the disk is quick again, or was not used lately"};
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CAUSE};
     struct raft_shm_cause cause;
     raft_shm_cause(publisher->shm, publisher->slot, &publisher->record, &cause);
+
+    /* It hides the causes after it in the list, so it does not show that one of them has ended. */
+    if (cause.kind == RAFT_SHM_CAUSE_WAITS) {
+        return;
+    }
+
     bool has_cause = end_texts[cause.kind] != NULL;
     if (has_cause && cause.kind == publisher->cause) {
         publisher->cause_seen = now;
@@ -422,7 +465,6 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
     update_send_error(publisher, &counters, now);
-    update_waiting(publisher, &status.core, now);
     raft_publish_status(record, &status, &counters);
     record->substate = raft_server_substate(publisher, &status.core);
     record->written = now;
@@ -434,6 +476,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
         report_other_version(publisher, &counters.other_version, now);
     }
     report_role_known(publisher);
+    report_stall(publisher, &status, now);
     report_dropped_snapshot(publisher, &status);
 }
 

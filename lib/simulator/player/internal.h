@@ -7,6 +7,7 @@
 #define RAFT_PLAYER_INTERNAL_H
 
 #include "player/player.h"
+#include "publish/stall.h"
 #include "story/story.h"
 
 struct raft_player_command {
@@ -46,6 +47,7 @@ struct raft_player_node {
     bool is_up;
     bool is_paused;
     bool has_led; /* the last leader that it knew was itself */
+    struct raft_stall stall;
     struct raft_node_observer observer;
 };
 

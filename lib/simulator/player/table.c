@@ -37,6 +37,7 @@ static void write_fault_changes(struct raft_player *player);
 static void write_command(struct raft_player *player, const char *text);
 static void set_clock(struct raft_player *player);
 static void write_process_changes(struct raft_player *player);
+static void write_stalls(struct raft_player *player);
 static void observe(struct raft_player_node *shown, struct raft_sim_process *process);
 static void report_role(struct raft_player_node *shown, const struct raft_sim_process *process);
 static void write_cluster(struct raft_player *player);
@@ -59,6 +60,10 @@ void raft_player_table_step(struct raft_player *player, const char *command)
 {
     const struct raft_sim *sim = player->story.sim;
     if (player->is_quiet) {
+        /* The commits of these steps are not seen, so a wait would seem to go on. */
+        for (uint32_t i = 0; sim != NULL && i < sim->options.nodes; i++) {
+            player->nodes[i].stall.leads = false;
+        }
         return;
     }
     set_clock(player);
@@ -68,6 +73,7 @@ void raft_player_table_step(struct raft_player *player, const char *command)
     if (sim != NULL) {
         write_process_changes(player);
         write_fault_changes(player);
+        write_stalls(player);
         player->shown_world = player->story.worlds;
     }
     if ((player->marks & RAFT_PLAYER_BREAK) != 0) {
@@ -204,6 +210,7 @@ static void write_process_changes(struct raft_player *player)
         if (has_started) {
             shown->player = player;
             shown->id = process->id;
+            shown->stall = (struct raft_stall){.leads = false};
             observe(shown, process);
             report_role(shown, process);
             shown->started = sim->elapsed * 1000 + 1; /* in ns; + 1, because 0 means never */
@@ -226,11 +233,43 @@ static void add_node_event(const struct raft_player_node *shown, struct raft_shm
     add_event(shown->player, event);
 }
 
+static bool disk_hangs(void *context, raft_id id)
+{
+    const struct raft_sim *sim = context;
+    return id <= sim->options.nodes && sim->processes[id - 1].disk.held;
+}
+
+static void write_stalls(struct raft_player *player)
+{
+    struct raft_sim *sim = player->story.sim;
+    struct raft_node_status status;
+    struct raft_shm_event event;
+    const struct raft_stall_sample sample = {.status = &status,
+                                             .now = sim->now,
+                                             .election_timeout = sim->options.election_timeout,
+                                             .disk_hangs = disk_hangs,
+                                             .context = sim};
+
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        const struct raft_sim_process *process = &sim->processes[i];
+        if (process->node == NULL || process->paused) {
+            continue;
+        }
+
+        raft_node_status(process->node, &status);
+        while (raft_stall_next(&player->nodes[i].stall, &sample, &event)) {
+            add_node_event(&player->nodes[i], event);
+        }
+    }
+}
+
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     const struct raft_player_node *shown = context;
     bool knows_term = term != 0 || to != RAFT_ROLE_LEADER; /* A lone program shows no term. */
-    add_node_event(shown, raft_publish_role(from, to, term, knows_term));
+    struct raft_shm_event event = raft_publish_role(from, to, term, knows_term);
+    event.data.reports_stalls = to == RAFT_ROLE_LEADER;
+    add_node_event(shown, event);
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
         add_node_event(shown, raft_publish_substate(RAFT_SUBSTATE_VOTING, to, term));

@@ -17,7 +17,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/library/node"] = "base raft log serializer comms app faults"
     may["lib/library/gate"] = "base raft log serializer comms app faults node"
     may["lib/library/shm"] = "base raft comms faults"
-    may["lib/library/publish"] = "node shm"
+    may["lib/library/publish"] = "base raft node shm"
     may["lib/library/json"] = "base"
     may["lib/library/control"] = "base json"
     may["lib/library/http"] = "base raft comms"

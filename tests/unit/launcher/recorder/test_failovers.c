@@ -118,7 +118,8 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
                         "\"first_candidate_ms\":300.0,\"duration_ms\":600.0,\"no_majority_ms\":0.0,"
                         "\"approximate\":false}],"
                         "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0,"
-                        "\"approximate\":0,\"transfers\":0,\"untimed\":0}}");
+                        "\"approximate\":0,\"transfers\":0,\"untimed\":0,\"no_majority\":0,"
+                        "\"median_with_majority_ms\":600.0}}");
     free(text);
     raft_json_free(&json);
     assert_non_null(raft_failovers_present(&timeline.failovers));
@@ -196,20 +197,41 @@ static void the_time_without_a_majority_counts_lost_nodes_and_cuts(void **state)
     turn(2500, 3, RAFT_ROLE_LEADER, 3);
     assert_int_equal(timeline.failovers.list[0].no_majority_us, 1020000);
     assert_int_equal(timeline.failovers.list[1].no_majority_us, 0);
+
+    struct raft_failover_summary summary = raft_failovers_summarize(&timeline.failovers, 0);
+    assert_true(summary.median_us == 950000 && summary.majority_median_us == 500000);
 }
 
-static void a_transfer_for_a_hanging_disk_counts_from_the_last_write(void **state)
+static void hand_over_for_disk(uint64_t ms, raft_id id)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                    .node = id,
+                                    .trace.code = RAFT_TRACE_DISK_HANGS,
+                                    .trace.hung_ms = 2000});
+    trace(ms, id, RAFT_TRACE_TRANSFER_STARTED, 0);
+}
+
+static void a_hung_disk_counts_from_the_handover_or_from_the_last_commit(void **state)
 {
     (void)state;
-    add(2100, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
-                                      .node = 1,
-                                      .trace.code = RAFT_TRACE_DISK_HANGS,
-                                      .trace.hung_ms = 2000});
-    trace(2100, 1, RAFT_TRACE_TRANSFER_STARTED, 0);
+    hand_over_for_disk(2100, 1);
     turn(2105, 2, RAFT_ROLE_LEADER, 2);
-    expect_list("n1 disk hung n2 2005;");
-    assert_int_equal(timeline.failovers.list[0].begin.ns / 1000000, 100);
-    assert_int_equal(raft_failovers_summarize(&timeline.failovers, 0).count, 1);
+
+    add(6500, (struct raft_shm_event){.type = RAFT_SHM_EVENT_CAUSE,
+                                      .node = 2,
+                                      .stall = {.waited_us = 1000000, .term = 2},
+                                      .data.change = RAFT_SHM_CHANGE_STALLED});
+    hand_over_for_disk(7000, 2);
+    turn(7005, 3, RAFT_ROLE_LEADER, 3);
+
+    expect_list("n1 disk hung n2 5;n2 disk hung n3 1505;");
+    assert_int_equal(raft_failovers_summarize(&timeline.failovers, 0).count, 2);
+}
+
+static uint64_t find_longest_us(const struct raft_view *view)
+{
+    const struct raft_outage_list list = raft_timeline_outages(&timeline, view);
+    return raft_outage_summarize(&list, 0).longest_us;
 }
 
 static void a_fault_that_the_leader_survives_does_not_count(void **state)
@@ -375,12 +397,11 @@ static void the_longest_outage_may_end_without_an_election_or_still_last(void **
     turn(8800, 3, RAFT_ROLE_FOLLOWER, 1);
     process(9000, 1, RAFT_SHM_PROCESS_DOWN);
     turn(9600, 2, RAFT_ROLE_LEADER, 2);
-    assert_int_equal(timeline.failovers.succession.longest_us, 4000000);
-    assert_int_equal(raft_timeline_outage_us(&timeline, &view), 0);
+    assert_int_equal(find_longest_us(&view), 4000000);
     process(10000, 3, RAFT_SHM_PROCESS_DOWN);
     view.now = 15000000;
     raft_timeline_end(&timeline, &view, timeline.end + UINT64_C(5000000000));
-    assert_int_equal(raft_timeline_outage_us(&timeline, &view), 5000000);
+    assert_int_equal(find_longest_us(&view), 5000000);
 }
 
 static void an_outage_lasts_until_a_restarted_program_shows_its_role(void **state)
@@ -393,7 +414,7 @@ static void an_outage_lasts_until_a_restarted_program_shows_its_role(void **stat
     process(4000, 2, RAFT_SHM_PROCESS_UP);
     add(4100, (struct raft_shm_event){
                   .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader = {.id = 1, .term = 1}});
-    assert_int_equal(timeline.failovers.succession.longest_us, 4000000);
+    assert_int_equal(find_longest_us(NULL), 4000000);
 }
 
 static void only_missing_events_leave_a_change_without_a_time(void **state)
@@ -427,7 +448,8 @@ int main(void)
         cmocka_unit_test_setup(each_cause_begins_a_failover, set_up),
         cmocka_unit_test_setup(a_leader_that_is_killed_last_of_all_went_down, set_up),
         cmocka_unit_test_setup(the_time_without_a_majority_counts_lost_nodes_and_cuts, set_up),
-        cmocka_unit_test_setup(a_transfer_for_a_hanging_disk_counts_from_the_last_write, set_up),
+        cmocka_unit_test_setup(a_hung_disk_counts_from_the_handover_or_from_the_last_commit,
+                               set_up),
         cmocka_unit_test_setup(a_fault_that_the_leader_survives_does_not_count, set_up),
         cmocka_unit_test_setup(a_cut_in_one_direction_takes_the_majority, set_up),
         cmocka_unit_test_setup(learners_are_no_majority, set_up),

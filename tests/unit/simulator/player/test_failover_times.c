@@ -26,7 +26,7 @@
 #include "story/view.h"
 #include "unit/simulator/seeds_fixture.h"
 
-enum { SEEDS_DEFAULT = 6 };
+enum { SEEDS_DEFAULT = 6, STALL_US = 1000000 };
 
 static struct raft_timeline timeline;
 
@@ -44,13 +44,13 @@ static struct truth {
     raft_time elected;
     raft_time heard; /* when a majority has last heard it */
     raft_time contact;
-    raft_time fault;        /* 0 = there was none */
-    raft_time unanswered;   /* the same fault, until a majority has replied again */
-    raft_time transfer;     /* since when it hands over; 0 = it does not */
-    raft_time repair;       /* when the fault was last seen */
-    raft_time progress;     /* when its disk last had no work, or finished some */
-    raft_time own_progress; /* the same by its own clock, which measures a hanging disk */
-    raft_index durable;
+    raft_time fault;      /* 0 = there was none */
+    raft_time unanswered; /* the same fault, until a majority has replied again */
+    raft_time transfer;   /* since when it hands over; 0 = it does not */
+    raft_time repair;     /* when the fault was last seen */
+    raft_time progress;   /* before a transfer: when it last had nothing to commit, or committed */
+    raft_index commit;
+    bool had_open_entry;
 } truth;
 
 static struct raft_leadership killed_winner; /* elected and killed in the same step */
@@ -185,15 +185,15 @@ static void follow_leader(struct raft_sim *sim)
             truth.heard = at;
         }
     }
-    if (status.core.durable == status.core.last || status.core.durable != truth.durable) {
-        truth.own_progress = raft_sim_process_time(process);
-        truth.durable = status.core.durable;
+    if (truth.transfer == 0 && (!truth.had_open_entry || status.core.commit != truth.commit)) {
+        truth.progress = sim->now;
     }
+    truth.commit = status.core.commit;
+    truth.had_open_entry = status.core.last > status.core.commit;
     if (status.core.transferee == 0 && truth.contact > truth.repair) {
         truth.transfer = 0;
     } else if (status.core.transferee != 0 && truth.transfer == 0) {
         truth.transfer = sim->now;
-        truth.progress = sim->now - (raft_sim_process_time(process) - truth.own_progress);
     }
     if (!look_at_followers(sim, &record) || status.core.transferee != 0) {
         note_fault(sim->now);
@@ -238,7 +238,8 @@ static bool is_true(const struct raft_sim *sim, const struct raft_failover *fail
     raft_time timeout = sim->options.election_timeout;
     raft_time heartbeat = sim->options.heartbeat_interval;
     if (failover->cause == RAFT_FAILOVER_DISK) {
-        return is_exact && is_near(begin, MAX(truth.progress, truth.elected), heartbeat);
+        bool has_stalled = truth.transfer - truth.progress >= MAX(STALL_US, 2 * timeout);
+        return is_exact && is_near(begin, has_stalled ? truth.progress : truth.transfer, heartbeat);
     }
     if (is_exact) {
         return is_near(begin, truth.fault, heartbeat) ||
@@ -302,9 +303,7 @@ static void play(uint64_t seed, struct counts *counts)
             truth = (struct truth){.leader = leader,
                                    .lives = sim->processes[leader.id - 1].lives,
                                    .elected = sim->now,
-                                   .contact = sim->now,
-                                   .own_progress =
-                                       raft_sim_process_time(&sim->processes[leader.id - 1])};
+                                   .contact = sim->now};
         }
         if (leader.id != 0) {
             follow_leader(sim);

@@ -89,7 +89,8 @@ static inline int tear_down(void **state)
     return unlink(running.table) + rmdir(running.run);
 }
 
-/* The second word of an event and of a message is its time. */
+/* The second word of an event and of a message is its real time. The third one of an event is
+ * its cluster time. */
 static inline void tell(uint64_t ms, enum raft_shm_event_type type, raft_id id, uint64_t state,
                         raft_term term)
 {
@@ -98,6 +99,7 @@ static inline void tell(uint64_t ms, enum raft_shm_event_type type, raft_id id, 
     uint64_t place = ring->head;
     (void)raft_shm_event_write(shm, slot_of(id), &event);
     ring->records[place][1] = raft_shm_wall_store(call.shm, ZERO + ms * MS);
+    ring->records[place][2] = ms * 1000;
 }
 
 static inline void turn(uint64_t ms, raft_id id, enum raft_role role, raft_term term)

@@ -53,6 +53,7 @@ static void print(bool is_verbose)
     output_begin();
     timeline_print_strips(&call, &timeline);
     timeline_print_failovers(&call, &timeline);
+    timeline_print_outages(&call, &timeline, 1);
     output_end();
 }
 
@@ -64,7 +65,10 @@ static void a_long_run_shows_who_led_and_its_last_failovers(void **state)
     expect_output("n2   ...L2=......L5=......");
     expect_output("the last 20 of 23");
     expect_output("500 ms  no majority for 300 ms\n");
-    expect_output("23 failovers: median 500 ms, worst 500 ms; 1 of them waited for a majority\n");
+    expect_output("23 failovers: median 500 ms, worst 500 ms\n"
+                  "not in the median: 1 that waited for a majority\n");
+    expect_output("23 outages, the longest 500 ms\n  at ");
+    expect_output("these are the last 10; -v lists all\n");
     print(true);
     expect_part("the last 20", false);
 }

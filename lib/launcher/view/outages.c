@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: MIT */
+/* Joins the interruptions of leaders and their stalls into outages. */
+#include "view/outages.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "shm/event_fields.h"
+
+enum { OUTAGES_MAX = 16384 };
+
+/* No stall is shorter. It also stands for an election timeout that is not known. */
+enum { STALL_US = 1000000 };
+
+static bool is_before(struct raft_instant one, struct raft_instant other)
+{
+    return one.cluster_us < other.cluster_us;
+}
+
+uint64_t raft_outage_us(const struct raft_outage *outage)
+{
+    if (!is_before(outage->begin, outage->end)) {
+        return 0;
+    }
+    return outage->end.cluster_us - outage->begin.cluster_us;
+}
+
+/* -- joining ------------------------------------------------------------------------------------*/
+
+/* Gives `whole` the beginning and the cause of both. */
+static void join(struct raft_outage *whole, const struct raft_outage *part)
+{
+    bool is_part_first = is_before(part->begin, whole->begin);
+    struct raft_outage first = is_part_first ? *part : *whole;
+    const struct raft_outage second = is_part_first ? *whole : *part;
+
+    /* A write that was on its way when the leader was hit has waited for a moment longer. */
+    bool follows_soon = second.begin.cluster_us < first.begin.cluster_us + STALL_US;
+    if (first.cause.is_stall && !second.cause.is_stall && !second.is_approximate && follows_soon) {
+        first.cause = second.cause;
+    }
+
+    whole->begin = first.begin;
+    whole->cause = first.cause;
+    whole->is_approximate = first.is_approximate;
+}
+
+/* Joins an outage with the last ones of the list that it overlaps. Returns how many are left. */
+static size_t join_earlier(const struct raft_outages *outages, struct raft_outage *outage)
+{
+    size_t count = outages->count;
+    while (count > 0 && is_before(outage->begin, outages->list[count - 1].end)) {
+        join(outage, &outages->list[--count]);
+    }
+    return count;
+}
+
+static void add_part(struct raft_outages *outages, const struct raft_outage *part)
+{
+    if (outages->is_open) {
+        join(&outages->open, part);
+    } else {
+        outages->open = *part;
+        outages->is_open = true;
+    }
+
+    outages->count = join_earlier(outages, &outages->open);
+}
+
+static void close_outage(struct raft_outages *outages, struct raft_instant end,
+                         enum raft_outage_ending ending, raft_id new_leader)
+{
+    struct raft_outage *outage = &outages->open;
+    outage->end = end;
+    outage->ending = ending;
+    outage->new_leader = new_leader;
+    outages->is_open = false;
+
+    /* All of it was in a freeze. */
+    if (raft_outage_us(outage) == 0) {
+        return;
+    }
+
+    if (outages->count == OUTAGES_MAX) {
+        outages->count /= 2;
+        memmove(outages->list, outages->list + outages->count, outages->count * sizeof *outage);
+    }
+    outages->list =
+        raft_array_reserve(outages->list, &outages->room, outages->count + 1, sizeof *outage);
+    outages->list[outages->count++] = *outage;
+}
+
+/* -- a leader that does not work ----------------------------------------------------------------*/
+
+/* Raft thesis 3.10: a leader gives up a transfer after an election timeout. */
+static bool is_transfer_in_time(const struct raft_reading *reading,
+                                const struct raft_failover *interruption)
+{
+    if (interruption->cause != RAFT_FAILOVER_TRANSFER &&
+        interruption->cause != RAFT_FAILOVER_DISK) {
+        return false;
+    }
+
+    raft_time limit = reading->election_timeout != 0 ? reading->election_timeout : STALL_US;
+    return interruption->end.cluster_us <= interruption->begin.cluster_us + limit;
+}
+
+/* A probe that gets no answer in time shows no role. The server may still lead. */
+static bool may_lead_unseen(const struct raft_reading_state *state)
+{
+    if (!raft_reading_runs(state) || state->is_silent) {
+        return false;
+    }
+    return state->role == RAFT_READING_UNKNOWN || state->is_unsure;
+}
+
+/* Makes a part of an outage from an interruption of the present leader. False: it is none. */
+static bool make_part(const struct raft_outages *outages, const struct raft_failover *interruption,
+                      struct raft_outage *part)
+{
+    if (!outages->has_served || interruption->timing == RAFT_FAILOVER_UNTIMED) {
+        return false;
+    }
+
+    *part = (struct raft_outage){
+        .cause = {.leader = outages->leader.id,
+                  .loss = interruption->cause,
+                  .was_killed = outages->was_killed},
+        .is_approximate = interruption->timing == RAFT_FAILOVER_APPROXIMATE,
+        .begin = is_before(interruption->begin, outages->served) ? outages->served
+                                                                 : interruption->begin};
+    return true;
+}
+
+/* The same for the interruption that lasts at `now`. */
+static bool make_present_part(const struct raft_outages *outages,
+                              const struct raft_succession *succession,
+                              const struct raft_reading *reading, struct raft_instant now,
+                              struct raft_outage *part)
+{
+    const struct raft_reading_node *leader = raft_reading_find(reading, succession->leader.id);
+    if (!succession->is_out || leader == NULL) {
+        return false;
+    }
+
+    struct raft_failover interruption = raft_succession_interruption(succession, reading);
+    interruption.end = now;
+    if (is_transfer_in_time(reading, &interruption)) {
+        return false;
+    }
+    if (interruption.cause == RAFT_FAILOVER_UNKNOWN && may_lead_unseen(&leader->state)) {
+        return false;
+    }
+
+    return make_part(outages, &interruption, part);
+}
+
+static void take_recovery(struct raft_outages *outages, const struct raft_succession *succession,
+                          const struct raft_reading *reading)
+{
+    const struct raft_reading_node *leader = raft_reading_find(reading, outages->leader.id);
+    bool was_unseen = leader != NULL && may_lead_unseen(&leader->before);
+    if (succession->recovery.cause == RAFT_FAILOVER_UNKNOWN && was_unseen) {
+        return;
+    }
+
+    struct raft_outage part;
+    if (make_part(outages, &succession->recovery, &part)) {
+        add_part(outages, &part);
+    }
+}
+
+static void take_election(struct raft_outages *outages, const struct raft_succession *succession,
+                          const struct raft_reading *reading, const struct raft_shm_event *event)
+{
+    struct raft_outage part;
+    if (outages->leader.id != 0 && !is_transfer_in_time(reading, &succession->last) &&
+        make_part(outages, &succession->last, &part)) {
+        add_part(outages, &part);
+    }
+
+    bool is_its_role = event->type == RAFT_SHM_EVENT_ROLE && event->node == succession->leader.id;
+    outages->leader = succession->leader;
+    outages->is_ready = !is_its_role || event->data.reports_stalls == 0;
+    outages->is_stalled = false;
+    outages->was_killed = false;
+
+    /* A server's role may show without an event ROLE, and that of any node after a gap. */
+    if (is_its_role) {
+        outages->ignores_stalls = event->data.reports_stalls == 0;
+    } else {
+        outages->ignores_stalls |= reading->is_inferred;
+    }
+    outages->has_unseen_waits |= outages->ignores_stalls;
+}
+
+/* -- what the leader reports --------------------------------------------------------------------*/
+
+static void take_stall(struct raft_outages *outages, const struct raft_shm_event *event,
+                       struct raft_instant now)
+{
+    const struct raft_sides *nodes = &event->data.nodes;
+    struct raft_outage part = {.cause = {.leader = event->node,
+                                         .is_stall = true,
+                                         .reason = (enum raft_shm_stall_reason)event->stall.reason,
+                                         .nodes_count = nodes->nodes_count},
+                               .begin = raft_succession_go_back(now, event->stall.waited_us)};
+    memcpy(part.cause.nodes, nodes->ids, sizeof part.cause.nodes);
+
+    /* The event gets its time a moment after the node has measured the wait. A wait that begins
+     * with a commit must not seem to reach back over it. */
+    if (is_before(part.begin, outages->served)) {
+        part.begin = outages->served;
+    }
+
+    add_part(outages, &part);
+    outages->is_stalled = true;
+}
+
+/* Returns whether the event says that the leader has committed an entry. */
+static bool take_report(struct raft_outages *outages, const struct raft_shm_event *event,
+                        struct raft_instant now)
+{
+    uint32_t change = event->data.change;
+    if (change != RAFT_SHM_CHANGE_STALLED && change != RAFT_SHM_CHANGE_UNSTALLED &&
+        change != RAFT_SHM_CHANGE_READY) {
+        return false;
+    }
+
+    /* It may come from the leader's former term. A lone program shows no term. */
+    if (outages->leader.term != 0 && event->stall.term != outages->leader.term) {
+        return false;
+    }
+
+    if (change == RAFT_SHM_CHANGE_STALLED) {
+        take_stall(outages, event, now);
+        return false;
+    }
+
+    outages->is_stalled = false;
+    outages->is_ready = event->stall.end != RAFT_SHM_STALL_LEFT;
+    outages->has_unseen_waits |= event->stall.end == RAFT_SHM_STALL_UNSEEN;
+    return event->stall.end == RAFT_SHM_STALL_COMMITS;
+}
+
+/* -- events -------------------------------------------------------------------------------------*/
+
+/* Runs of version 0.6 have no event GOING_DOWN. They end when `down` stops the first node. */
+static void note_end_of_run(struct raft_outages *outages, const struct raft_shm_event *event,
+                            struct raft_instant now)
+{
+    bool is_process = event->type == RAFT_SHM_EVENT_PROCESS;
+
+    if (event->data.change == RAFT_SHM_CHANGE_GOING_DOWN) {
+        outages->is_going_down = true;
+        outages->stop = now;
+    } else if (event->type == RAFT_SHM_EVENT_COMMAND ||
+               (is_process && event->process.state == RAFT_SHM_PROCESS_STARTING)) {
+        outages->is_stopping = false;
+    } else if (is_process && event->process.state == RAFT_SHM_PROCESS_STOPPING &&
+               !outages->is_stopping) {
+        outages->is_stopping = true;
+        outages->stop = now;
+    }
+}
+
+/* Ends the present outage, if there is one, without a leader that takes writes. */
+static void break_off(struct raft_outages *outages, const struct raft_succession *succession,
+                      const struct raft_reading *reading, enum raft_outage_ending ending)
+{
+    struct raft_outage part;
+    if (make_present_part(outages, succession, reading, outages->last, &part)) {
+        add_part(outages, &part);
+    }
+
+    if (outages->is_open) {
+        close_outage(outages, outages->last, ending, 0);
+    }
+}
+
+/* The leader takes writes at this time. */
+static void note_service(struct raft_outages *outages, struct raft_instant at, bool has_committed)
+{
+    if (outages->is_open) {
+        close_outage(outages, at, has_committed ? RAFT_OUTAGE_COMMIT : RAFT_OUTAGE_LEADER,
+                     outages->leader.id);
+    }
+
+    /* After a mere repair, it may turn out that the leader has not worked again. */
+    if (has_committed || !outages->has_served) {
+        outages->served = at;
+    }
+    outages->has_served = true;
+}
+
+void raft_outages_event(struct raft_outages *outages, const struct raft_succession *succession,
+                        const struct raft_reading *reading, const struct raft_shm_event *event,
+                        uint64_t ns)
+{
+    const struct raft_instant now = {event->time, ns};
+    if (outages->is_going_down) {
+        return;
+    }
+
+    outages->last = now;
+    note_end_of_run(outages, event, now);
+    if (outages->is_going_down) {
+        break_off(outages, succession, reading, RAFT_OUTAGE_DOWN);
+        return;
+    }
+
+    if (succession->has_recovered) {
+        take_recovery(outages, succession, reading);
+    }
+    if (succession->is_new) {
+        take_election(outages, succession, reading, event);
+    }
+    if (outages->leader.id == 0) {
+        return;
+    }
+
+    bool has_committed = false;
+    if (event->node == outages->leader.id && event->type == RAFT_SHM_EVENT_PROCESS) {
+        outages->was_killed |= raft_shm_has_ended(event) && event->process.exit_signal == SIGKILL;
+    } else if (event->node == outages->leader.id && !outages->ignores_stalls) {
+        has_committed = take_report(outages, event, now);
+    }
+
+    if (!succession->is_out && outages->is_ready && !outages->is_stalled) {
+        note_service(outages, succession->is_new ? succession->elected : now, has_committed);
+    }
+}
+
+void raft_outages_gap(struct raft_outages *outages, const struct raft_succession *succession,
+                      const struct raft_reading *reading)
+{
+    if (!outages->is_going_down) {
+        break_off(outages, succession, reading, RAFT_OUTAGE_GAP);
+    }
+
+    outages->is_ready = true;
+    outages->is_stalled = false;
+}
+
+/* A leader that was elected in the gap is taken to report as much as the one before it. */
+void raft_outages_resume(struct raft_outages *outages, const struct raft_succession *succession,
+                         struct raft_instant now)
+{
+    if (succession->is_new) {
+        outages->leader = succession->leader;
+        outages->was_killed = false;
+    }
+
+    outages->has_served |= succession->leader.id != 0;
+    outages->served = now;
+    outages->last = now;
+}
+
+void raft_outages_free(struct raft_outages *outages)
+{
+    free(outages->list);
+    *outages = (struct raft_outages){.count = 0};
+}
+
+/* -- the list -----------------------------------------------------------------------------------*/
+
+static void drop_last(struct raft_outage_list *list)
+{
+    list->count--;
+    if (list->count > 0) {
+        list->last = list->earlier[list->count - 1];
+    }
+}
+
+static void end_with_run(struct raft_outage_list *list, struct raft_instant end)
+{
+    while (list->count > 0 && !is_before(list->last.begin, end)) {
+        drop_last(list);
+    }
+
+    if (list->count > 0 &&
+        (list->last.ending == RAFT_OUTAGE_LASTS || is_before(end, list->last.end))) {
+        list->last.end = end;
+        list->last.ending = RAFT_OUTAGE_DOWN;
+        list->last.new_leader = 0;
+    }
+}
+
+/* Returns false if no outage lasts at this time. */
+static bool find_present(const struct raft_outages *outages,
+                         const struct raft_succession *succession,
+                         const struct raft_reading *reading, struct raft_instant now,
+                         struct raft_outage *present)
+{
+    if (outages->is_going_down) {
+        return false;
+    }
+
+    bool has_part = make_present_part(outages, succession, reading, now, present);
+    if (outages->is_open && has_part) {
+        join(present, &outages->open);
+    } else if (outages->is_open) {
+        *present = outages->open;
+    } else if (!has_part) {
+        return false;
+    }
+
+    present->end = now;
+    present->ending = RAFT_OUTAGE_LASTS;
+    return true;
+}
+
+struct raft_outage_list raft_outages_list(const struct raft_outages *outages,
+                                          const struct raft_succession *succession,
+                                          const struct raft_reading *reading,
+                                          const struct raft_instant *now)
+{
+    struct raft_outage_list list = {.count = outages->count, .earlier = outages->list};
+
+    if (find_present(outages, succession, reading, now != NULL ? *now : outages->last,
+                     &list.last)) {
+        list.count = join_earlier(outages, &list.last) + 1;
+    } else if (list.count > 0) {
+        list.last = outages->list[list.count - 1];
+    }
+
+    /* The leader was hit in a freeze that still lasts. */
+    if (list.count > 0 && raft_outage_us(&list.last) == 0) {
+        drop_last(&list);
+    }
+
+    if (now == NULL && !outages->is_going_down) {
+        end_with_run(&list, outages->is_stopping ? outages->stop : outages->last);
+    }
+    return list;
+}

@@ -1,0 +1,71 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# bats file_tags=launcher
+# Outages of real clusters. tests/unit/simulator/player compares their times with those of a client.
+load cli.bash
+load calm.bash
+
+teardown() { cluster_down; }
+
+# holds CONDITION [OPTION..]: Python, with the JSON of the timeline in `t` and its last outage in `o`.
+holds() {
+  raftctl timeline --json "${@:2}" | python3 -c '
+import json, sys
+t = json.load(sys.stdin)
+o = (t["outages"] or [None])[-1]
+assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
+}
+
+@test "writes that wait for the followers' disks are an outage, which the leader survives" {
+  cluster_up 3 --disk-faults --timing wan
+  wait_for converged
+  old=$(leader)
+  seq=$(seq_of disk followers hold)
+  run -7 raftctl put a 1 -t 100ms
+  wait_for "event $old cause .*committed nothing" --after "$seq"
+  holds 'o["cause"] == "disks_hang" and len(o["nodes"]) == 2 and o["ending"] == "lasts"'
+  run -0 raftctl timeline
+  assert_line --regexp '^  at [0-9.]+ s +[0-9.]+ s  writes waited: the disks of n. and n. hang; it still lasts$'
+  run -0 raftctl top -n 1
+  assert_output --regexp 'outage [0-9.]+ s.*longest outage [0-9.]+ s: the disks of n. and n. hang'
+
+  raftctl heal
+  wait_for "event $old cause it commits again" --after "$seq"
+  holds 'o["ending"] == "commit" and o["duration_ms"] >= 1000 and o["new_leader"] == o["old_leader"]'
+  raftctl report - | grep -Eq '"longest_outage_ms": ?[1-9][0-9]{3}'
+}
+
+@test "a leader with a hung disk that commits until it hands over causes no outage" {
+  cluster_up 3 --disk-faults --timing 500
+  wait_for converged
+  seq=$(seq_of disk leader hold)
+  raftctl put a 1
+  wait_for 'event cluster commits as the new leader' --after "$seq"
+
+  # Both count from the handover, and not from the write that hangs.
+  hung=$(raftctl events --since "$seq" --json | python3 -c '
+import json, sys
+events = [json.loads(line) for line in sys.stdin]
+ready = next(one for one in events if one["change"] == "ready")
+print(ready["cluster_time_ms"] - events[0]["cluster_time_ms"])')
+  holds "all(row['duration_ms'] <= $hung - 2000 for row in t['outages'] + t['failovers'] if row['cause'] == 'disk')"
+}
+
+@test "a freeze with a waiting write, a transfer and down are no outages" {
+  cluster_up 3 --timing wan
+  freeze_converged
+  run -7 raftctl put a 1 -t 100ms
+  raftctl thaw
+  raftctl put a 2
+  raftctl transfer follower
+  raftctl down
+  holds 't["outages"] == [] and t["outage_summary"]["sees_waiting_writes"]' --previous
+}
+
+@test "an outage that lasts until down is listed" {
+  cluster_up 3
+  wait_for converged
+  raftctl kill followers
+  raftctl down
+  holds 'o["cause"] == "no_quorum" and o["ending"] == "down"' --previous
+}

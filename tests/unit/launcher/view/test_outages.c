@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Outages, from the events of three nodes of which n1 leads term 1. Times are in ms.
+ */
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "recorder/timeline.h"
+
+static struct raft_timeline timeline;
+static struct raft_view view;
+static uint64_t frozen_ms; /* real time that is no cluster time */
+static bool reports_stalls;
+static raft_term term;
+
+static void add(uint64_t ms, struct raft_shm_event event)
+{
+    event.seq = timeline.seq + 1;
+    event.time = view.now = (ms - frozen_ms) * 1000;
+    raft_timeline_event(&timeline, &event, 1 + ms * 1000000);
+}
+
+static void process(uint64_t ms, raft_id id, enum raft_shm_process state)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                    .node = id,
+                                    .process = {.state = state, .pid = 1, .exit_signal = SIGKILL}});
+}
+
+static void elect(uint64_t ms, raft_id id)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                    .node = id,
+                                    .role = {.to = RAFT_ROLE_LEADER, .term = ++term},
+                                    .data.reports_stalls = reports_stalls});
+}
+
+static void follow(uint64_t ms, raft_id id)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                    .node = id,
+                                    .role = {.to = RAFT_ROLE_FOLLOWER, .term = term}});
+}
+
+static void commit(uint64_t ms, raft_id id, enum raft_shm_change change)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_CLUSTER,
+                                    .node = id,
+                                    .stall = {.end = RAFT_SHM_STALL_COMMITS, .term = term},
+                                    .data.change = change});
+}
+
+/* The leader has waited for a second, because of n2 and n3. */
+static void stall(uint64_t ms, raft_id id, enum raft_shm_stall_reason reason)
+{
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_CAUSE,
+                .node = id,
+                .stall = {.waited_us = 1000000, .reason = reason, .term = term},
+                .data = {.change = RAFT_SHM_CHANGE_STALLED, .nodes = {0, 2, {2, 3}, {0}}}});
+}
+
+static void trace(uint64_t ms, raft_id id, enum raft_trace_code code, raft_id peer)
+{
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_TRACE, .node = id, .trace = {.code = code, .peer = peer}});
+}
+
+/* Node 0 heals the network. */
+static void isolate(uint64_t ms, raft_id id)
+{
+    const struct raft_sides sides = {id != 0 ? 2 : 0, 3, {1, 2, 3}, {id == 1, id == 2, id == 3}};
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT, .data.network = sides});
+}
+
+static void command(uint64_t ms, enum raft_shm_change change)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND, .data.change = change});
+}
+
+static void go_down(uint64_t ms)
+{
+    command(ms, reports_stalls ? RAFT_SHM_CHANGE_GOING_DOWN : RAFT_SHM_CHANGE_NONE);
+    for (raft_id id = 1; id <= 3; id++) {
+        process(ms, id, RAFT_SHM_PROCESS_STOPPING);
+    }
+    for (raft_id id = 1; id <= 3; id++) {
+        process(ms + 300, id, RAFT_SHM_PROCESS_DOWN);
+    }
+
+    view.health = RAFT_HEALTH_DOWN;
+    view.now += 60000000;
+}
+
+static void expect_list(const char *wanted)
+{
+    const struct raft_outage_list list = raft_timeline_outages(&timeline, &view);
+    char all[512] = "";
+    for (size_t i = 0; i < list.count; i++) {
+        const struct raft_outage *outage = raft_outage_at(&list, i);
+        char text[RAFT_OUTAGE_TEXT];
+        raft_outage_describe(outage, text);
+        raft_text_append(all, sizeof all, "[%d ms: %s]", (int)raft_outage_us(outage) / 1000, text);
+    }
+    assert_string_equal(all, wanted);
+}
+
+static void begin_run(bool is_reporting)
+{
+    raft_timeline_free(&timeline);
+    view.health = RAFT_HEALTH_HEALTHY;
+    frozen_ms = 0;
+    term = 0;
+    reports_stalls = is_reporting;
+    timeline.reading.election_timeout = 500000;
+
+    for (raft_id id = 1; id <= 3; id++) {
+        process(0, id, RAFT_SHM_PROCESS_STARTING);
+    }
+    elect(10, 1);
+    if (is_reporting) {
+        commit(15, 1, RAFT_SHM_CHANGE_READY);
+    }
+    for (raft_id id = 1; id <= 3; id++) {
+        process(20, id, RAFT_SHM_PROCESS_UP);
+    }
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    begin_run(true);
+    return 0;
+}
+
+static void leaders_that_commit_nothing_do_not_split_an_outage(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(600, 2);
+    process(700, 1, RAFT_SHM_PROCESS_UP);
+    follow(1100, 2);
+    elect(2000, 3);
+    expect_list("[1900 ms: n1 was killed; it still lasts]");
+
+    commit(2030, 3, RAFT_SHM_CHANGE_READY);
+    expect_list("[1930 ms: n1 was killed; n3 commits]");
+    assert_int_equal(timeline.failovers.count, 2);
+}
+
+static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void **state)
+{
+    (void)state;
+    stall(1100, 1, RAFT_SHM_STALL_DISKS);
+    frozen_ms = 60000;
+    commit(65130, 1, RAFT_SHM_CHANGE_UNSTALLED);
+
+    /* One commit lies between these two. */
+    stall(66129, 1, RAFT_SHM_STALL_FULL);
+    expect_list("[5030 ms: writes waited: the disks of n2 and n3 hang]"
+                "[999 ms: writes were refused: the disks of n2 and n3 are full; it still lasts]");
+
+    const struct raft_outage_list list = raft_timeline_outages(&timeline, &view);
+    struct raft_json *json = raft_outage_json(raft_outage_at(&list, 0), timeline.begin);
+    char *text = raft_json_text(json);
+    assert_string_equal(text, "{\"cause\":\"disks_hang\",\"nodes\":[\"n2\",\"n3\"],"
+                              "\"old_leader\":\"n1\",\"new_leader\":\"n1\",\"begin_ms\":100.0,"
+                              "\"end_ms\":65130.0,\"duration_ms\":5030.0,\"approximate\":false,"
+                              "\"ending\":\"commit\",\"text\":"
+                              "\"writes waited: the disks of n2 and n3 hang\"}");
+    free(text);
+    raft_json_free(&json);
+}
+
+static void a_stall_that_reaches_back_over_a_repair_joins_that_outage(void **state)
+{
+    (void)state;
+    isolate(101, 1);
+    isolate(400, 0);
+    expect_list("[299 ms: n1 was cut off; n1 leads again]");
+
+    stall(1100, 1, RAFT_SHM_STALL_UNSTORED);
+    commit(1500, 1, RAFT_SHM_CHANGE_UNSTALLED);
+    expect_list("[1400 ms: n1 was cut off; n1 commits again]");
+}
+
+static void only_a_transfer_that_fails_is_an_outage(void **state)
+{
+    (void)state;
+    trace(100, 1, RAFT_TRACE_TRANSFER_STARTED, 2);
+    view.now += 100000;
+    expect_list("");
+    elect(300, 2);
+    commit(305, 2, RAFT_SHM_CHANGE_READY);
+    follow(306, 1);
+
+    trace(3000, 2, RAFT_TRACE_DISK_HANGS, 0);
+    trace(3000, 2, RAFT_TRACE_TRANSFER_STARTED, 3);
+    elect(3010, 3);
+    commit(3015, 3, RAFT_SHM_CHANGE_READY);
+    follow(3016, 2);
+    expect_list("");
+
+    trace(4000, 3, RAFT_TRACE_TRANSFER_STARTED, 1);
+    trace(4500, 3, RAFT_TRACE_TRANSFER_ABORTED, 1);
+    expect_list("[500 ms: n3 tried to hand over; n3 leads again]");
+}
+
+static void the_stall_of_a_replaced_leader_is_no_outage(void **state)
+{
+    (void)state;
+    isolate(100, 1);
+    elect(700, 2);
+    commit(705, 2, RAFT_SHM_CHANGE_READY);
+    stall(1100, 1, RAFT_SHM_STALL_UNSTORED);
+    expect_list("[605 ms: n1 was cut off; n2 commits]");
+}
+
+static void the_end_of_a_run_is_no_outage_but_ends_one(void **state)
+{
+    (void)state;
+    for (int is_reporting = 0; is_reporting <= 1; is_reporting++) {
+        begin_run(is_reporting);
+        go_down(1000);
+        expect_list("");
+
+        begin_run(is_reporting);
+        isolate(100, 1);
+        go_down(3100);
+        expect_list("[3000 ms: n1 was cut off; until the run ended]");
+    }
+}
+
+static void without_reports_an_outage_ends_at_the_election(void **state)
+{
+    (void)state;
+    assert_false(timeline.outages.has_unseen_waits);
+
+    begin_run(false);
+    process(100, 1, RAFT_SHM_PROCESS_PAUSED);
+    elect(600, 2);
+    stall(5000, 2, RAFT_SHM_STALL_UNSTORED);
+    expect_list("[500 ms: n1 was paused; n2 leads]");
+    assert_true(timeline.outages.has_unseen_waits);
+}
+
+static void a_role_that_a_probe_has_missed_is_no_outage(void **state)
+{
+    (void)state;
+    begin_run(false);
+    struct raft_shm_event news = {.type = RAFT_SHM_EVENT_LEADER,
+                                  .node = 1,
+                                  .leader = {.role_news = RAFT_SHM_ROLE_UNKNOWN, .term = 1}};
+    add(100, news);
+    view.now += 500000;
+    expect_list("");
+
+    news.leader.role_news = RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
+    add(900, news);
+    expect_list("");
+}
+
+static void an_outage_ends_where_events_are_missing(void **state)
+{
+    (void)state;
+    stall(1100, 1, RAFT_SHM_STALL_UNSTORED);
+    raft_timeline_gap(&timeline, timeline.end);
+    view.now += 9000000;
+    expect_list(
+        "[1000 ms: writes waited: no acknowledgement from n2 and n3; its end was not recorded]");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup(name, set_up)
+    const struct CMUnitTest tests[] = {
+        TEST(leaders_that_commit_nothing_do_not_split_an_outage),
+        TEST(a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time),
+        TEST(a_stall_that_reaches_back_over_a_repair_joins_that_outage),
+        TEST(only_a_transfer_that_fails_is_an_outage),
+        TEST(the_stall_of_a_replaced_leader_is_no_outage),
+        TEST(the_end_of_a_run_is_no_outage_but_ends_one),
+        TEST(without_reports_an_outage_ends_at_the_election),
+        TEST(a_role_that_a_probe_has_missed_is_no_outage),
+        TEST(an_outage_ends_where_events_are_missing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
