@@ -94,6 +94,7 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     if (verdict == NULL && text != NULL && checks->verdicts[check] == NULL) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
+
         verdict = raft_json_object();
         raft_json_add_string(verdict, "text", text);
         raft_json_add_bool(verdict, "edited", raft_shm_is_edited(shm));
@@ -103,14 +104,17 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
         raft_json_add_count(verdict, "zero_us", rule != NULL ? rule->zero_us : 0);
         raft_json_add_count(verdict, "end_us", rule != NULL ? rule->end_us : 0);
         add_messages(raft_json_add_array(verdict, "messages"), shm, &result);
+
         char *note = raft_json_text(verdict);
         (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, check, note); /* best effort */
         free(note);
     }
+
     if (verdict != NULL) {
         raft_json_free(&checks->verdicts[check]);
         checks->verdicts[check] = verdict;
     }
+
     if (checks->verdicts[check] != NULL) {
         raft_live_found(checks->live, check, raft_json_string(checks->verdicts[check], "text", ""));
     }
@@ -127,19 +131,23 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
             raft_live_program(checks->live, raft_json_bool(notes[slot], "applied", false));
         }
     }
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         const char *why = NULL;
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX && why == NULL; slot++) {
             why = raft_json_string(notes[slot], raft_live_name(check), NULL);
         }
+
         raft_live_set_unchecked(checks->live, check, why);
         raft_live_result(checks->live, check, &result);
+
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
         bool runs_program = notes[0] != NULL;
         const struct raft_view_rule rule = {.causes = raft_live_causes(check)};
         raft_view_checks_accuse(checks, shm, check, failure, runs_program ? &rule : NULL);
     }
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         raft_json_free(&notes[slot]);
     }
@@ -154,6 +162,7 @@ void raft_view_checks_keep(const struct raft_view_checks *checks, const struct r
         raft_json_add_count(passed, raft_live_name(check),
                             result.state == RAFT_LIVE_OK ? result.judged : 0);
     }
+
     char *note = raft_json_text(passed);
     (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_PASSED_NOTE, note);
     free(note);
@@ -259,31 +268,38 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     bool is_first_read = !checks->is_reading;
     /* A leader's log is compared with what nodes have applied, also those in later slots. */
     uint32_t passes = is_first_read ? 2 : 1;
+
     if (is_remote(shm)) {
         raft_live_set_remote(checks->live);
     }
     if (reads_traffic(shm)) {
         raft_live_demand_proofs(checks->live);
     }
+
     if (is_first_read) {
         exchange_notes(checks, shm); /* They tell whether the nodes are programs. */
         load_passed_counts(checks->live, shm);
     }
+
     for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
         check_node(checks->live, shm, i % RAFT_NODES_MAX);
     }
     check_events(checks, shm, last_seq);
     uint32_t contradicted = check_contradictions(checks->live, shm);
+
     if (is_remote(shm)) {
         check_leaders_of_one_term(checks->live, shm);
     }
+
     if (!is_first_read && checks->cursor.lost > lost) { /* The checks begin with the first read. */
         raft_live_gap(checks->live, checks->cursor.lost - lost);
     }
     checks->is_reading = true;
+
     if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
         raft_live_edited(checks->live, contradicted | find_failed_before_edit(shm));
     }
+
     exchange_notes(checks, shm);
 }
 
@@ -316,17 +332,20 @@ static void check_marks(struct raft_live *live, const struct raft_shm *shm, uint
                                                   .present = marks[i].present};
         raft_live_apply(live, &applied);
     }
+
     count = raft_shm_marks_read(shm, slot, RAFT_SHM_MARK_VOTE, marks);
     for (uint32_t i = 0; i < count; i++) {
         raft_id candidate = (raft_id)marks[i].value;
         raft_term term = marks[i].index; /* Votes are filed by term. */
         raft_live_vote(live, node->id, candidate, term);
     }
+
     count = raft_shm_marks_read(shm, slot, RAFT_SHM_MARK_ENTRY, marks);
     /* They are the leader's only if it led this term before and after they were read. */
     bool is_leader = node->role == RAFT_ROLE_LEADER && (node->unknown & RAFT_KNOWN_LOG) == 0 &&
                      raft_shm_node_read(shm, slot, &after) && after.role == RAFT_ROLE_LEADER &&
                      after.term == node->term;
+
     for (uint32_t i = 0; i < count; i++) {
         raft_live_entry(live, node->id, marks[i].index, marks[i].term, marks[i].value,
                         is_leader ? node->term : 0);
@@ -341,20 +360,24 @@ static void check_node(struct raft_live *live, const struct raft_shm *shm, uint3
     if (!raft_shm_service_read(shm, slot, &service)) {
         return;
     }
+
     bool is_current = has_record && node.incarnation == service.incarnation;
     /* Without a supervisor, only the node's own record has the exit code. */
     if ((service.exit_signal == 0 && service.exit_code == RAFT_SHM_EXIT_INVARIANT) ||
         (is_current && node.exit_reason == RAFT_SHM_EXIT_INVARIANT)) {
         raft_live_stopped(live, service.id);
     }
+
     /* A record without a written state is that of a process that has just started. */
     if (!is_current || node.written == 0) {
         return;
     }
+
     /* As in read_led_term(), a node with a loose term counts as no leader. */
     if ((node.unknown & RAFT_SHM_LOOSE_TERM) != 0) {
         node.role = RAFT_ROLE_FOLLOWER;
     }
+
     const struct raft_live_node seen = {
         .id = node.id,
         .incarnation = node.incarnation,
@@ -372,5 +395,6 @@ static void check_node(struct raft_live *live, const struct raft_shm *shm, uint3
         /* disk_full hides the substate. */
         .is_repairing = node.substate == RAFT_SUBSTATE_REPAIRING || node.disk_full != 0};
     raft_live_node(live, &seen);
+
     check_marks(live, shm, slot, &node);
 }

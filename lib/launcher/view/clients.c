@@ -17,6 +17,7 @@ static bool append_if_faulty(const struct raft_view *view, uint64_t client, char
         if ((raft_fault_slots(fault) & client) == 0) {
             continue;
         }
+
         if (!has_fault) {
             raft_fault_clients_append(&view->clients, client, ", ", text, bytes);
         }
@@ -25,6 +26,7 @@ static bool append_if_faulty(const struct raft_view *view, uint64_t client, char
                          fault->kind, line);
         has_fault = true;
     }
+
     if (has_fault) {
         raft_text_append(text, bytes, ")");
     }
@@ -41,6 +43,8 @@ bool raft_view_clients_text(const struct raft_view *view, char *text, size_t byt
             faulty |= client;
         }
     }
+
+    /* The clients without a fault come last, so a text that is cut loses them first. */
     raft_fault_clients_append(&view->clients, ~faulty, ", ", text, bytes);
     raft_text_mark_cut(text, bytes);
     return faulty != 0;

@@ -60,6 +60,7 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
     uint32_t up = 0;
     uint32_t copies = 0;
     uint32_t members_up = 0;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t flags = raft_config_flags(config, node->id);
@@ -67,6 +68,7 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
         if (is_up && flags != 0) {
             members_up++;
         }
+
         if (is_up && (flags & half) != 0) {
             up += !raft_view_lacks_vote(node);
             if (raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY) {
@@ -74,6 +76,7 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
             }
         }
     }
+
     return voters == 0 || up + (members_up == config->count ? copies : 0) > voters / 2;
 }
 
@@ -102,6 +105,7 @@ void raft_view_reach(const struct raft_view *view, struct raft_reach *reach)
     reach->members = view->config;
     reach->able = 0;
     raft_cuts_of_faults(&view->faults, view->now, &reach->cuts);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool is_frozen_alone = node->frozen && !view->frozen;
@@ -129,6 +133,7 @@ bool raft_view_is_contested(const struct raft_view *view)
     uint32_t leaders = 0;
     bool terms_decide = !is_watched(view);
     bool has_doubtful_leader = false;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_is_polled(node) && raft_view_has_role(node, RAFT_ROLE_LEADER);
@@ -137,6 +142,7 @@ bool raft_view_is_contested(const struct raft_view *view)
         has_doubtful_leader |=
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
+
     return view->leader == 0 && view->has_quorum &&
            ((leaders > 1 && !terms_decide) || has_doubtful_leader ||
             raft_view_has_outside_voters(view));
@@ -183,12 +189,14 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
     bool has_terms = has_sure_term(voter) && has_sure_term(leader);
     bool has_foreign_term = has_terms && (is_watched(view) ? voter->node.term != leader->node.term
                                                            : voter->node.term > leader->node.term);
+
     bool is_follower =
         raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_be_follower(view, leader, voter);
     bool term_decides = has_terms && voter->node.term == leader->node.term && !is_watched(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
                               : term_decides || !has_rival(view, leader, voter);
+
     return raft_view_is_polled(voter) && is_follower && is_this_leader && !has_foreign_term &&
            !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
@@ -200,18 +208,21 @@ static raft_time find_last_contact(const struct raft_view *view,
 {
     raft_time now = view->now;
     bool is_same_term = raft_view_is_current(voter) && voter->node.term == leader->node.term;
+
     /* A freeze may stop a new leader before its first heartbeat. Then a vote counts as contact. */
     bool has_voted = is_same_term && voter->node.vote == leader->id && voter->node.leader == 0;
     if (voter->id == leader->id || (view->frozen && has_voted) ||
         follows_by_probe(view, leader, voter)) {
         return now;
     }
+
     raft_time at = is_same_term && voter->node.leader == leader->id ? voter->node.heard : 0;
     for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
         if (leader->node.peers[i].id == voter->id && leader->node.peers[i].heard > at) {
             at = leader->node.peers[i].heard;
         }
     }
+
     return at < now ? at : now;
 }
 
@@ -232,6 +243,7 @@ raft_time raft_view_majority_heard(const struct raft_view *view,
             times[count++] = find_last_contact(view, leader, &view->nodes[i]);
         }
     }
+
     qsort(times, count, sizeof times[0], compare_times_descending);
     uint32_t needed =
         leader->needed != 0 ? leader->needed : raft_config_count(&view->config, half) / 2 + 1;
@@ -246,6 +258,7 @@ bool raft_view_has_second_group(const struct raft_view *view)
         const struct raft_config *config = &leader->node.config;
         bool leads = raft_view_lists_other_voters(view, leader) &&
                      raft_view_has_role(leader, RAFT_ROLE_LEADER);
+
         uint32_t count = 0;
         for (uint32_t i = 0; i < view->nodes_count && leads; i++) {
             const struct raft_view_node *node = &view->nodes[i];
@@ -254,6 +267,7 @@ bool raft_view_has_second_group(const struct raft_view *view)
                 count++;
             }
         }
+
         is_found |= count > config->count / 2;
     }
     return is_found;
@@ -270,6 +284,7 @@ static bool is_alone_against(const struct raft_view *view, const struct raft_vie
             raft_reach_enable(&reach, view->nodes[i].id);
         }
     }
+
     return reach.members.count > 0 && raft_reach_has_majority(&reach, b->id) &&
            raft_view_is_cut_off(view, a->id);
 }
@@ -283,15 +298,18 @@ static bool has_better_claim(const struct raft_view *view, const struct raft_vie
     if (is_a_alone != is_alone_against(view, b, a)) {
         return !is_a_alone;
     }
+
     raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
     raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
     bool may_be_foreign = raft_view_is_polled(a) && is_watched(view);
     bool term_decides = has_sure_term(a) && has_sure_term(b) &&
                         (!may_be_foreign || (heard_a == 0) == (heard_b == 0));
+
     if (term_decides && a->node.term == b->node.term && raft_view_reads_traffic(view)) {
         /* The choice must not change with each heartbeat. */
         return heard_a > heard_b + MAX(view->cluster.election_timeout, b->node.election_timeout);
     }
+
     return term_decides ? a->node.term > b->node.term : heard_a > heard_b;
 }
 
@@ -332,6 +350,7 @@ void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node
         if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
             node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
         }
+
         const char *cause = raft_json_string(note, "cause", "");
         const char *trouble = raft_json_string(note, "trouble", "");
         const char *other = raft_json_string(note, "other_leader", "");
@@ -353,6 +372,7 @@ void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node
                      "a node",
                      name);
         }
+
         raft_json_free(&note);
     }
 }

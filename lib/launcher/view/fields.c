@@ -186,6 +186,7 @@ const char *raft_fields_format(const char *format, const struct raft_view *view,
             text[used++] = *at;
             continue;
         }
+
         size_t bytes = strcspn(at + 1, "}");
         const struct raft_field *field = find_field(at + 1, bytes, true);
         ASSERT(field != NULL && at[bytes + 1] == '}');
@@ -193,6 +194,7 @@ const char *raft_fields_format(const char *format, const struct raft_view *view,
         used += strlen(text + used);
         at += bytes + 1;
     }
+
     text[used] = '\0';
     return text;
 }
@@ -212,6 +214,7 @@ const char *raft_field_headline_term(const struct raft_view *view,
     if (leader == NULL) {
         return raft_field_highest(view, RAFT_KNOWN_TERM, text);
     }
+
     raft_field_print(raft_field_find("term", 4), view, leader, text, RAFT_FIELD_NUMBER_BYTES);
     return text;
 }
@@ -325,9 +328,11 @@ static void print_endpoint(const struct raft_field_cell *cell)
     bool is_http = strcmp(cell->key, "http") == 0;
     bool is_used =
         is_http || strcmp(cell->key, raft_transport_name(cell->view->cluster.transport)) == 0;
+
     struct raft_endpoint endpoint = {.port = is_http ? service->http_port : service->port};
     snprintf(endpoint.host, sizeof endpoint.host, "%.46s",
              is_http ? service->http_host : service->host);
+
     write_text(cell, "-");
     if (is_used && endpoint.port != 0 && raft_view_can(cell->view, RAFT_CAN_CONTROL)) {
         raft_endpoint_text(&endpoint, cell->text, cell->bytes);
@@ -398,12 +403,14 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
         raft_json_add_null(json, field->key);
         return;
     }
+
     if (field->add != NULL) {
         const struct raft_field_cell cell = {
             .view = view, .node = node, .json = json, .key = field->key};
         field->add(&cell);
         return;
     }
+
     raft_field_print(field, view, node, text, sizeof text);
     bool is_missing = strcmp(text, "-") == 0;
     if (field->kind == RAFT_FIELD_BOOL) {

@@ -46,6 +46,7 @@ void raft_field_add_snapshot(const struct raft_field_cell *cell)
         raft_json_add_null(cell->json, cell->key);
         return;
     }
+
     struct raft_json *snapshot = raft_json_add_object(cell->json, cell->key);
     raft_json_add_count(snapshot, "index", cell->node->node.snapshot_index);
     raft_json_add_count(snapshot, "term", cell->node->node.snapshot_term);
@@ -58,6 +59,7 @@ void raft_field_add_exit(const struct raft_field_cell *cell)
         raft_json_add_null(cell->json, cell->key);
         return;
     }
+
     struct raft_json *exit = raft_json_add_object(cell->json, cell->key);
     bool has_code = service->exit_code >= 0 && service->exit_signal == 0;
     raft_json_add_known(exit, "code", has_code, service->exit_code);
@@ -124,17 +126,21 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
     const struct raft_shm_node *record = &cell->node->node;
     bool has_match = raft_view_knows(cell->node, RAFT_KNOWN_MATCH);
     bool is_native = raft_view_knows(cell->node, RAFT_KNOWN_INVARIANTS);
+
     struct raft_json *peers = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < record->peers_count && i < RAFT_NODES_MAX; i++) {
         struct raft_json *peer = raft_json_add_object(peers, NULL);
         enum raft_progress_state state = (enum raft_progress_state)record->peers[i].state;
         raft_time heard = record->peers[i].heard;
+
         raft_json_add_id(peer, "id", 'n', record->peers[i].id);
         raft_json_add_string(peer, "state",
                              has_match && is_native ? raft_progress_state_name(state) : NULL);
+
         raft_json_add_known(peer, "match", has_match, (int64_t)record->peers[i].match);
         raft_json_add_known(peer, "next", has_match, (int64_t)record->peers[i].next);
         raft_json_add_known(peer, "inflight", is_native, record->peers[i].inflight);
+
         raft_json_add_known(peer, "heard_age_ms", heard != 0,
                             (int64_t)(cell->view->now - heard) / 1000);
         double rtt = (double)record->peers[i].rtt_us / 1000;

@@ -63,6 +63,7 @@ static const struct raft_view_node *find_config_node(const struct raft_view *vie
     if (source != NULL && !raft_config_is_valid(&source->node.config)) {
         source = NULL;
     }
+
     const struct raft_view_node *leader = source;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
@@ -83,9 +84,12 @@ void raft_view_find_members(struct raft_view *view)
         view->config_index = source->node.config_index;
         view->config_committed = source->node.config_committed != 0;
     }
+
+    /* No node shows a configuration that counts, so all nodes count as voters. */
     for (uint32_t i = 0; source == NULL && i < view->nodes_count; i++) {
         (void)raft_config_set(&view->config, view->nodes[i].id, RAFT_MEMBER_VOTER);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->member = raft_config_flags(&view->config, node->id);
@@ -94,6 +98,7 @@ void raft_view_find_members(struct raft_view *view)
             view->voters_up++;
         }
     }
+
     view->joint = raft_config_is_joint(&view->config);
     view->voters = raft_config_count(&view->config, RAFT_MEMBER_VOTER);
     view->quorum = view->voters / 2 + 1;
@@ -133,6 +138,7 @@ static uint32_t find_doubts(const struct raft_view *view)
     if (view->leader != 0) {
         return read_doubts(raft_view_find(view, view->leader));
     }
+
     uint32_t doubts = 0;
     bool has_list = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -142,10 +148,12 @@ static uint32_t find_doubts(const struct raft_view *view)
         } else if (raft_view_is_voter(node)) { /* An outside voter that it has seen may remain. */
             doubts |= read_doubts(node) & RAFT_SHM_OTHER_VOTERS;
         }
+
         /* Some servers list the voters only while they lead. One such list is enough. */
         bool may_list = view->up == 0 || raft_view_has_role(node, RAFT_ROLE_LEADER);
         has_list |= may_list && raft_view_is_polled(node) && read_doubts(node) == 0;
     }
+
     return has_list ? doubts & ~RAFT_SHM_NO_VOTERS : doubts;
 }
 

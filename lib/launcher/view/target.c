@@ -83,6 +83,7 @@ static struct raft_target_set read_set(const char *text, const struct raft_view 
                                  .find_client = find_client,
                                  .context = view,
                                  .random = random};
+
     for (; view != NULL && roster.count < view->nodes_count; roster.count++) {
         roster.ids[roster.count] = view->nodes[roster.count].id;
     }
@@ -103,12 +104,14 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
         snprintf(text, bytes, "no nodes");
         return;
     }
+
     raft_id first = view->nodes[0].id;
     raft_id last = view->nodes[count - 1].id;
     if (count > 2 && last - first + 1 == count) {
         snprintf(text, bytes, "n%u..n%u", first, last);
         return;
     }
+
     text[0] = 0;
     for (uint32_t i = 0; i < count; i++) {
         const char *before = ", ";
@@ -119,6 +122,7 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
         }
         raft_text_append(text, bytes, "%sn%u", before, view->nodes[i].id);
     }
+
     raft_text_mark_cut(text, bytes);
 }
 
@@ -154,9 +158,11 @@ static enum raft_error take_set(struct raft_target_set set, const char *text,
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND, "%s in cluster %s",
                               raft_target_explain_empty(&set), view->name);
     }
+
     for (uint64_t left = set.nodes; left != 0; left &= left - 1) {
         target->ids[target->count++] = view->nodes[__builtin_ctzll(left)].id;
     }
+
     if (target->count == 0 && target->clients == 0) {
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
                               "that names no node of cluster %s", view->name);
@@ -173,6 +179,7 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
     if (error != RAFT_OK || target->clients == 0) {
         return error;
     }
+
     return raft_text_fail(message, message_bytes, RAFT_INVALID,
                           "%s is a client, and no node: only partition, link and heal take one",
                           view->clients.names[__builtin_ctzll(target->clients)]);
@@ -184,15 +191,18 @@ enum raft_error raft_target_parse_end(const char *text, const struct raft_view *
 {
     const struct raft_target_set set = read_set(text, view, random);
     enum raft_error error = take_set(set, text, view, target, message, message_bytes);
+
     const char *name = set.wrong.text;
     if (set.problem != RAFT_TARGET_MALFORMED || !raft_spec_is_node_name(name)) {
         return error;
     }
+
     if (view->clients.slots == 0) { /* Without clients it stays an error of usage. */
         raft_text_append(message, message_bytes, "; raftctl exec %s -- true makes it a client",
                          name);
         return error;
     }
+
     char known[96] = "";
     raft_fault_clients_append(&view->clients, UINT64_MAX, ", ", known, sizeof known);
     raft_text_mark_cut(known, sizeof known);

@@ -50,6 +50,7 @@ static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         has_shown |= view->nodes[i].has_record && view->nodes[i].node.leader != 0;
     }
+
     for (uint32_t i = 0; i < view->nodes_count && !has_shown; i++) {
         struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, view->nodes[i].slot);
         has_shown = raft_json_key(raft_json_get(note, "claims"), 0) != NULL;
@@ -63,18 +64,23 @@ void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
     memset(view, 0, sizeof *view);
     view->changes_at = UINT64_MAX;
     view->seq = raft_shm_seq(shm);
+
     if (raft_shm_cluster_read(shm, &view->cluster)) {
         snprintf(view->name, sizeof view->name, "%s", view->cluster.name);
     }
     view->supervised =
         raft_process_state(view->cluster.supervisor_pid, view->cluster.supervisor_start_ticks) != 0;
+
     read_nodes(shm, view);
+
     if (raft_view_reads_traffic(view) && has_shown_leader(shm, view)) {
         view->cluster.lacks &= ~(uint32_t)RAFT_CAN_SHOW_ROLE;
     }
+
     read_time(shm, view);
     read_faults(shm, view);
     read_causes(shm, view);
+
     raft_view_judge(view);
 }
 
@@ -101,19 +107,23 @@ static void forget_printed_terms(struct raft_view *view)
         if (!raft_view_knows(node, RAFT_KNOWN_TERM)) {
             continue;
         }
+
         if ((node->node.unknown & RAFT_SHM_SKIPS_TERMS) == 0) {
             return;
         }
+
         newest = MAX(newest, node->node.term);
         if (raft_view_has_role(node, RAFT_ROLE_LEADER)) {
             newest_led = MAX(newest_led, node->node.term);
         }
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         if (!raft_view_knows(node, RAFT_KNOWN_TERM)) {
             continue;
         }
+
         bool has_lost =
             raft_view_has_role(node, RAFT_ROLE_CANDIDATE) && node->node.term <= newest_led;
         if (has_lost ||
@@ -129,6 +139,7 @@ static void forget_printed_terms(struct raft_view *view)
 void raft_view_judge(struct raft_view *view)
 {
     qsort(view->nodes, view->nodes_count, sizeof view->nodes[0], compare_nodes);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->is_silent = !raft_view_can(view, RAFT_CAN_CONTROL) && !has_answered(node);
@@ -136,6 +147,7 @@ void raft_view_judge(struct raft_view *view)
             view->up++;
         }
     }
+
     forget_printed_terms(view);
     raft_view_find_members(view);
     find_leader(view);
@@ -246,6 +258,7 @@ static void read_nodes(const struct raft_shm *shm, struct raft_view *view)
             memset(node, 0, sizeof *node);
             continue;
         }
+
         node->id = node->service.id;
         node->slot = slot;
         node->has_record = raft_shm_node_read(shm, slot, &node->node) &&
@@ -272,6 +285,7 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
     bool runs = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_PAUSED;
     bool has_pid = runs || process == RAFT_SHM_PROCESS_STOPPING ||
                    (process == RAFT_SHM_PROCESS_STARTING && !is_forking);
+
     node->process = process;
     if (has_pid && state == 0) { /* The process has ended. */
         node->process = RAFT_SHM_PROCESS_DOWN;
@@ -294,12 +308,14 @@ static void find_timing(struct raft_view *view, const struct raft_view_node *lea
             measured = timeout;
         }
     }
+
     if (is_estimated && leader->node.election_timeout != 0) {
         measured = leader->node.election_timeout;
     }
     if (measured != 0) {
         view->cluster.election_timeout = measured;
     }
+
     view->patience =
         view->cluster.election_timeout * (is_estimated && measured == 0 ? UNMEASURED_TIMEOUTS : 1);
 }
@@ -309,14 +325,17 @@ static void find_leader(struct raft_view *view)
 {
     const struct raft_view_node *claimant = raft_view_claimant(view);
     find_timing(view, claimant);
+
     if (claimant == NULL || raft_view_has_other_founding(claimant) ||
         raft_view_has_second_group(view)) {
         return;
     }
+
     raft_time heard = raft_view_majority_heard(view, claimant, RAFT_MEMBER_VOTER);
     raft_time old_half =
         view->joint ? raft_view_majority_heard(view, claimant, RAFT_MEMBER_OLD_VOTER) : heard;
     heard = MIN(heard, old_half);
+
     if (heard != 0 && view->now - heard <= view->patience) {
         view->leader = claimant->id;
         expect_change_at(view, view->quorum == 1 ? UINT64_MAX : heard + view->patience + 1);
@@ -359,11 +378,13 @@ static void find_highest(struct raft_view *view)
     if (raft_view_is_contested(view)) {
         view->unknown |= RAFT_KNOWN_LEADER;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (view->leader != 0 && may_be_foreign(view, node)) {
             continue;
         }
+
         if (raft_view_knows(node, RAFT_KNOWN_TERM)) {
             view->term = MAX(view->term, node->node.term);
             view->unknown &= ~(uint32_t)RAFT_KNOWN_TERM;
@@ -372,6 +393,7 @@ static void find_highest(struct raft_view *view)
             view->commit = MAX(view->commit, node->node.commit);
             view->unknown &= ~(uint32_t)RAFT_KNOWN_COMMIT;
         }
+
         if (view->leader == 0 && view->has_quorum && may_hide_leader(view, node)) {
             view->unknown |= RAFT_KNOWN_LEADER;
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
@@ -390,6 +412,7 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
         (refuses || !raft_view_follows(leader, node))) {
         bool is_known =
             raft_view_knows(node, RAFT_KNOWN_ROLE) || raft_view_knows(node, RAFT_KNOWN_LEADER);
+
         node->cause.kind = RAFT_SHM_CAUSE_APART;
         const char *reason = "its role is not known";
         if (refuses) {
@@ -410,16 +433,19 @@ static void judge_nodes(struct raft_view *view)
         struct raft_view_node *node = &view->nodes[i];
         bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
         set_cause_if_apart(view, node);
+
         /* A leader of the highest term is not stale while nodes of unknown role may follow it. */
         bool may_lead = (view->unknown & RAFT_KNOWN_LEADER) != 0 && node->node.term == view->term &&
                         (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
         node->stale_leader =
             leads && node->id != view->leader && !may_lead && !raft_view_is_contested(view);
+
         bool is_outdated = (node->node.unknown & RAFT_SHM_SILENT) != 0;
         node->lag =
             raft_view_knows(node, RAFT_KNOWN_COMMIT) && !is_outdated && !may_be_foreign(view, node)
                 ? (int64_t)(view->commit - node->node.commit)
                 : -1;
+
         node->heartbeat_age_ms = -1;
         /* A program has `heard` an append when it is passed to it, even if it never answers. */
         if (!leads && raft_view_is_current(node) && node->node.heard != 0 &&
@@ -428,6 +454,7 @@ static void judge_nodes(struct raft_view *view)
             node->heartbeat_age_ms = (int64_t)(age / 1000);
             node->overdue = raft_view_is_up(node) && age > view->patience;
         }
+
         if (view->leader != 0 && raft_view_is_up(node) &&
             (node->lag != 0 || node->node.applied != node->node.commit)) {
             /* The next heartbeat carries the commit index there. */
@@ -442,6 +469,7 @@ static void read_faults(const struct raft_shm *shm, struct raft_view *view)
     if (!raft_shm_faults_read(shm, &epoch, &view->faults)) {
         raft_faults_init(&view->faults);
     }
+
     raft_shm_clients_read(shm, &view->clients);
     (void)raft_faults_expire(&view->faults, view->now); /* the count is not needed */
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
@@ -460,9 +488,11 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
         if (!raft_view_is_up(node) || !raft_view_is_current(node)) {
             continue;
         }
+
         raft_shm_disk_read(shm, node->slot, &node->disk);
         raft_shm_cause(shm, node->slot, &node->node, &node->cause);
         raft_view_read_probe_note(shm, node);
+
         bool is_writing = node->disk.present != 0;
         if (is_writing || node->cause.kind != RAFT_SHM_CAUSE_NONE) {
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
@@ -477,12 +507,14 @@ static void read_time(const struct raft_shm *shm, struct raft_view *view)
     bool is_frozen = raft_shm_is_frozen(shm);
     view->now = raft_shm_now(shm);
     view->rate = raft_shm_rate(shm);
+
     if (!raft_shm_breaks_read(shm, &epoch, &view->breaks)) {
         raft_breaks_init(&view->breaks);
     }
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         view->hits[i] = raft_shm_break_hits(shm, i);
     }
+
     view->edited = view->cluster.edited != 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
@@ -523,13 +555,16 @@ static enum raft_health judge_health(const struct raft_view *view)
         if (node->member != 0) {
             members++;
         }
+
         trouble |= !raft_view_is_up(node) || node->overdue || node->stale_leader;
         trouble |= raft_view_expects_vote(view, node);
         trouble |= node->cause.kind != RAFT_SHM_CAUSE_NONE && !raft_shm_cause_is_mild(&node->cause);
     }
+
     /* An older copy of cluster.json lacks members, which then do not run. */
     trouble |= members < view->config.count && raft_view_can(view, RAFT_CAN_MANAGE) &&
                raft_view_can(view, RAFT_CAN_CONTROL);
+
     if (alive == 0) {
         return RAFT_HEALTH_DOWN;
     }
@@ -540,6 +575,7 @@ static enum raft_health judge_health(const struct raft_view *view)
         return (view->unknown & RAFT_KNOWN_LEADER) != 0 ? RAFT_HEALTH_UNKNOWN
                                                         : RAFT_HEALTH_NO_LEADER;
     }
+
     if (has_diverged(view)) {
         return RAFT_HEALTH_DIVERGED;
     }

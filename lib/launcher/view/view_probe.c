@@ -27,6 +27,7 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     uint32_t count = raft_processes_find(paths, list);
+
     memset(view, 0, sizeof *view);
     view->is_probed = true;
     view->now = NOW_US;
@@ -35,15 +36,18 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
     raft_faults_init(&view->faults);
     raft_breaks_init(&view->breaks);
     snprintf(view->name, sizeof view->name, "%s", paths->name);
+
     read_cluster_file(paths, view);
     for (uint32_t i = 0; i < count; i++) {
         add_process(view, &list[i]);
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_is_up(&view->nodes[i])) {
             ask_node(&view->nodes[i]);
         }
     }
+
     raft_view_judge(view);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         view->nodes[i].heartbeat_age_ms = -1; /* unknown */
@@ -60,11 +64,13 @@ static void read_cluster_file(const struct raft_paths *paths, struct raft_view *
     if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
         return;
     }
+
     view->cluster.transport = spec.transport;
     view->cluster.election_timeout = spec.election_timeout;
     view->cluster.heartbeat_interval = spec.heartbeat_interval;
     snprintf(view->cluster.app, sizeof view->cluster.app, "%s", spec.app);
     snprintf(view->cluster.timing, sizeof view->cluster.timing, "%s", spec.timing);
+
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *from = &spec.nodes[i];
         struct raft_view_node *node = &view->nodes[view->nodes_count++];
@@ -91,6 +97,7 @@ static struct raft_view_node *find_or_add_node(struct raft_view *view, raft_id i
     if (view->nodes_count == RAFT_NODES_MAX) {
         return NULL;
     }
+
     struct raft_view_node *node = &view->nodes[view->nodes_count];
     node->id = id;
     node->slot = view->nodes_count++;
@@ -106,6 +113,7 @@ static void add_process(struct raft_view *view, const struct raft_cluster_proces
         view->cluster.supervisor_start_ticks = process->start_ticks;
         return;
     }
+
     struct raft_view_node *node = find_or_add_node(view, process->id);
     if (node != NULL) {
         bool is_stopped = process->state == 'T' || process->state == 't'; /* proc(5) */
@@ -130,6 +138,7 @@ static void read_state(const struct raft_json *answer, struct raft_shm_node *rec
             record->unknown &= ~(uint32_t)RAFT_KNOWN_ROLE;
         }
     }
+
     for (enum raft_substate one = 0; one < RAFT_SUBSTATE_COUNT; one++) {
         if (strcmp(raft_substate_name(one), raft_json_string(answer, "substate", "")) == 0) {
             record->substate = one;
@@ -150,11 +159,14 @@ static void read_config(const struct raft_json *answer, struct raft_shm_node *re
                  {"joining", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING}};
     const struct raft_json *config = raft_json_get(answer, "config");
     const struct raft_json *members = raft_json_get(config, "members");
+
     /* The answer does not tell which voters of a joint configuration are new: all count in both
      * halves. */
     uint32_t old_voter_flag = raft_json_bool(config, "joint", false) ? RAFT_MEMBER_OLD_VOTER : 0;
+
     record->config_index = read_count(config, "index");
     record->config_committed = raft_json_bool(config, "committed", false);
+
     for (size_t i = 0; i < raft_json_count(members); i++) {
         const struct raft_json *member = raft_json_at(members, i);
         const char *as = raft_json_string(member, "as", "");
@@ -177,6 +189,7 @@ static void ask_node(struct raft_view_node *node)
     struct raft_json *answer = NULL;
     char path[PATH_MAX];
     char message[256];
+
     raft_json_add_string(request, "verb", "inspect");
     if (raft_processes_option(node->service.pid, "--socket", path, sizeof path) &&
         raft_control_request(path, request, ANSWER_MS, &answer, message, sizeof message) ==
@@ -187,6 +200,7 @@ static void ask_node(struct raft_view_node *node)
         record->id = node->id;
         record->unknown = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_MATCH |
                           RAFT_KNOWN_STORE | RAFT_KNOWN_TIMER;
+
         read_state(answer, record);
         record->term = read_count(answer, "term");
         record->vote = raft_text_node(raft_json_string(answer, "voted_for", ""));
@@ -199,6 +213,7 @@ static void ask_node(struct raft_view_node *node)
         record->digest = strtoull(raft_json_string(answer, "digest", "0"), NULL, 16);
         read_config(answer, record);
     }
+
     raft_json_free(&request);
     raft_json_free(&answer);
 }

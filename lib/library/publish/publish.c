@@ -32,26 +32,32 @@ void raft_publish_status(struct raft_shm_node *record, const struct raft_node_st
     record->term = core->term;
     record->vote = core->vote;
     record->leader = core->leader;
+
     record->commit = core->commit;
     record->applied = status->applied;
     raft_publish_log_range(record, status);
     record->snapshot_index = core->snapshot.index;
     record->snapshot_term = core->snapshot.term;
     record->digest = status->digest;
+
     bool keeps_heard = core->leader == 0 && record->heard > core->heard;
     if (!keeps_heard) {
         record->heard = core->heard;
     }
+
     record->election_deadline = core->election_deadline;
     record->votes_granted = core->votes_granted;
     record->boots = status->boots;
+
     record->sent = counters->sent;
     record->received = counters->received;
     memcpy(record->dropped, counters->dropped, sizeof record->dropped);
     memcpy(record->shaped, counters->shaped, sizeof record->shaped);
+
     record->config_index = core->config_index;
     record->config_committed = core->config_committed ? 1 : 0;
     record->config = core->config;
+
     record->disk_full = core->disk_full ? 1 : 0;
     record->lost = core->lost.index;
     copy_peers(record, status);
@@ -94,12 +100,15 @@ struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
     struct raft_node_status status;
     uint64_t first = trace->first;
     uint64_t second = trace->second;
+
     if (code == RAFT_TRACE_TIMEOUT && trace->has_led) {
         first = 0; /* the ms since a leader was heard, which mean nothing for a former leader */
     }
+
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE,
         .trace = {.code = code, .peer = trace->peer, .first = first, .second = second}};
+
     if (code == RAFT_TRACE_TIMEOUT) {
         second = trace->is_commanded; /* only for the sentence */
     } else if (code == RAFT_TRACE_VOTE_REFUSED && first == RAFT_VOTE_REASON_LEADER) {
@@ -114,6 +123,7 @@ struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
         raft_node_status(node, &status);
         raft_shm_set_members(&event, &status.core.config);
     }
+
     raft_node_trace_text(code, trace->peer, first, second, event.text, sizeof event.text);
     return event;
 }
