@@ -382,6 +382,42 @@ static void a_verdict_quotes_a_request_its_answers_and_the_newest_message(void *
     end();
 }
 
+static bool names_cause(const struct raft_program_verdict *verdict, const char *cause)
+{
+    struct raft_json *note = raft_adapter_describe(&adapter, verdict, 1, "", NULL);
+    bool is_named = strstr(raft_json_string(note, "causes", ""), cause) != NULL;
+    raft_json_free(&note);
+    return is_named;
+}
+
+static void the_messages_choose_the_causes_of_a_verdict(void **state)
+{
+#define VOTE "'type':'request_vote_res','in_reply_to':%d,'term':%d,'vote_granted':true"
+    const struct raft_program_verdict majority = {RAFT_PROGRAM_RULE_MAJORITY, 5, {{0}}};
+    struct raft_program_verdict lost = {RAFT_PROGRAM_RULE_LOG_KEPT, 5, {[2] = {2, -1}}};
+    (void)state;
+    begin();
+
+    pass("n2", "n1", VOTE, 1, 4); /* It has come before the election. */
+    assert_false(names_cause(&majority, "a vote of an older term"));
+    pass("n1", "n2", "'type':'request_vote','msg_id':3,'term':5");
+    pass("n2", "n1", VOTE, 2, 4);
+    assert_true(names_cause(&majority, "a vote of an older term"));
+
+    pass("n2", "n1", VOTE, 3, 5);
+    assert_false(names_cause(&majority, "a vote twice"));
+    pass("n2", "n1", VOTE, 3, 5);
+    assert_true(names_cause(&majority, "a vote twice"));
+
+    pass("n2", "n1", "'type':'install_snapshot','msg_id':9,'term':5");
+    assert_false(names_cause(&lost, "always cuts") || names_cause(&lost, "install_snapshot"));
+    lost.proofs[2].id = 8;
+    assert_true(names_cause(&lost, "always cuts") && !names_cause(&lost, "install_snapshot"));
+    lost.proofs[2].id = 9;
+    assert_true(!names_cause(&lost, "always cuts") && names_cause(&lost, "install_snapshot"));
+    end();
+}
+
 static void the_host_learns_when_the_unread_fields_change(void **state)
 {
 #define APPEND                                                                                     \
@@ -525,6 +561,7 @@ int main(void)
         cmocka_unit_test(a_granted_probe_is_reported_without_a_second_answer),
         cmocka_unit_test(the_stored_request_must_be_that_of_the_promise),
         cmocka_unit_test(a_verdict_quotes_a_request_its_answers_and_the_newest_message),
+        cmocka_unit_test(the_messages_choose_the_causes_of_a_verdict),
         cmocka_unit_test(the_host_learns_when_the_unread_fields_change),
         cmocka_unit_test(the_host_gets_each_term_of_a_leader_and_each_entry_once),
         cmocka_unit_test(a_parsed_message_is_reused_until_names_are_learnt),

@@ -171,6 +171,18 @@ static void an_endless_message_is_not_kept(void **state)
     assert_true(seen->plain.bytes > 32 * sizeof zeros);
 }
 
+static void another_protocol_passes_as_bytes(void **state)
+{
+    expect_plain(*state, SPAN("hello"), "its peers do not use HTTP/1.1");
+}
+
+static void a_head_without_an_end_is_no_http(void **state)
+{
+    static char head[RAFT_HTTP_HEADER_BYTES_MAX + 1];
+    memset(head, 'A', sizeof head);
+    expect_plain(*state, (struct raft_span){head, sizeof head}, "its peers do not use HTTP/1.1");
+}
+
 static void a_length_must_be_a_number(void **state)
 {
     expect_plain(*state, SPAN(POST "\r\n\r\n8" VOTE), "a message is not understood");
@@ -302,6 +314,8 @@ int main(void)
         TEST(a_message_may_follow_a_snapshot),
         TEST(a_short_append_without_a_long_one_breaks_the_stream),
         TEST(an_endless_message_is_not_kept),
+        TEST(another_protocol_passes_as_bytes),
+        TEST(a_head_without_an_end_is_no_http),
         TEST(a_length_must_be_a_number),
         TEST(a_bad_chunk_breaks_the_stream),
         TEST(malformed_messages_are_refused),

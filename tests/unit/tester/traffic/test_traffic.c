@@ -238,6 +238,28 @@ static void what_cannot_be_read_is_reported_once(void **state)
     }
 }
 
+static void a_too_large_value_is_refused_also_in_one_piece(void **state)
+{
+    static char value[RAFT_TRAFFIC_BYTES_MAX + 1] = "{\"a\"";
+    (void)state;
+    memset(value + 4, ' ', sizeof value - 4);
+    value[sizeof value - 1] = '}';
+
+    begin("", NULL);
+    raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER,
+                      (struct raft_span){value, sizeof value});
+    assert_non_null(strstr(seen.skipped, "end: a message has more than 2 MiB"));
+}
+
+static void the_data_of_a_snapshot_of_hashicorp_is_not_read(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    talk("\x02\x81\xafProtocolVersion\x03" APPEND(""));
+    assert_string_equal(seen.messages, "");
+    assert_string_equal(seen.skipped, "");
+}
+
 static void short_lines_of_text_are_reported(void **state)
 {
     (void)state;
@@ -267,6 +289,14 @@ static void messages_show_the_state(void **state)
          "C8 F9 "},
         {"", "{'type':'request_vote','term':8}|{'type':'vote_reply','ResultVote':true}", "C8 F8 "},
         {"", "{'type':'request_vote','content':'{\\'term\\':8}','note':'{'}", "C8 - "},
+        {"", "{}{ \n'type':'request_vote','term':8}", "C8 - "},
+        /* A word such as "vote" in the type makes a request only with a further sign. */
+        {"", "{'type':'ask_vote','term':8}", "C8 - "},
+        {"", "{'type':'votes','term':8}", "- - "},
+        {"", "{'type':'replicate','term':7,'prevLogIndex':4}", "L7 - "},
+        {"", "{'type':'replicate','term':7,'commit':3}", "L7/3 - "},
+        {"", "{'type':'send_heartbeat','term':7}", "L7 - "},
+        {"", "{'type':'replicate','term':7}", "- - "},
         /* A pre-vote begins no term. */
         {"", LED "{'type':'PreVote','term':8,'lastLogTerm':7}|{'term':8,'granted':true}",
          "L7/3 C7/3 "},
@@ -279,6 +309,11 @@ static void messages_show_the_state(void **state)
         {"", "|{'type':'request_vote','term':8}|" APPEND("") "|{'type':'append_reply','term':7}",
          "L7/3 F7 "},
         {"", APPEND("") "|{'type':'request_vote','term':8}" ACCEPT, "L7/3 - "},
+        /* Nor in a refusal, or in a reply of its own term. */
+        {"", "|{'type':'request_vote','term':8}|" APPEND("") "|{'term':8,'success':false}",
+         "L7/3 C8 "},
+        {"", "|{'type':'request_vote','term':8}|" APPEND("") "|{'term':8,'success':true}",
+         "L7/3 C8 "},
         /* A late request of a candidate that has lost. */
         {"", "|{'type':'request_vote','term':7}|" LED "{'type':'request_vote','term':7}",
          "L7/3 F7/3 "},
@@ -357,6 +392,16 @@ static void a_node_that_keeps_a_lower_term_shows_it(void **state)
     call(1, "Heartbeat", TERM(7), YES(3)); /* It was overtaken. */
     call(3, "RequestVote", TERM(3), NULL);
     assert_string_equal(describe(), "- F7 ");
+}
+
+static void a_message_below_the_lower_term_is_late(void **state)
+{
+    (void)state;
+    begin("", NULL);
+    call(1, "Heartbeat", TERM(7), YES(3));
+    call(1, "Heartbeat", TERM(7), YES(3));
+    call(1, "RequestVote", TERM(2), NULL);
+    assert_string_equal(describe(), "- F3 ");
 }
 
 static void a_term_of_0_may_be_an_unused_field(void **state)
@@ -508,9 +553,12 @@ int main(void)
         cmocka_unit_test(each_format_gives_the_same_messages),
         cmocka_unit_test(grpc_asks_for_its_names),
         cmocka_unit_test(what_cannot_be_read_is_reported_once),
+        cmocka_unit_test(a_too_large_value_is_refused_also_in_one_piece),
+        cmocka_unit_test(the_data_of_a_snapshot_of_hashicorp_is_not_read),
         cmocka_unit_test(short_lines_of_text_are_reported),
         cmocka_unit_test(messages_show_the_state),
         cmocka_unit_test(a_node_that_keeps_a_lower_term_shows_it),
+        cmocka_unit_test(a_message_below_the_lower_term_is_late),
         cmocka_unit_test(a_term_of_0_may_be_an_unused_field),
         cmocka_unit_test(leaders_may_change_within_a_term),
         cmocka_unit_test(a_node_that_may_have_changed_unseen_is_unknown),
