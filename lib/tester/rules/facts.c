@@ -422,80 +422,163 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
     facts->vote = facts->promised.term == term ? facts->promised.vote : 0;
 }
 
+/* Returns whether the result of a reply to an append says something about the program's log. */
+static bool has_usable_result(const struct raft_program_message *message,
+                              const struct raft_program_request *request)
+{
+    if (raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS)) {
+        return false;
+    }
+
+    /* The snapshot may not be installed yet. */
+    if (request->is_snapshot) {
+        return false;
+    }
+
+    /* A reply of a higher term only refuses the old term of its request. */
+    return message->meaning.term <= request->term;
+}
+
+/* Returns whether a reply names the term of its request, although the program has shown a higher
+ * one before. */
+static bool answers_in_lower_term(const struct raft_facts *facts,
+                                  const struct raft_program_message *message,
+                                  const struct raft_program_request *request)
+{
+    raft_term term = message->meaning.term;
+
+    /* Some programs do not fill in the term of a reply. */
+    if (term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
+        return false;
+    }
+
+    return term == request->term && term < facts->term;
+}
+
+/* Takes the term of an accepted append, and gives the reply to the rules. */
+static void judge_result(struct raft_facts *facts, const struct raft_program_message *message,
+                         const struct raft_program_request *request)
+{
+    if (message->meaning.append_reply.ok) {
+        raft_facts_raise_term(facts, request->term, RAFT_ROLE_FOLLOWER);
+        if (answers_in_lower_term(facts, message, request)) {
+            follow_lower_term(facts, request);
+        }
+    }
+
+    raft_rules_judge_reply(facts, message, request);
+}
+
+static bool is_heartbeat(const struct raft_program_request *request)
+{
+    return request->last.index == request->prev.index && raft_facts_has_prev(request->missing);
+}
+
+/* The program follows the leader of this request, but its reply does not show whether their logs
+ * match. */
+static void follow_unconfirmed(struct raft_facts *facts, const struct raft_program_request *request)
+{
+    facts->following = RAFT_SUBSTATE_JOINED;
+
+    /* It may have taken the commit index of the request. */
+    bool may_commit = request->is_snapshot || find_acked(facts) > facts->commit;
+    if (may_commit && request->commit > facts->commit) {
+        facts->is_commit_doubted = true;
+    }
+}
+
+static void on_append_accepted(struct raft_facts *facts, struct raft_program_request *request,
+                               raft_index match)
+{
+    if (is_heartbeat(request)) {
+        facts->accepts_heartbeats = true;
+
+        /* Some programs accept a heartbeat without comparing its previous entry. */
+        if (raft_facts_never_got(facts, request->prev)) {
+            follow_unconfirmed(facts, request);
+            return;
+        }
+    }
+
+    facts->following = RAFT_SUBSTATE_SYNCED;
+    accept_entries(facts, request, match);
+}
+
+/* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
+ * appended". Returns whether the refusal of this request is of that kind. */
+static bool is_routine_refusal(const struct raft_facts *facts,
+                               const struct raft_program_request *request)
+{
+    if (!is_heartbeat(request) || facts->accepts_heartbeats || facts->rules.is_exact) {
+        return false;
+    }
+
+    if (facts->refuses_heartbeats) {
+        return request->prev.index <= find_acked(facts);
+    }
+
+    /* Only acknowledgements of this process reveal such a program: the entries of an earlier one
+     * may be lost. */
+    return request->prev.index <= facts->rules.success.index;
+}
+
+static void on_append_refused(struct raft_facts *facts, const struct raft_program_message *message,
+                              const struct raft_program_request *request)
+{
+    if (is_routine_refusal(facts, request)) {
+        facts->refuses_heartbeats = true;
+        raft_facts_note_known(facts, message, request);
+        raft_facts_follow_commit(facts, request->commit, 0);
+        follow_unconfirmed(facts, request);
+        return;
+    }
+
+    facts->following = RAFT_SUBSTATE_OUT_OF_SYNC;
+
+    /* It may have taken the commit index before it refused. */
+    raft_index acked = find_acked(facts);
+    if (request->prev.index <= acked && MIN(request->commit, acked) > facts->commit) {
+        facts->is_commit_doubted = true;
+    }
+
+    if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
+        NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, message->meaning.to,
+               message->meaning.append_reply.index, RAFT_UNREAD);
+    }
+}
+
 /* A reply to an append of the present term shows that the program follows that leader. If its
- * result is reliable, it also shows whether their logs match (facts->following). */
+ * result is usable, it also shows whether their logs match (facts->following). */
 static void on_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
                             struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
-    const struct raft_append_reply *reply = &meaning->append_reply;
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
-
     if (request == NULL) {
         return;
     }
 
-    /* The result says something about the log, except in three cases: it is missing; it is for a
-     * snapshot, which may not be installed yet; or it only refuses an old term. */
-    bool is_reliable = !raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
-                       !request->is_snapshot && meaning->term <= request->term;
-    if (is_reliable) {
-        raft_term accepted_term = reply->ok ? request->term : 0; /* 0 raises nothing. */
-        raft_facts_raise_term(facts, accepted_term, RAFT_ROLE_FOLLOWER);
-        if (reply->ok && meaning->term != 0 && meaning->term == request->term &&
-            meaning->term < facts->term && !raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
-            follow_lower_term(facts, request);
-        }
-        raft_rules_judge_reply(facts, message, request);
+    bool is_usable = has_usable_result(message, request);
+    if (is_usable) {
+        judge_result(facts, message, request);
     }
 
     if (request->term != facts->term) {
         return;
     }
 
+    /* The leader is reported first: observers must know the term in which entries are committed. */
     raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     facts->leader = meaning->to;
     facts->may_campaign = false;
-
-    /* Observers must know the term in which entries are committed. */
     raft_facts_report_leader(facts);
 
-    /* Some programs refuse every heartbeat, even one that fits their log, to say "nothing was
-     * appended". That does not count as a refusal. Only acknowledgements of this process reveal
-     * such a program: the entries of an earlier one may be lost. */
-    raft_index acked = find_acked(facts);
-    raft_index fitting = facts->refuses_heartbeats ? acked : facts->rules.success.index;
-    bool is_heartbeat = is_reliable && request->last.index == request->prev.index &&
-                        raft_facts_has_prev(request->missing);
-    facts->accepts_heartbeats |= is_heartbeat && reply->ok;
-    if (is_heartbeat && !facts->accepts_heartbeats && request->prev.index <= fitting &&
-        !facts->rules.is_exact) {
-        facts->refuses_heartbeats = true;
-        raft_facts_note_known(facts, message, request);
-        raft_facts_follow_commit(facts, request->commit, 0);
-        is_reliable = false;
-    }
-
-    /* The reply shows that the program follows this leader, but not whether their logs match. */
-    if (!is_reliable || (is_heartbeat && reply->ok && raft_facts_never_got(facts, request->prev))) {
-        facts->following = RAFT_SUBSTATE_JOINED;
-        bool may_commit = request->is_snapshot || acked > facts->commit;
-        facts->is_commit_doubted |= may_commit && request->commit > facts->commit;
-        return;
-    }
-
-    facts->following = reply->ok ? RAFT_SUBSTATE_SYNCED : RAFT_SUBSTATE_OUT_OF_SYNC;
-    if (reply->ok) {
-        accept_entries(facts, request, reply->index);
-        return;
-    }
-
-    /* It may have taken the commit index before it refused. */
-    facts->is_commit_doubted |=
-        request->prev.index <= acked && request->commit > facts->commit && acked > facts->commit;
-
-    if (!raft_facts_lacks(request->missing, RAFT_PROGRAM_PREV_LOG_INDEX)) {
-        NOTIFY(facts, trace, RAFT_TRACE_APPEND_REFUSED, meaning->to, reply->index, RAFT_UNREAD);
+    if (!is_usable) {
+        follow_unconfirmed(facts, request);
+    } else if (meaning->append_reply.ok) {
+        on_append_accepted(facts, request, meaning->append_reply.index);
+    } else {
+        on_append_refused(facts, message, request);
     }
 }
 

@@ -13,6 +13,35 @@
 
 #include "rules/facts_state.h"
 
+/* Returns whether the program's real term may differ from facts->term after this reply. */
+static bool leaves_term_open(const struct raft_facts *facts,
+                             const struct raft_program_message *reply,
+                             const struct raft_program_request *request)
+{
+    raft_term term = reply->meaning.term;
+
+    /* Some candidates raise their own term only when they have won. */
+    if (facts->role == RAFT_ROLE_CANDIDATE && term != 0 && term < facts->term) {
+        return true;
+    }
+
+    /* Such a request gives the program no new term. */
+    if (request->is_pre || request->term <= facts->term) {
+        return false;
+    }
+
+    /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
+    return term == 0 || raft_facts_lacks(reply->missing, RAFT_PROGRAM_VOTE_GRANTED);
+}
+
+/* A term of 0 may be real, or a field that the program does not fill in. It is believed only of a
+ * leader that has asked for votes and has received no append (appends_seq 0). */
+static bool leads_term_zero(const struct raft_facts *facts)
+{
+    return facts->term == 0 && facts->role == RAFT_ROLE_LEADER && facts->rules.asked != 0 &&
+           facts->rules.appends_seq == 0;
+}
+
 /* Notes whether a sent message shows the role, term, vote and leader. Returns false if its term
  * cannot be trusted. `request` is the one that the message answers, or NULL. */
 static bool note_state_known(struct raft_facts *facts, const struct raft_program_message *message,
@@ -20,33 +49,23 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
 {
     const uint32_t state_fields = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_TERM |
                                   RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
-    const struct raft_message *meaning = &message->meaning;
+    raft_term term = message->meaning.term;
 
     if (request == NULL && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
         return false;
     }
 
-    if (facts->term_seq == UINT64_MAX && meaning->term != 0 && meaning->term < facts->term) {
-        return false; /* facts->term is that of an earlier process. */
+    /* facts->term is that of an earlier process, and this one has a lower term. */
+    if (facts->term_seq == UINT64_MAX && term != 0 && term < facts->term) {
+        return false;
     }
 
-    /* Some programs leave the term of a reply at 0, and only its result tells the new term. */
-    bool hides_term =
-        meaning->term == 0 || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED);
-    /* Some candidates raise their own term only when they have won. */
-    bool is_older =
-        facts->role == RAFT_ROLE_CANDIDATE && meaning->term != 0 && meaning->term < facts->term;
-    if (request != NULL &&
-        (is_older || (hides_term && !request->is_pre && request->term > facts->term))) {
+    if (request != NULL && leaves_term_open(facts, message, request)) {
         facts->known &= ~state_fields;
         return false;
     }
 
-    /* A term of 0 may be real, or a field that the program does not fill in. It is believed only of
-     * a leader that has asked for votes and has received no append (appends_seq 0). */
-    bool leads_first = facts->term == 0 && facts->role == RAFT_ROLE_LEADER &&
-                       facts->rules.asked != 0 && facts->rules.appends_seq == 0;
-    if (request != NULL || meaning->term != 0 || leads_first) {
+    if (request != NULL || term != 0 || leads_term_zero(facts)) {
         facts->known |= state_fields;
     }
 
@@ -142,51 +161,82 @@ static bool may_hide_entries(const struct raft_facts *facts)
            (facts->role == RAFT_ROLE_LEADER || ran_unseen);
 }
 
-/* Returns the mask of the status fields that are not known. */
-static uint32_t find_unknown(const struct raft_facts *facts)
+static bool knows_log(const struct raft_facts *facts)
 {
-    const struct raft_program_rules *rules = &facts->rules;
-    raft_index last = raft_program_log_last(&facts->log);
+    if ((facts->known & RAFT_KNOWN_LOG) == 0 || may_hide_entries(facts)) {
+        return false;
+    }
+
     /* A claim or a promise names an end of the log that is not confirmed; see facts_log.c. */
-    bool has_unseen_end = facts->claimed_last != 0 || facts->assumed_last > last;
-    bool knows_log = (facts->known & RAFT_KNOWN_LOG) && !may_hide_entries(facts) && !has_unseen_end;
-    bool has_appends = facts->role == RAFT_ROLE_LEADER || rules->appends_seq != 0;
+    return facts->claimed_last == 0 && facts->assumed_last <= raft_program_log_last(&facts->log);
+}
 
-    uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
-    if (knows_log && facts->log.base == 0) {
-        unknown &= ~(uint32_t)RAFT_KNOWN_FIRST;
-    }
-    if (knows_log && !rules->has_unread_replication) {
-        unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
-    }
-    if (!knows_log) {
-        unknown |= RAFT_KNOWN_LOG;
-    }
-
-    if (facts->is_commit_doubted || facts->commit > last) {
-        unknown |= RAFT_KNOWN_COMMIT;
+static bool is_vote_doubted(const struct raft_facts *facts)
+{
+    if (facts->rules.has_unread_votes) {
+        return true;
     }
 
     /* An earlier process may have given a vote, and this one may have kept or lost it. */
-    bool is_earlier_term = facts->term == rules->restart_term || facts->term_seq == UINT64_MAX;
-    bool may_have_voted = facts->term != facts->vote_term && is_earlier_term;
-    if (rules->has_unread_votes || may_have_voted) {
+    bool is_earlier_term =
+        facts->term == facts->rules.restart_term || facts->term_seq == UINT64_MAX;
+    return is_earlier_term && facts->term != facts->vote_term;
+}
+
+/* The unread messages may be the program's only kind of append. Then it may lead or follow
+ * unseen. */
+static bool may_hide_appends(const struct raft_facts *facts)
+{
+    bool has_appends = facts->role == RAFT_ROLE_LEADER || facts->rules.appends_seq != 0;
+    return facts->rules.has_unread_replication && !has_appends;
+}
+
+/* A follower need not answer heartbeats, but it must answer new entries. */
+static bool is_answer_overdue(const struct raft_facts *facts)
+{
+    if (facts->role != RAFT_ROLE_FOLLOWER || facts->rules.is_exact || facts->unanswered_at == 0) {
+        return false;
+    }
+
+    raft_time patience = MAX(RAFT_FACTS_ANSWER_US, 2 * facts->options.election_timeout);
+    return facts->now > facts->unanswered_at + patience;
+}
+
+/* Returns the mask of the status fields that are not known. */
+static uint32_t find_unknown(const struct raft_facts *facts)
+{
+    const uint32_t role_fields = RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
+    uint32_t unknown = RAFT_KNOWN_ALL & ~facts->known;
+
+    /* No message shows the first entry or the match indexes: they follow from the log. */
+    if (knows_log(facts)) {
+        if (facts->log.base == 0) {
+            unknown &= ~(uint32_t)RAFT_KNOWN_FIRST;
+        }
+        if (!facts->rules.has_unread_replication) {
+            unknown &= ~(uint32_t)RAFT_KNOWN_MATCH;
+        }
+    } else {
+        unknown |= RAFT_KNOWN_LOG;
+    }
+
+    if (facts->is_commit_doubted || facts->commit > raft_program_log_last(&facts->log)) {
+        unknown |= RAFT_KNOWN_COMMIT;
+    }
+
+    if (is_vote_doubted(facts)) {
         unknown |= RAFT_KNOWN_VOTE;
     }
 
-    /* The unread messages may be its only kind of append. Then it may lead or follow unseen. */
-    if (rules->has_unread_replication && !has_appends) {
-        unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
+    if (may_hide_appends(facts)) {
+        unknown |= role_fields;
     }
 
     if (facts->may_campaign && facts->role == RAFT_ROLE_FOLLOWER) {
-        unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER | RAFT_KNOWN_VOTE;
+        unknown |= role_fields | RAFT_KNOWN_VOTE;
     }
 
-    /* A program need not answer heartbeats, but it must answer new entries. */
-    raft_time patience = MAX(RAFT_FACTS_ANSWER_US, 2 * facts->options.election_timeout);
-    if (facts->role == RAFT_ROLE_FOLLOWER && !rules->is_exact && facts->unanswered_at != 0 &&
-        facts->now > facts->unanswered_at + patience) {
+    if (is_answer_overdue(facts)) {
         unknown |= RAFT_KNOWN_SUBSTATE | RAFT_KNOWN_LEADER;
     }
 

@@ -101,59 +101,109 @@ static bool has_seen(const struct raft_facts *facts, enum raft_message_type type
     return (facts->study.seen >> type & 1) != 0;
 }
 
-/* Fills the lesson with the types and fields that the user must name. study->told prevents a second
- * report. Programs also have their own messages, so an unknown type is reported only if a type of
- * Raft has not been seen. */
-static void report_unread(struct raft_facts *facts, const struct raft_program_message *message,
-                          struct raft_program_lesson *lesson)
+/* Returns whether the message has an unknown type whose name suggests a snapshot. */
+static bool may_be_snapshot(const struct raft_program_message *message)
 {
-    struct raft_program_study *study = &facts->study;
-    enum raft_message_type type = message->meaning.type;
-    bool is_snapshot = type == 0 && raft_program_matches("*[Ss]nap*", message->type);
-    bool has_appends = has_seen(facts, RAFT_MESSAGE_APPEND);
-    bool has_replication = has_appends && has_seen(facts, RAFT_MESSAGE_APPEND_REPLY);
-    bool is_unknown_request = type == 0 && message->reply_to < 0;
+    return message->meaning.type == 0 && raft_program_matches("*[Ss]nap*", message->type);
+}
 
-    if (is_unknown_request && !is_snapshot && message->unnamed == 0) {
+/* Keeps the type of an unknown request, because it may be the program's request for votes. */
+static void note_unknown_request(struct raft_program_study *study,
+                                 const struct raft_program_message *message)
+{
+    bool is_unknown_request = message->meaning.type == 0 && message->reply_to < 0;
+    if (is_unknown_request && !may_be_snapshot(message) && message->unnamed == 0) {
         memcpy(study->type, message->type, sizeof study->type);
     }
+}
 
-    if (type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
-        study->told |= BIT(REQUEST_VOTE); /* It is understood, so it needs no report. */
+/* Counts unknown messages as long as no append or no reply to one was understood. Returns true
+ * once, when they are many. */
+static bool count_unknown(struct raft_facts *facts, const struct raft_program_message *message)
+{
+    if (message->meaning.type != 0) {
+        return false;
     }
 
-    if (message->others[0] != '\0' && (message->unnamed & ~study->told) != 0) {
-        /* Fields were not found, and the message has other keys that may be meant. */
-        lesson->unread = message->unnamed & ~study->told;
+    if (has_seen(facts, RAFT_MESSAGE_APPEND) && has_seen(facts, RAFT_MESSAGE_APPEND_REPLY)) {
+        return false;
+    }
+
+    facts->study.unknown++;
+    return facts->study.unknown == UNKNOWN_PER_NODE * facts->options.config.count;
+}
+
+/* Returns the mask of what the user must name, so that this unknown message may show a leader. */
+static uint32_t find_needed_names(const struct raft_facts *facts,
+                                  const struct raft_program_message *message)
+{
+    if (message->unnamed != 0) {
+        return message->unnamed;
+    }
+
+    bool has_appends = has_seen(facts, RAFT_MESSAGE_APPEND);
+    uint32_t needed = has_appends ? BIT(APPEND_ENTRIES_REPLY) : BIT(APPEND_ENTRIES);
+    if (!has_seen(facts, RAFT_MESSAGE_VOTE) && facts->promised.vote == 0) {
+        needed |= BIT(REQUEST_VOTE);
+    }
+
+    return needed;
+}
+
+/* Fills the lesson with the types and fields that the user must name. Programs also have their own
+ * messages, so an unknown type is reported only if a type of Raft has not been seen. */
+static void find_unread(struct raft_facts *facts, const struct raft_program_message *message,
+                        struct raft_program_lesson *lesson)
+{
+    const struct raft_program_study *study = &facts->study;
+    uint32_t untold = ~study->told;
+
+    /* Fields were not found, and the message has other keys that may be meant. */
+    if (message->others[0] != '\0' && (message->unnamed & untold) != 0) {
+        lesson->unread = message->unnamed & untold;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood: %s; not found:", message->type, message->others);
         list_fields(lesson->unread, "", lesson->text, sizeof lesson->text);
-    } else if (is_snapshot) { /* The name of an unknown type suggests a snapshot. */
-        lesson->unread = message->reply_to < 0 ? BIT(INSTALL_SNAPSHOT) & ~study->told : 0;
+        return;
+    }
+
+    if (may_be_snapshot(message)) {
+        lesson->unread = message->reply_to < 0 ? BIT(INSTALL_SNAPSHOT) & untold : 0;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found: install_snapshot", message->type);
-    } else if (type == RAFT_MESSAGE_APPEND && study->type[0] != '\0') {
-        /* The program leads, so an unknown request may have been its request for votes. */
-        lesson->unread = BIT(REQUEST_VOTE) & ~study->told;
+        return;
+    }
+
+    /* The program leads, so an unknown request may have been its request for votes. */
+    if (message->meaning.type == RAFT_MESSAGE_APPEND && study->type[0] != '\0') {
+        lesson->unread = BIT(REQUEST_VOTE) & untold;
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found: request_vote", study->type);
-    } else if (type == 0 && !has_replication &&
-               ++study->unknown == UNKNOWN_PER_NODE * facts->options.config.count) {
-        /* Many messages are unknown, and no append or no reply to one was understood. */
-        bool has_votes = has_seen(facts, RAFT_MESSAGE_VOTE) || facts->promised.vote != 0;
+        return;
+    }
+
+    if (count_unknown(facts, message)) {
         lesson->hides_leader = true;
-        lesson->unread = has_appends ? BIT(APPEND_ENTRIES_REPLY) : BIT(APPEND_ENTRIES);
-        if (!has_votes) {
-            lesson->unread |= BIT(REQUEST_VOTE);
-        }
-        if (message->unnamed != 0) {
-            lesson->unread = message->unnamed;
-        }
+        lesson->unread = find_needed_names(facts, message);
         raft_text_append(lesson->text, sizeof lesson->text,
                          "%s: not understood; not found:", message->type);
         list_fields(lesson->unread, "", lesson->text, sizeof lesson->text);
     }
+}
 
+/* Reports what is not understood in a sent message. study->told prevents a second report. */
+static void report_unread(struct raft_facts *facts, const struct raft_program_message *message,
+                          struct raft_program_lesson *lesson)
+{
+    struct raft_program_study *study = &facts->study;
+    note_unknown_request(study, message);
+
+    /* Its requests for votes are understood, so they need no report. */
+    if (message->meaning.type == RAFT_MESSAGE_VOTE || facts->promised.vote != 0) {
+        study->told |= BIT(REQUEST_VOTE);
+    }
+
+    find_unread(facts, message, lesson);
     study->told |= lesson->unread;
 }
 
@@ -203,52 +253,90 @@ static void forget_ends(struct raft_program_peer *peer, const struct raft_messag
     }
 }
 
+/* Keeps the end of a "first append", one that begins at the start of the log, as a bit. */
+static void note_first_append(struct raft_program_peer *peer, const struct raft_append *append,
+                              bool is_shifted)
+{
+    /* The previous index names a dummy entry of term 0, so it does not mean "none". */
+    if (!is_shifted && append->prev_index != 0) {
+        return;
+    }
+
+    raft_index end = append->prev_index + append->count;
+    if (end < ENDS_MAX) {
+        peer->ends |= UINT64_C(1) << end;
+        peer->all_ends |= peer->ends;
+    }
+}
+
+/* Returns whether no first append has ended at `prev`, but one has ended next to it. */
+static bool is_off_by_one(const struct raft_program_peer *peer, raft_index prev, bool is_shifted)
+{
+    if (prev >= ENDS_MAX || (peer->all_ends >> prev & 1) != 0) {
+        return false;
+    }
+
+    uint64_t neighbours = is_shifted ? peer->ends << 1 : peer->ends >> 1;
+    return (neighbours >> prev & 1) != 0;
+}
+
+/* Returns the end of the log, also if the program has only claimed it. */
+static raft_index find_shown_last(const struct raft_facts *facts)
+{
+    return facts->claimed_last != 0 ? facts->claimed_last : raft_program_log_last(&facts->log);
+}
+
+/* Returns whether this is the first append of a leader that had an empty log as a candidate. */
+static bool has_won_with_empty_log(const struct raft_facts *facts, const struct raft_append *append)
+{
+    if (facts->role != RAFT_ROLE_CANDIDATE || facts->shown_last != facts->term) {
+        return false;
+    }
+
+    return append->prev_term == 0 && append->prev_index == find_shown_last(facts);
+}
+
+/* Returns whether this first append has the very first entry of the cluster. */
+static bool begins_empty_log(const struct raft_facts *facts, const struct raft_append *append)
+{
+    return facts->term == 1 && append->entries[0].term > 0 && find_shown_last(facts) == 0;
+}
+
 /* Returns whether an append that the program sends shows that the assumed first index of its log, 0
- * or 1, is wrong. is_shifted: 0 is assumed, so 1 was added to all its indexes. The assumption comes
- * from the previous index of a "first append", one that begins at the start of the log. But a
- * program may use that index only to say "none": -1 in a log from 1, or 0 in a log from 0. Then its
- * next append does not begin where a first append ended, but one index beside it. To see that, this
- * function keeps the ends of the first appends as bits in peer->ends. */
+ * or 1, is wrong. is_shifted: 0 is assumed, so 1 was added to all its indexes.
+ *
+ * The assumption comes from the previous index of a first append. But a program may use that index
+ * only to say "none": -1 in a log from 1, or 0 in a log from 0. Then its next append does not begin
+ * where a first append ended, but one index beside it. For example, it sends one entry after the
+ * index -1, and the next one after the index 1. */
 static bool contradicts_index_base(const struct raft_facts *facts, struct raft_program_peer *peer,
                                    const struct raft_append *append, bool is_shifted)
 {
-    raft_index prev = append->prev_index;
-    uint64_t ends = peer->ends;
-    raft_index last =
-        facts->claimed_last != 0 ? facts->claimed_last : raft_program_log_last(&facts->log);
-    bool has_won_with_empty_log = facts->role == RAFT_ROLE_CANDIDATE &&
-                                  facts->shown_last == facts->term && append->prev_term == 0 &&
-                                  last == prev;
-
-    if (has_won_with_empty_log && append->commit > prev) {
-        return true; /* Nothing can be committed, so its commit index counts in another way. */
+    /* Nothing can be committed, so its commit index counts in another way. */
+    if (has_won_with_empty_log(facts, append) && append->commit > append->prev_index) {
+        return true;
     }
 
     if (append->count == 0) {
         return false;
     }
 
-    if (append->prev_term == 0) {                     /* a first append */
-        bool may_mean_none = is_shifted || prev == 0; /* Else it names a dummy entry of term 0. */
-        if (may_mean_none && prev + append->count < ENDS_MAX) {
-            peer->ends |= UINT64_C(1) << (prev + append->count);
-            peer->all_ends |= peer->ends;
-        }
+    if (append->prev_term == 0) {
+        note_first_append(peer, append, is_shifted);
+
         /* The very first entry follows index 0, shifted to 1. The user may have changed the
          * program, so that it counts from 1. */
-        return is_shifted && prev == 1 && facts->term == 1 && append->entries[0].term > 0 &&
-               last == 0;
+        return is_shifted && append->prev_index == 1 && begins_empty_log(facts, append);
     }
 
     if (repeats_old_entry(facts, append)) {
         return false;
     }
 
+    /* Only the next append after the first ones must follow one of them. */
+    bool is_wrong = is_off_by_one(peer, append->prev_index, is_shifted);
     peer->ends = 0;
-    /* The base is wrong if no first append ended at prev, but one ended next to it. */
-    uint64_t ends_off_by_one = is_shifted ? ends << 1 : ends >> 1;
-    return prev < ENDS_MAX && (peer->all_ends >> prev & 1) == 0 &&
-           (ends_off_by_one >> prev & 1) != 0;
+    return is_wrong;
 }
 
 /* Marks prev_log_term as missing if it contradicts the leader's own log. Removes the meaning of a
@@ -328,44 +416,83 @@ static void note_answered(struct raft_program_accepted *accepted, raft_term repl
     }
 }
 
+/* Returns the append that a reply answers. NULL if that is a snapshot, or is not certain. */
+static const struct raft_program_request *
+find_certain_append(const struct raft_program_requests *requests,
+                    const struct raft_program_message *reply)
+{
+    if (reply->reply_to < 0) {
+        return NULL;
+    }
+
+    const struct raft_program_request *request = raft_program_requests_find(requests, reply);
+    return request != NULL && !request->is_snapshot ? request : NULL;
+}
+
+/* request may be NULL. A reply of a higher term refuses, whatever its result says. */
+static bool says_yes(const struct raft_message *reply, const struct raft_program_request *request)
+{
+    if (request != NULL && reply->term > request->term) {
+        return false;
+    }
+
+    return reply->append_reply.ok;
+}
+
+/* Returns whether a reply that the program sends says both yes and no. Updates peer->accepted. */
+static bool is_sent_reply_ambiguous(struct raft_program_peer *peer,
+                                    const struct raft_program_message *reply)
+{
+    const struct raft_program_request *request = find_certain_append(&peer->received, reply);
+    bool is_yes = says_yes(&reply->meaning, request);
+    note_answered(&peer->accepted, reply->meaning.term, request, is_yes);
+
+    return is_yes && request != NULL && contradicts_itself(reply, request);
+}
+
+/* Returns whether a reply that the program receives says both yes and no. */
+static bool is_received_reply_ambiguous(const struct raft_program_peer *peer,
+                                        const struct raft_program_message *reply)
+{
+    const struct raft_program_request *request = find_certain_append(&peer->sent, reply);
+    if (request == NULL) {
+        return false;
+    }
+
+    /* It may answer an earlier process, which has used the same id. */
+    if ((reply->missing & BIT(TERM)) == 0 && reply->meaning.term < request->term) {
+        return false;
+    }
+
+    return says_yes(&reply->meaning, request) && contradicts_itself(reply, request);
+}
+
 /* Returns whether this message shows that "success" does not mean what it means in the paper. Also
  * updates peer->accepted, and marks a granted vote as unread if another field says no. */
 static bool disproves_success(struct raft_facts *facts, struct raft_program_peer *peer,
                               struct raft_program_message *message, bool is_sent)
 {
     const struct raft_message *meaning = &message->meaning;
-
-    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted &&
-        message->rest.says_no) {
-        message->missing |= BIT(VOTE_GRANTED);
+    if (meaning->type == RAFT_MESSAGE_APPEND_REPLY) {
+        return is_sent ? is_sent_reply_ambiguous(peer, message)
+                       : is_received_reply_ambiguous(peer, message);
     }
 
+    if (meaning->type == RAFT_MESSAGE_APPEND && !is_sent) {
+        return resends_earlier_entries(facts, peer, message);
+    }
+
+    /* As after a refusal, earlier entries may come: the leader may repeat its lost requests. */
     if (meaning->type == RAFT_MESSAGE_SNAPSHOT && !is_sent) {
-        /* As after a refusal, earlier entries may come: the leader may repeat its lost requests. */
         note_answered(&peer->accepted, meaning->term, NULL, false);
     }
 
-    if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
-        return meaning->type == RAFT_MESSAGE_APPEND && !is_sent &&
-               resends_earlier_entries(facts, peer, message);
+    bool is_granted = meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted;
+    if (is_granted && message->rest.says_no) {
+        message->missing |= BIT(VOTE_GRANTED);
     }
 
-    const struct raft_program_request *request =
-        raft_program_requests_find(is_sent ? &peer->received : &peer->sent, message);
-    if (request != NULL && (request->is_snapshot || message->reply_to < 0)) {
-        request = NULL; /* Only a refusal counts then. */
-    }
-
-    if (!is_sent && request != NULL && (message->missing & BIT(TERM)) == 0 &&
-        meaning->term < request->term) {
-        return false; /* It may answer an earlier process, which has used the same id. */
-    }
-
-    bool is_yes = meaning->append_reply.ok && (request == NULL || meaning->term <= request->term);
-    if (is_sent) {
-        note_answered(&peer->accepted, meaning->term, request, is_yes);
-    }
-    return is_yes && request != NULL && contradicts_itself(message, request);
+    return false;
 }
 
 bool raft_facts_ignores_replies(const struct raft_program_names *names)

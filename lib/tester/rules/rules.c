@@ -80,50 +80,77 @@ static const char *describe_vote(const struct raft_facts *facts,
     return words;
 }
 
+/* A program that sends its request for votes to itself too may refuse it. */
+static bool is_unsure_own_vote(const struct raft_facts *facts, const struct raft_program_vote *vote)
+{
+    raft_id self = facts->options.self;
+    return vote->candidate == self && (facts->rules.asked & raft_facts_bit(facts, self)) != 0;
+}
+
+/* Returns whether an unread field may mark one of two votes as a pre-vote. */
+static bool may_include_pre_vote(raft_id self, const struct raft_program_vote *first,
+                                 const struct raft_program_vote *second)
+{
+    if (first->may_be_pre || second->may_be_pre) {
+        return true;
+    }
+
+    /* The mark may be in the replies. An own vote has none, nor one that only a promise shows. */
+    bool are_replies = first->id >= 0 && first->candidate != self && second->candidate != self;
+    return are_replies && first->reply_hash != second->reply_hash;
+}
+
+static void report_second_vote(struct raft_facts *facts, const struct raft_program_vote *first,
+                               const struct raft_program_vote *second)
+{
+    struct raft_program_verdict *verdict = VERDICT(
+        ONE_VOTE, second->term, {first->candidate, first->id}, {second->candidate, second->id});
+    const char *between = " and";
+    if (first->process != second->process) {
+        verdict->rule = RAFT_PROGRAM_RULE_VOTE_KEPT;
+        between = ", and after a restart";
+    }
+
+    char first_text[PHRASE_BYTES];
+    char second_text[PHRASE_BYTES];
+    raft_rules_report(facts, verdict, "n%u voted twice in term %llu: %s%s %s", facts->options.self,
+                      (ull)second->term, describe_vote(facts, first, first_text), between,
+                      describe_vote(facts, second, second_text));
+}
+
 /* Remembers the first vote of a term, and reports a second one for another candidate. Returns
  * whether the vote counts as a real one, also if it was reported. It does not if an unread field
  * may mark one of the two as a pre-vote. */
 static bool note_vote(struct raft_facts *facts, struct raft_program_vote vote)
 {
-    const raft_id self = facts->options.self;
     struct raft_program_rules *rules = &facts->rules;
-    struct raft_program_vote *first = &rules->votes[vote.term % RAFT_PROGRAM_VOTES];
-    char first_text[PHRASE_BYTES];
-    char second_text[PHRASE_BYTES];
-    vote.process = rules->process;
-
-    /* A program that sends its request to itself too may refuse it. So its own vote is unsure. */
-    bool asks_itself = (rules->asked & raft_facts_bit(facts, self)) != 0;
-    if (first->term > vote.term || vote.term == 0 || vote.candidate == 0 ||
-        (asks_itself && vote.candidate == self)) {
+    if (vote.term == 0 || vote.candidate == 0 || is_unsure_own_vote(facts, &vote)) {
         return true;
     }
 
-    if (first->term < vote.term || (asks_itself && first->candidate == self)) {
-        *first = vote;
-    } else if (first->candidate != vote.candidate) {
-        bool are_replies = first->id >= 0 && first->candidate != self && vote.candidate != self;
-        bool differ_in_unread_fields = are_replies && first->reply_hash != vote.reply_hash;
-        if (first->may_be_pre || vote.may_be_pre || differ_in_unread_fields) {
-            rules->has_unread_votes = true;
-            return false;
-        }
-
-        bool is_same_process = first->process == vote.process;
-        struct raft_program_verdict *verdict =
-            VERDICT(VOTE_KEPT, vote.term, {first->candidate, first->id}, {vote.candidate, vote.id});
-        if (is_same_process) {
-            verdict->rule = RAFT_PROGRAM_RULE_ONE_VOTE;
-        }
-
-        raft_rules_report(facts, verdict,
-                          is_same_process
-                              ? "n%u voted twice in term %llu: %s and %s"
-                              : "n%u voted twice in term %llu: %s, and after a restart %s",
-                          self, (ull)vote.term, describe_vote(facts, first, first_text),
-                          describe_vote(facts, &vote, second_text));
+    /* If a later term has taken the place of this one, its first vote is not known any more. */
+    struct raft_program_vote *first = &rules->votes[vote.term % RAFT_PROGRAM_VOTES];
+    if (first->term > vote.term) {
+        return true;
     }
 
+    vote.process = rules->process;
+    if (first->term < vote.term || is_unsure_own_vote(facts, first)) {
+        *first = vote;
+        return true;
+    }
+
+    /* Raft paper, figure 2: a node may grant the same candidate its vote again. */
+    if (first->candidate == vote.candidate) {
+        return true;
+    }
+
+    if (may_include_pre_vote(facts->options.self, first, &vote)) {
+        rules->has_unread_votes = true;
+        return false;
+    }
+
+    report_second_vote(facts, first, &vote);
     return true;
 }
 
@@ -166,31 +193,76 @@ static bool lacks_certain_entry(const struct raft_program_rules *rules, raft_ter
     return still_has_entry && !raft_facts_lacks(missing, RAFT_PROGRAM_LAST_LOG_INDEX) && is_older;
 }
 
+/* Returns whether the log in a request for a vote is certainly older than rules->had. */
+static bool has_older_log(const struct raft_program_rules *rules,
+                          const struct raft_program_request *request)
+{
+    if (!raft_facts_has_last(request->missing)) {
+        return false;
+    }
+
+    /* A promise (leader 0) has no term of its entry. An empty log is older all the same. */
+    bool is_empty = request->last.term == 0 && request->last.index <= 1;
+    bool can_compare = rules->had.last.term != 0 || (rules->had.leader == 0 && is_empty);
+    if (!can_compare) {
+        return false;
+    }
+
+    return lacks_certain_entry(rules, request->term, request->last, request->missing);
+}
+
+static void report_older_log(struct raft_facts *facts, raft_id candidate,
+                             const struct raft_program_request *request)
+{
+    const struct raft_program_had *had = &facts->rules.had;
+    char of_term[32] = "";
+    if (had->last.term != 0) {
+        (void)snprintf(of_term, sizeof of_term, " of term %llu", (ull)had->last.term);
+    }
+
+    raft_rules_report(
+        facts, VERDICT(UP_TO_DATE, request->term, {had->leader, had->id}, {candidate, request->id}),
+        "n%u voted for n%u in term %llu (its answer to message %s), whose log "
+        "ends with entry %llu of term %llu, although it had entry %llu%s%s",
+        facts->options.self, candidate, (ull)request->term, ID_TEXT(request->id),
+        (ull)request->last.index, (ull)request->last.term, (ull)had->last.index, of_term,
+        had->process == facts->rules.process ? "" : " before a restart");
+}
+
+/* Raft paper, 5.4.1: a vote goes only to a log that is at least as up-to-date as the own one. */
+static void judge_candidate_log(struct raft_facts *facts, raft_id candidate,
+                                const struct raft_program_request *request)
+{
+    if (has_older_log(&facts->rules, request)) {
+        report_older_log(facts, candidate, request);
+    } else {
+        raft_rules_judge_granted_end(facts, candidate, request);
+    }
+}
+
 bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request)
 {
-    const struct raft_program_had *had = &facts->rules.had;
     const struct raft_program_vote vote = {.term = request->term,
                                            .candidate = message->meaning.to,
                                            .id = request->id,
                                            .may_be_pre = request->unread_hash != 0,
                                            .reply_hash = message->unread_hash};
 
-    if (!vote.may_be_pre && report_if_term_forgotten(facts, request->term,
-                                                     "it gives a vote of an older term to message",
-                                                     message->meaning.to, request->id)) {
+    const char *what = "it gives a vote of an older term to message";
+    if (!vote.may_be_pre &&
+        report_if_term_forgotten(facts, vote.term, what, vote.candidate, vote.id)) {
         return true;
     }
 
-    bool is_leader_already =
-        vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term;
-    if (is_leader_already) { /* A late vote changes no election, so it is not judged. */
+    /* A late vote, for a node that leads already, changes no election. So it is not judged. */
+    if (vote.term != 0 && raft_facts_peer(facts, vote.candidate)->led == vote.term) {
         bool fits_known_vote = facts->vote == 0 || facts->vote == vote.candidate;
         return facts->term == vote.term && fits_known_vote;
     }
 
-    bool is_candidate_itself = facts->rules.campaign == vote.term;
-    if (vote.may_be_pre && is_candidate_itself) {
+    /* The program has asked for votes in this term itself, and may still grant a pre-vote. */
+    if (vote.may_be_pre && facts->rules.campaign == vote.term) {
         facts->rules.has_unread_votes = true;
         return false;
     }
@@ -199,26 +271,8 @@ bool raft_rules_judge_vote(struct raft_facts *facts, const struct raft_program_m
         return false;
     }
 
-    /* A promise (leader 0) has no term of its entry. An empty log is older all the same. */
-    bool is_empty = request->last.term == 0 && request->last.index <= 1;
-    bool can_compare = had->last.term != 0 || (had->leader == 0 && is_empty);
-    if (!vote.may_be_pre && can_compare && raft_facts_has_last(request->missing) &&
-        lacks_certain_entry(&facts->rules, request->term, request->last, request->missing)) {
-        char of_term[32] = "";
-        if (had->last.term != 0) {
-            (void)snprintf(of_term, sizeof of_term, " of term %llu", (ull)had->last.term);
-        }
-        raft_rules_report(facts,
-                          VERDICT(UP_TO_DATE, request->term, {had->leader, had->id},
-                                  {message->meaning.to, request->id}),
-                          "n%u voted for n%u in term %llu (its answer to message %s), whose log "
-                          "ends with entry %llu of term %llu, although it had entry %llu%s%s",
-                          facts->options.self, message->meaning.to, (ull)request->term,
-                          ID_TEXT(request->id), (ull)request->last.index, (ull)request->last.term,
-                          (ull)had->last.index, of_term,
-                          had->process == facts->rules.process ? "" : " before a restart");
-    } else if (!vote.may_be_pre) {
-        raft_rules_judge_granted_end(facts, message->meaning.to, request);
+    if (!vote.may_be_pre) {
+        judge_candidate_log(facts, vote.candidate, request);
     }
 
     return true;
@@ -449,79 +503,155 @@ static bool note_success(struct raft_facts *facts, const struct raft_program_mes
     return true;
 }
 
-/* A refusal may prove that the program has lost rules.had. A certain acknowledgement moves
- * rules.had forward. */
+/* A refusal may prove that the program has lost rules.had. */
+static void judge_refusal(struct raft_facts *facts, const struct raft_program_message *message,
+                          const struct raft_program_request *request)
+{
+    if (!refuses_next_entries(facts, &message->meaning, request) &&
+        !keeps_refusing(facts, message, request)) {
+        return;
+    }
+
+    char proof[PHRASE_BYTES];
+    (void)snprintf(proof, sizeof proof, "it refuses message %s of n%u, which follows it",
+                   ID_TEXT(request->id), message->meaning.to);
+    report_lost(facts, proof, message->meaning.to, request->id, 0);
+}
+
+/* A wrong program may cut its log after an accepted request that is shorter than an earlier one.
+ * Remembers such a request for report_lost(). */
+static void note_shorter_request(struct raft_program_had *had,
+                                 const struct raft_program_request *request)
+{
+    bool is_shorter = request->term == had->term && request->last.index < had->last.index;
+    if (is_shorter && request->delivery > had->seq) {
+        had->late = request->id;
+        had->late_end = request->last.index;
+    }
+}
+
+static bool has_entries(const struct raft_program_request *request)
+{
+    return request->last.index > request->prev.index;
+}
+
+/* For a reply with "success": does it prove that the term of this process has gone back? */
+static bool proves_lower_term(const struct raft_program_rules *rules,
+                              const struct raft_program_message *message,
+                              const struct raft_program_request *request)
+{
+    /* With a known protocol (etcd), reply_to is only a guess. */
+    if (rules->is_exact) {
+        return false;
+    }
+
+    /* It may accept a heartbeat without a check, and an unread field may mean a refusal. */
+    if (!has_entries(request) || message->unread_hash != 0) {
+        return false;
+    }
+
+    /* The reply itself must name the old term. */
+    raft_term term = message->meaning.term;
+    if (term == 0 || term != request->term ||
+        raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
+        return false;
+    }
+
+    /* A request that was delivered after an answer was printed is processed after that answer. */
+    const struct raft_program_had *had = &rules->had;
+    return term < had->term && request->seq > had->seq && had->process == rules->process;
+}
+
+static void report_lower_term(struct raft_facts *facts, raft_id leader,
+                              const struct raft_program_request *request)
+{
+    const struct raft_program_had *had = &facts->rules.had;
+    raft_rules_report(
+        facts, VERDICT(TERM_RISES, had->term, {had->leader, had->id}, {leader, request->id}),
+        "n%u had term %llu (message %s of n%u), but later it accepts the entries of message %s "
+        "and answers with term %llu",
+        facts->options.self, (ull)had->term, ID_TEXT(had->id), had->leader, ID_TEXT(request->id),
+        (ull)request->term);
+}
+
+/* For a reply with "success": does it say that the program has all entries up to request->last? */
+static bool covers_request(const struct raft_facts *facts, const struct raft_append_reply *reply,
+                           const struct raft_program_request *request)
+{
+    if (reply->index != request->last.index) {
+        return false;
+    }
+
+    if (has_entries(request)) {
+        return true;
+    }
+
+    /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
+     * only if that entry is known to match. */
+    const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
+    return prev != NULL && prev->term == request->prev.term;
+}
+
+/* Judges the term of a reply with "success". A certain acknowledgement moves rules.had forward. */
+static void judge_success(struct raft_facts *facts, const struct raft_program_message *message,
+                          const struct raft_program_request *request)
+{
+    struct raft_program_rules *rules = &facts->rules;
+    const struct raft_append_reply *reply = &message->meaning.append_reply;
+    raft_id leader = message->meaning.to;
+
+    rules->refusals.count = 0;
+    note_shorter_request(&rules->had, request);
+    bool is_certain = note_success(facts, message, request);
+
+    if (proves_lower_term(rules, message, request)) {
+        report_lower_term(facts, leader, request);
+    }
+
+    const char *what = "it accepts an older term in message";
+    if (report_if_term_forgotten(facts, request->term, what, leader, request->id)) {
+        return;
+    }
+
+    if (!covers_request(facts, reply, request)) {
+        return;
+    }
+
+    if (request->term == facts->term) {
+        rules->success.index = MAX(rules->success.index, reply->index);
+    }
+
+    if (!is_certain) {
+        return;
+    }
+
+    /* The doubt ends when the whole known log is acknowledged. */
+    if (reply->index >= raft_program_log_last(&facts->log)) {
+        rules->success.is_log_unsure = false;
+    }
+
+    const struct raft_program_had had = {
+        .term = request->term, .last = request->last, .leader = leader, .id = request->id};
+    raft_rules_note_had(facts, &had);
+}
+
 void raft_rules_judge_reply(struct raft_facts *facts, const struct raft_program_message *message,
                             const struct raft_program_request *request)
 {
-    const struct raft_append_reply *reply = &message->meaning.append_reply;
-    char proof[PHRASE_BYTES];
-
-    if (message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
-        return; /* It may belong to another request. */
-    }
-
-    struct raft_program_had *had = &facts->rules.had;
-    if (!reply->ok) {
-        if (refuses_next_entries(facts, &message->meaning, request) ||
-            keeps_refusing(facts, message, request)) {
-            (void)snprintf(proof, sizeof proof, "it refuses message %s of n%u, which follows it",
-                           ID_TEXT(request->id), message->meaning.to);
-            report_lost(facts, proof, message->meaning.to, request->id, 0);
-        }
+    /* Without reply_to, it may belong to another request. */
+    if (message->reply_to < 0) {
         return;
     }
 
-    facts->rules.refusals.count = 0;
-
-    const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
-    /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
-     * only if that entry is known to match. */
-    bool has_compared_prev = request->last.index > request->prev.index ||
-                             (prev != NULL && prev->term == request->prev.term);
-
-    bool is_shorter = request->term == had->term && request->last.index < had->last.index;
-    bool came_after_ack = request->delivery > had->seq;
-    if (is_shorter && came_after_ack) {
-        had->late = request->id; /* A wrong program may cut its log after this shorter request. */
-        had->late_end = request->last.index;
-    }
-
-    bool has_gone_back = request->term < had->term && message->meaning.term == request->term &&
-                         request->seq > had->seq && had->process == facts->rules.process;
-    /* With a known protocol (etcd), reply_to is only a guess. */
-    if (has_gone_back && !facts->rules.is_exact && request->term != 0 &&
-        request->last.index > request->prev.index && message->unread_hash == 0 &&
-        !raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
-        raft_rules_report(
-            facts,
-            VERDICT(TERM_RISES, had->term, {had->leader, had->id},
-                    {message->meaning.to, request->id}),
-            "n%u had term %llu (message %s of n%u), but later it accepts the entries of message %s "
-            "and answers with term %llu",
-            facts->options.self, (ull)had->term, ID_TEXT(had->id), had->leader,
-            ID_TEXT(request->id), (ull)request->term);
-    }
-
-    bool is_certain = note_success(facts, message, request);
-    if (report_if_term_forgotten(facts, request->term, "it accepts an older term in message",
-                                 message->meaning.to, request->id) ||
-        reply->index != request->last.index || !has_compared_prev) {
+    /* It is not known which entries the request means. */
+    if (!raft_facts_has_prev(request->missing)) {
         return;
     }
 
-    struct raft_program_success *success = &facts->rules.success;
-    if (request->term == facts->term && reply->index > success->index) {
-        success->index = reply->index;
-    }
-
-    if (is_certain) {
-        /* The doubt ends when the whole known log is acknowledged. */
-        success->is_log_unsure &= reply->index < raft_program_log_last(&facts->log);
-        raft_rules_note_had(facts, &(struct raft_program_had){.term = request->term,
-                                                              .last = request->last,
-                                                              .leader = message->meaning.to,
-                                                              .id = request->id});
+    if (message->meaning.append_reply.ok) {
+        judge_success(facts, message, request);
+    } else {
+        judge_refusal(facts, message, request);
     }
 }
 
