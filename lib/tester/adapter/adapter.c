@@ -60,6 +60,8 @@ struct raft_node *raft_adapter_open(struct raft_adapter *adapter,
         adapter->requests = raft_adapter_requests_create();
         adapter->probe = raft_adapter_probe_create();
         adapter->proofs = raft_adapter_proofs_create();
+        adapter->fields = raft_adapter_fields_create();
+        adapter->entries = raft_adapter_entries_create();
     }
 
     return &adapter->base;
@@ -105,10 +107,14 @@ void raft_adapter_finish(struct raft_adapter *adapter)
     free(adapter->requests);
     free(adapter->probe);
     free(adapter->proofs);
+    free(adapter->fields);
+    free(adapter->entries);
 
     adapter->requests = NULL;
     adapter->probe = NULL;
     adapter->proofs = NULL;
+    adapter->fields = NULL;
+    adapter->entries = NULL;
     adapter->led = 0;
     adapter->snapshot = adapter->offered = 0;
     adapter->promised = (struct raft_program_promise){.term = 0};

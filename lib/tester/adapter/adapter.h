@@ -8,8 +8,9 @@
  * virtual time. The host's struct for a node begins with the adapter.
  *
  * adapter.c passes messages, requests.c translates the commands of clients, probe.c and
- * log_probe.c test whether a restart has lost a vote or entries, snapshots.c counts snapshots, and
- * proofs.c keeps the messages that prove a verdict.
+ * log_probe.c test whether a restart has lost a vote or entries, snapshots.c counts snapshots,
+ * proofs.c keeps the messages that prove a verdict, entries.c passes new entries to the host, and
+ * unread.c says which checks lack a field.
  */
 #ifndef RAFT_ADAPTER_ADAPTER_H
 #define RAFT_ADAPTER_ADAPTER_H
@@ -100,6 +101,8 @@ struct raft_adapter {
     struct raft_adapter_requests *requests;
     struct raft_adapter_probe *probe;
     struct raft_adapter_proofs *proofs;
+    struct raft_adapter_fields *fields;
+    struct raft_adapter_entries *entries;
 };
 
 /* Prepares for a new process of the program. What is known of earlier ones stays. */

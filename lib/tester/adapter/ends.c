@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "adapter/adapter.h"
 #include "base/text.h"
@@ -84,63 +85,126 @@ const char *raft_adapter_main_error(const char *errors)
     return line;
 }
 
-/* Appends `before` and one line of `errors` to the text, if there is such a line. It is the first
- * line that names a cause, or the error at the end of a log. Otherwise it is the last one that is
- * no part of a stack trace, or of the help text that follows a wrong option. Python's other threads
- * may fail after its main thread. */
-void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes)
+static bool starts_with(const char *text, const char *prefix)
 {
-    char cause[CAUSE_BYTES];
-    const char *found = "";
-    const char *previous_error = NULL;
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
 
-    for (const char *line = errors; *line != 0 && !is_cause(found);) {
-        size_t length = strcspn(line, "\n");
-        if (*found != 0 &&
-            (strncmp(line, "Usage:", 6) == 0 || strncmp(line, "Usage of ", 9) == 0)) {
+static bool line_has(const char *line, const char *text)
+{
+    return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
+}
+
+static const char *find_next_line(const char *line)
+{
+    const char *end = line + strcspn(line, "\n");
+    return *end != 0 ? end + 1 : end;
+}
+
+/* A stack trace is indented. Node.js ends it with a brace and its version. */
+static bool is_stack_trace(const char *line)
+{
+    return strchr(" \t}", *line) != NULL || starts_with(line, "Node.js v");
+}
+
+static bool begins_help(const char *line)
+{
+    return starts_with(line, "Usage:") || starts_with(line, "Usage of ");
+}
+
+/* What a pass over stderr has found so far. */
+struct stderr_scan {
+    const char *best;            /* the line that says most; "" = none */
+    const char *zookeeper_error; /* the last such line; NULL = none */
+};
+
+static void scan_line(struct stderr_scan *scan, const char *line)
+{
+    if (*line == '\n') {
+        return;
+    }
+
+    /* A line of a stack trace is only better than none. */
+    if (!is_stack_trace(line) || *scan->best == 0) {
+        scan->best = line;
+    }
+
+    /* ZooKeeper's last error only says that it exits, so the one before is taken. */
+    if (line_has(line, "] ERROR ")) {
+        if (scan->zookeeper_error != NULL && line_has(line, "Exiting JVM")) {
+            scan->best = scan->zookeeper_error;
+        }
+        scan->zookeeper_error = line;
+    }
+}
+
+/* Finds the first line that names a cause, or else the last one that is no part of a stack trace or
+ * of a help text. */
+static struct stderr_scan scan_stderr(const char *errors)
+{
+    struct stderr_scan scan = {.best = ""};
+    for (const char *line = errors; *line != 0; line = find_next_line(line)) {
+        /* The help follows the message about a wrong option. */
+        if (*scan.best != 0 && begins_help(line)) {
             break;
         }
 
-        bool is_trace = strchr(" \t}", *line) != NULL || strncmp(line, "Node.js v", 9) == 0;
-        if (length > 0 && (!is_trace || *found == 0)) {
-            found = line;
+        scan_line(&scan, line);
+        if (is_cause(scan.best)) {
+            break;
         }
+    }
 
-        if (memmem(line, length, "] ERROR ", 8) != NULL) { /* ZooKeeper */
-            /* The last error only says that it exits, so the one before is taken. */
-            if (previous_error != NULL && memmem(line, length, "Exiting JVM", 11) != NULL) {
-                found = previous_error;
-            }
-            previous_error = line;
-        }
+    return scan;
+}
 
-        line += length + (line[length] != 0);
+/* Returns the line of stderr that says most about a failure; "" = there is none. */
+static const char *find_cause(const char *errors)
+{
+    /* Python's other threads may fail after its main thread. */
+    const char *main_error = raft_adapter_main_error(errors);
+    if (main_error != NULL && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != NULL) {
+        return main_error;
+    }
+
+    const struct stderr_scan scan = scan_stderr(errors);
+    if (is_cause(scan.best) || scan.zookeeper_error != NULL) {
+        return scan.best;
     }
 
     const char *logged = find_logged_error(errors);
-    if (logged != NULL && previous_error == NULL && !is_cause(found)) {
-        found = logged;
-    }
+    return logged != NULL ? logged : scan.best;
+}
 
-    const char *main_error = raft_adapter_main_error(errors);
-    if (main_error != NULL && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != NULL) {
-        found = main_error;
-    }
-
-    size_t used = strlen(text) + strlen(before) + SPARE_BYTES;
-    size_t room = bytes > used + SPARE_BYTES ? bytes - used : SPARE_BYTES;
-
+/* Copies a line as printable text. Rust gives the reason on a second line, which is added:
+ *
+ *     thread 'main' panicked at src/main.rs:2:5:
+ *     index out of bounds
+ */
+static void quote_cause(const char *line, char *text, size_t bytes)
+{
     char joined[2 * CAUSE_BYTES] = "";
-    size_t length = strcspn(found, "\n");
-    raft_text_append(joined, sizeof joined, "%.*s", (int)length, found);
-    if (strncmp(found, "thread '", 8) == 0 && strncmp(found + length - 1, ":\n", 2) == 0) {
-        const char *next = found + length + 1; /* Rust gives the reason on this line. */
+    size_t length = strcspn(line, "\n");
+    raft_text_append(joined, sizeof joined, "%.*s", (int)length, line);
+
+    if (starts_with(line, "thread '") && starts_with(line + length - 1, ":\n")) {
+        const char *next = find_next_line(line);
         raft_text_append(joined, sizeof joined, " %.*s", (int)strcspn(next, "\n"), next);
     }
 
-    raft_text_escape((struct raft_span){joined, strlen(joined)}, cause,
-                     room < sizeof cause ? room : sizeof cause);
-    raft_text_append(text, bytes, "%s%s", cause[0] != 0 ? before : "", cause);
+    raft_text_escape((struct raft_span){joined, strlen(joined)}, text, bytes);
+}
+
+void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes)
+{
+    size_t used = strlen(text) + strlen(before) + SPARE_BYTES;
+    size_t room = bytes > used + SPARE_BYTES ? bytes - used : SPARE_BYTES;
+
+    char cause[CAUSE_BYTES];
+    quote_cause(find_cause(errors), cause, MIN(room, sizeof cause));
+    if (cause[0] != 0) {
+        raft_text_append(text, bytes, "%s%s", before, cause);
+    }
 }
 
 void raft_adapter_explain_end(const char *errors, int code, int signal, char *text, size_t bytes)

@@ -61,10 +61,21 @@ void raft_adapter_count_snapshots(struct raft_adapter *adapter,
                                   const struct raft_program_message *message);
 
 /* proofs.c */
+enum { RAFT_ADAPTER_WHOLE_BYTES = 450 }; /* A longer message is kept without its middle. */
 struct raft_adapter_proofs *raft_adapter_proofs_create(void);
-/* Keeps a message as a proof. Call it for each one, before the facts get it. */
+/* Keeps a message as a proof, and notes its unread fields. Call it for each one, before the facts
+ * get it. */
 void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
                            struct raft_span line);
+
+/* unread.c */
+struct raft_adapter_fields *raft_adapter_fields_create(void);
+/* Tells the host if the message changes what raft_adapter_unread() says. */
+void raft_adapter_note_unread(struct raft_adapter *adapter,
+                              const struct raft_program_message *message);
+
+/* entries.c */
+struct raft_adapter_entries *raft_adapter_entries_create(void);
 /* Gives the host the new entries of the newest message, which the program has sent. */
 void raft_adapter_tell_entries(struct raft_adapter *adapter,
                                const struct raft_program_message *message);
