@@ -63,32 +63,35 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
     }
 }
 
-bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure)
+/* Reports the start or the win of an election that the new role and term show. */
+static void trace_election(const struct raft_facts *facts, enum raft_role role, raft_term term)
 {
-    const uint32_t role_and_term = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
-    bool is_known = (facts->known & role_and_term) == role_and_term;
-    bool is_outdated = term < facts->term;
-    bool agrees = is_outdated || (is_known && term == facts->term && role == facts->role);
-    if (agrees || (is_known && !is_sure)) {
-        return agrees;
+    /* We may see no request for votes. */
+    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) {
+        NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
+        return;
     }
 
-    facts->known |= role_and_term;
+    bool was_candidate = facts->role == RAFT_ROLE_CANDIDATE && term == facts->term;
+    if (role == RAFT_ROLE_LEADER && was_candidate) {
+        uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
+        uint32_t voters = facts->options.config.count;
+        uint32_t shown_votes = votes > voters / 2 ? votes : 0; /* 0 = no majority was seen */
+        NOTIFY(facts, trace, RAFT_TRACE_WON, 0, shown_votes, voters);
+    }
+}
+
+static void adopt_role_and_term(struct raft_facts *facts, enum raft_role role, raft_term term)
+{
+    facts->known |= RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
     if (term > facts->term) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_VOTE;
     }
 
-    /* Reports the start or the win of an election; 0 votes = we have not seen a majority. */
-    if (role == RAFT_ROLE_CANDIDATE && term > facts->term) { /* We may see no vote request. */
-        NOTIFY(facts, trace, RAFT_TRACE_ELECTION_STARTED, 0, term, 0);
-    } else if (role == RAFT_ROLE_LEADER && facts->role == RAFT_ROLE_CANDIDATE &&
-               term == facts->term) {
-        uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
-        uint32_t voters = facts->options.config.count;
-        NOTIFY(facts, trace, RAFT_TRACE_WON, 0, votes > voters / 2 ? votes : 0, voters);
-    }
+    trace_election(facts, role, term);
 
-    bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term; /* no new term */
+    /* A candidate without a new term asks for pre-votes. A leader has stepped down before that. */
+    bool is_pre_vote = role == RAFT_ROLE_CANDIDATE && term == facts->term;
     if (is_pre_vote && facts->role == RAFT_ROLE_LEADER) {
         raft_facts_set_role(facts, RAFT_ROLE_FOLLOWER);
     }
@@ -96,8 +99,29 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     raft_facts_raise_term(facts, term, role);
     facts->asks_pre_votes = is_pre_vote;
     raft_facts_set_role(facts, role);
+
     facts->leader = role == RAFT_ROLE_LEADER ? facts->options.self : 0;
     raft_facts_report_leader(facts);
+}
+
+bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure)
+{
+    /* The other source is older than the messages. */
+    if (term < facts->term) {
+        return true;
+    }
+
+    const uint32_t role_and_term = RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM;
+    bool is_known = (facts->known & role_and_term) == role_and_term;
+    if (is_known && term == facts->term && role == facts->role) {
+        return true;
+    }
+
+    if (is_known && !is_sure) {
+        return false;
+    }
+
+    adopt_role_and_term(facts, role, term);
     return true;
 }
 

@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "base/reader.h"
@@ -32,6 +33,7 @@ enum { KEY_STEP = 8, KEY_ENTRY = 7 * KEY_STEP + 2, KEY_COMMIT = 8 * KEY_STEP };
 enum { MESSAGE_APPEND = 3, TLS_HANDSHAKE = 0x16 };
 
 #define NOT_UNDERSTOOD "a message is not understood"
+#define NOT_HTTP       "its peers do not use HTTP/1.1"
 #define TOO_LONG       "a message has 1.5 MiB or more"
 
 static const struct raft_span none;
@@ -184,62 +186,132 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Searches the first `head` bytes of `data` in take_http(). FIND(x) == data: it begins with x. */
-#define FIND(text) ((const char *)memmem(data, head, text, strlen(text)))
+/* What the decoder needs of the head of a request or response. */
+struct etcd_head {
+    size_t bytes;      /* with its blank line */
+    size_t body_bytes; /* 0 = it has no Content-Length */
+    bool is_post;      /* of one message */
+    bool is_response;
+    bool is_stream;
+    bool is_chunked;
+};
 
-/* Takes a request with a body of known length, or the head of another request or of a response.
- * A stream is the first response of its connection. Go writes the headers in this spelling. */
+/* Returns the place after `text` in a head; NULL if it is not there. */
+static const char *find_after(struct raft_span head, const char *text)
+{
+    const char *found = memmem(head.data, head.bytes, text, strlen(text));
+    return found != NULL ? found + strlen(text) : NULL;
+}
+
+static bool has_known_version(struct raft_span head)
+{
+    return find_after(head, "\nX-Server-Version: 3.4.") != NULL ||
+           find_after(head, "\nX-Server-Version: 3.5.") != NULL ||
+           find_after(head, "\nX-Server-Version: 3.6.") != NULL;
+}
+
+static bool asks_for_appends(const struct raft_etcd_flow *flow)
+{
+    return starts_with(flow->request, "GET /raft/stream/msgapp/");
+}
+
+static bool asks_for_stream(const struct raft_etcd_flow *flow)
+{
+    return asks_for_appends(flow) || starts_with(flow->request, "GET /raft/stream/message/");
+}
+
+/* Reads a whole head. Returns why the decoder must stop, or NULL. Go always writes the headers in
+ * this spelling:
+ *
+ *     POST /raft HTTP/1.1
+ *     Content-Length: 37
+ *     X-Server-Version: 3.5.16
+ */
+static const char *read_head(const struct raft_etcd_flow *flow, struct raft_span text,
+                             struct etcd_head *head)
+{
+    *head = (struct etcd_head){
+        .bytes = text.bytes,
+        .is_post = starts_with(text.data, "POST /raft HTTP/"),
+        .is_response = starts_with(text.data, "HTTP/"),
+        .is_stream = starts_with(text.data, "HTTP/1.1 200 ") && asks_for_stream(flow),
+        .is_chunked = find_after(text, "\nTransfer-Encoding: chunked") != NULL,
+    };
+
+    const char *digits = find_after(text, "\nContent-Length: ");
+    if (digits != NULL) {
+        /* strtoul() would skip the line ends and read the body. */
+        if (*digits < '0' || *digits > '9') {
+            return NOT_UNDERSTOOD;
+        }
+        head->body_bytes = strtoul(digits, NULL, 10);
+    }
+
+    if ((head->is_post || head->is_stream) && !has_known_version(text)) {
+        return "the version is not 3.4, 3.5 or 3.6";
+    }
+
+    return NULL;
+}
+
+/* Returns the length of the head at the start of the bytes. */
+static size_t measure_head(struct raft_etcd_flow *flow, const char *data, size_t bytes)
+{
+    if (data[0] == TLS_HANDSHAKE) {
+        return stop_decoding(flow, "its peers use TLS");
+    }
+
+    /* A method and "HTTP/1.1" begin with a capital letter. */
+    if (data[0] < 'A' || data[0] > 'Z') {
+        return stop_decoding(flow, NOT_HTTP);
+    }
+
+    const struct raft_span searched = {data, MIN(bytes, RAFT_HTTP_HEADER_BYTES_MAX)};
+    const char *end = find_after(searched, "\r\n\r\n");
+    if (end != NULL) {
+        return (size_t)(end - data);
+    }
+
+    return bytes > searched.bytes ? stop_decoding(flow, NOT_HTTP) : 0;
+}
+
+/* Takes a request with a body of known length, or the head of another request or of a response. */
 static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t bytes)
 {
-    size_t head = bytes < RAFT_HTTP_HEADER_BYTES_MAX ? bytes : RAFT_HTTP_HEADER_BYTES_MAX;
     if (flow->is_chunked) {
         return take_chunk(flow, data, bytes);
     }
 
-    const char *end = FIND("\r\n\r\n");
-    if (data[0] < 'A' || data[0] > 'Z' || (end == NULL && head < bytes)) {
-        return stop_decoding(flow, data[0] == TLS_HANDSHAKE ? "its peers use TLS"
-                                                            : "its peers do not use HTTP/1.1");
-    }
-
-    if (end == NULL) {
+    size_t head_bytes = measure_head(flow, data, bytes);
+    if (head_bytes == 0) {
         return 0;
     }
 
-    head = (size_t)(end - data) + 4;
-
-    const char *length = FIND("\nContent-Length: ");
-    const char *digits = length != NULL ? length + strlen("\nContent-Length: ") : NULL;
-    if (digits != NULL && (*digits < '0' || *digits > '9')) {
-        /* strtoul() would skip the line ends and read the body. */
-        return stop_decoding(flow, NOT_UNDERSTOOD);
-    }
-    size_t body = digits != NULL ? strtoul(digits, NULL, 10) : 0;
-
-    bool is_post = FIND("POST /raft HTTP/") == data;
-    bool has_appends = starts_with(flow->request, "GET /raft/stream/msgapp/");
-    bool is_stream = FIND("HTTP/1.1 200 ") == data &&
-                     (has_appends || starts_with(flow->request, "GET /raft/stream/message/"));
-
-    if ((is_post || is_stream) && FIND("\nX-Server-Version: 3.4.") == NULL &&
-        FIND("\nX-Server-Version: 3.5.") == NULL && FIND("\nX-Server-Version: 3.6.") == NULL) {
-        return stop_decoding(flow, "the version is not 3.4, 3.5 or 3.6");
+    struct etcd_head head;
+    const char *problem = read_head(flow, (struct raft_span){data, head_bytes}, &head);
+    if (problem != NULL) {
+        return stop_decoding(flow, problem);
     }
 
-    flow->is_plain = FIND("HTTP/") == data && !is_stream; /* any other response */
-    if (flow->is_plain || body > bytes - head) {
+    /* A stream is the first response of its connection. So none follows any other response. */
+    if (head.is_response && !head.is_stream) {
+        flow->is_plain = true;
         return 0;
     }
 
-    flow->is_chunked = FIND("\nTransfer-Encoding: chunked") != NULL;
-    flow->is_stream = is_stream;
-    flow->has_appends = has_appends;
+    if (head.body_bytes > bytes - head.bytes) {
+        return 0;
+    }
 
-    const struct raft_span whole = {data, head + body};
-    if (!is_post) {
-        flow->emit(flow->context, whole, NULL, none);
+    flow->is_chunked = head.is_chunked;
+    flow->is_stream = head.is_stream;
+    flow->has_appends = asks_for_appends(flow);
+
+    const struct raft_span whole = {data, head.bytes + head.body_bytes};
+    if (head.is_post) {
+        emit_message(flow, whole, (struct raft_span){data + head.bytes, head.body_bytes});
     } else {
-        emit_message(flow, whole, (struct raft_span){data + head, body});
+        flow->emit(flow->context, whole, NULL, none);
     }
 
     return flow->is_plain ? 0 : whole.bytes;

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decodes one message of etcd from its protocol buffer. The numbers of fields and types are those
- * of etcd's raftpb/raft.proto. While a message is read, fields[N] holds the value of field N.
+ * Decodes one message of etcd from its protocol buffer: first into a struct etcd_message, and from
+ * that into a message of Raft. The numbers of fields and types are those of etcd's
+ * raftpb/raft.proto.
+ *
+ * Each field begins with a key: 8 times its number, plus its wire type. A heartbeat of member 1 for
+ * member 2 in term 5 begins like this:
+ *
+ *     08 08    10 02    18 01    20 05
+ *     type 8   to 2     from 1   term 5
  */
 #include <stdio.h>
 
@@ -9,138 +16,301 @@
 #include "base/reader.h"
 #include "etcd/etcd.h"
 
-enum { TYPE = 1, TO, FROM, TERM, LOG_TERM, INDEX, ENTRIES, COMMIT, REJECT = 10, HINT, CONTEXT };
-enum { ENTRY_TERM = 2, ENTRY_INDEX, ENTRY_DATA, FIELDS = 16 }; /* An entry has TYPE too. */
-enum { HEARTBEAT = 8, HEARTBEAT_REPLY, PRE_VOTE = 17, PRE_VOTE_REPLY, TYPES }; /* of messages */
+enum { WIRE_NUMBER = 0, WIRE_BYTES = 2 }; /* Raft's messages have no other wire types. */
 
-/* The types that etcd sends. Those with a name have no equivalent in raft/types.h. */
-static const struct {
+enum message_field {
+    FIELD_TYPE = 1,
+    FIELD_TO = 2,
+    FIELD_FROM = 3,
+    FIELD_TERM = 4,
+    FIELD_LOG_TERM = 5,
+    FIELD_INDEX = 6,
+    FIELD_ENTRY = 7,
+    FIELD_COMMIT = 8,
+    FIELD_REJECT = 10,
+    FIELD_REJECT_HINT = 11,
+    FIELD_CONTEXT = 12
+};
+
+enum entry_field { ENTRY_TYPE = 1, ENTRY_TERM = 2, ENTRY_INDEX = 3, ENTRY_DATA = 4 };
+
+enum { ENTRY_BYTES_MIN = 6 }; /* etcd always writes the type, term and index of an entry. */
+
+/* Terms and indexes stay below this, so that sums of them fit into int64_t. */
+#define NUMBER_END (UINT64_C(1) << 62)
+
+/* What a type of etcd means. All zeros: etcd does not send it. */
+static const struct etcd_type {
     enum raft_message_type type;
-    const char *name;
-} types[TYPES] = {[2].name = "proposal",
-                  [3].type = RAFT_MESSAGE_APPEND,
-                  [4].type = RAFT_MESSAGE_APPEND_REPLY,
-                  [5].type = RAFT_MESSAGE_VOTE,
-                  [6].type = RAFT_MESSAGE_VOTE_REPLY,
-                  [HEARTBEAT].type = RAFT_MESSAGE_APPEND,
-                  [HEARTBEAT_REPLY].type = RAFT_MESSAGE_APPEND_REPLY,
-                  [13].name = "request for a leader transfer",
-                  [14].type = RAFT_MESSAGE_TIMEOUT_NOW,
-                  [15].type = RAFT_MESSAGE_READ,
-                  [16].type = RAFT_MESSAGE_READ_REPLY,
-                  [PRE_VOTE].type = RAFT_MESSAGE_VOTE,
-                  [PRE_VOTE_REPLY].type = RAFT_MESSAGE_VOTE_REPLY};
+    const char *name; /* of a type that has no equivalent in raft/types.h */
+    bool is_heartbeat;
+    bool is_pre_vote;
+} types[] = {
+    [2] = {.name = "proposal"},
+    [3] = {.type = RAFT_MESSAGE_APPEND},
+    [4] = {.type = RAFT_MESSAGE_APPEND_REPLY},
+    [5] = {.type = RAFT_MESSAGE_VOTE},
+    [6] = {.type = RAFT_MESSAGE_VOTE_REPLY},
+    [8] = {.type = RAFT_MESSAGE_APPEND, .is_heartbeat = true},
+    [9] = {.type = RAFT_MESSAGE_APPEND_REPLY, .is_heartbeat = true},
+    [13] = {.name = "request for a leader transfer"},
+    [14] = {.type = RAFT_MESSAGE_TIMEOUT_NOW},
+    [15] = {.type = RAFT_MESSAGE_READ},
+    [16] = {.type = RAFT_MESSAGE_READ_REPLY},
+    [17] = {.type = RAFT_MESSAGE_VOTE, .is_pre_vote = true},
+    [18] = {.type = RAFT_MESSAGE_VOTE_REPLY, .is_pre_vote = true},
+};
+
+struct proto_field {
+    uint64_t number;
+    uint64_t value;      /* a number, or the length of `data` */
+    const uint8_t *data; /* NULL = it is a number */
+};
+
+/* A message as etcd sends it. */
+struct etcd_message {
+    const struct etcd_type *kind;
+    uint64_t to;
+    uint64_t from;
+    raft_term term;
+    raft_term log_term; /* of the entry `index` */
+    raft_index index;   /* by type: the previous, the last, the acknowledged or the refused entry */
+    raft_index commit;
+    bool is_rejection;
+    raft_index reject_hint;
+    bool has_context;
+    bool changes_members;       /* one of its entries does */
+    struct raft_entry *entries; /* owned; they borrow their data */
+    uint32_t entries_count;
+    size_t entries_room;
+};
+
+/* -- the protocol buffer ----------------------------------------------------------------------- */
 
 /* Reads 7 bits from each byte, the lowest first. A byte below 128 is the last one. */
 static uint64_t read_varint(struct raft_reader *reader)
 {
     uint64_t value = 0;
-    for (unsigned shift = 0, byte = 128; byte >= 128 && !reader->bad; shift += 7) {
-        byte = (unsigned)raft_reader_number(reader, 1);
-        raft_reader_require(reader, shift < 63 || byte <= 1);
-        value |= (uint64_t)(byte & 127) << shift;
+    for (unsigned shift = 0; !reader->bad; shift += 7) {
+        uint64_t byte = raft_reader_number(reader, 1);
+        raft_reader_require(reader, shift < 63 || byte <= 1); /* The tenth byte has one bit. */
+
+        value |= (byte & 127) << shift;
+        if (byte < 128) {
+            break;
+        }
     }
 
     return value;
 }
 
-/* Reads field N, and stores its number or the length of its string in fields[N]. Returns the string
- * if N is `wanted`; else data is NULL. The field's key is 8 * N, plus 0 for a number or 2 for a
- * string. Raft's messages have no other wire types. */
-static struct raft_span read_field(struct raft_reader *reader, uint64_t *fields, uint64_t wanted)
+static struct proto_field read_field(struct raft_reader *reader)
 {
     uint64_t key = read_varint(reader);
-    uint64_t value = read_varint(reader);
-    uint64_t number = key / 8;
-    bool is_string = key % 8 == 2;
-    fields[number < FIELDS ? number : 0] = value; /* fields[0] is never read. */
+    struct proto_field field = {.number = key / 8, .value = read_varint(reader)};
 
-    raft_reader_require(reader, key % 8 == 0 || is_string);
-    const uint8_t *data = is_string ? raft_reader_take(reader, value) : NULL;
-    return (struct raft_span){number == wanted ? data : NULL, (size_t)value};
-}
-
-/* Sets *changes_members for a change of the configuration (type not 0). The first entries of a
- * cluster do not count: they add the initial members, and have term 1, which no leader has. */
-static bool read_entry(struct raft_span bytes, struct raft_entry *entry, bool *changes_members)
-{
-    uint64_t fields[FIELDS] = {0};
-    struct raft_reader reader = {.next = bytes.data, .left = bytes.bytes};
-    while (reader.left > 0 && !reader.bad) {
-        struct raft_span data = read_field(&reader, fields, ENTRY_DATA);
-        if (data.data != NULL) {
-            *entry = (struct raft_entry){.data = data.data, .bytes = (uint32_t)data.bytes};
-        }
+    if (key % 8 == WIRE_BYTES) {
+        field.data = raft_reader_take(reader, field.value);
+    } else {
+        raft_reader_require(reader, key % 8 == WIRE_NUMBER);
     }
 
-    entry->index = fields[ENTRY_INDEX];
-    entry->term = fields[ENTRY_TERM];
-    entry->type = entry->bytes > 0 ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_NOOP;
-    *changes_members |= fields[TYPE] != 0 && entry->term > 1;
+    return field;
+}
+
+/* Decodes an entry and adds it to the message. Returns false if it is malformed. */
+static bool add_entry(struct etcd_message *message, struct raft_span bytes)
+{
+    if (bytes.bytes < ENTRY_BYTES_MIN) {
+        return false;
+    }
+
+    struct raft_reader reader = {.next = bytes.data, .left = bytes.bytes};
+    struct raft_entry entry = {.index = 0};
+    bool is_config = false;
+    while (reader.left > 0 && !reader.bad) {
+        const struct proto_field field = read_field(&reader);
+        if (field.number == ENTRY_TYPE) {
+            is_config = field.value != 0;
+        } else if (field.number == ENTRY_TERM) {
+            entry.term = field.value;
+        } else if (field.number == ENTRY_INDEX) {
+            entry.index = field.value;
+        } else if (field.number == ENTRY_DATA && field.data != NULL) {
+            entry.data = field.data;
+            entry.bytes = (uint32_t)field.value;
+        }
+    }
+    entry.type = entry.bytes > 0 ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_NOOP;
+
+    /* The first entries of a cluster only add the initial members. They have term 1, which no
+     * leader has. */
+    if (is_config && entry.term > 1) {
+        message->changes_members = true;
+    }
+
+    message->entries = raft_array_reserve(message->entries, &message->entries_room,
+                                          message->entries_count + 1, sizeof entry);
+    message->entries[message->entries_count++] = entry;
     return !reader.bad;
 }
 
-static void fill_raft_message(struct raft_program_message *common, const uint64_t *fields,
-                              uint32_t count)
+/* Ignores the fields that are not needed. */
+static void set_field(struct etcd_message *message, const struct proto_field *field)
 {
-    struct raft_message *meaning = &common->meaning;
-    bool is_ok = fields[REJECT] == 0;
-    if (meaning->type == RAFT_MESSAGE_VOTE) { /* Only the vote for a transfer has a context. */
-        meaning->vote = (struct raft_vote){fields[TYPE] == PRE_VOTE, fields[CONTEXT] != 0,
-                                           fields[INDEX], fields[LOG_TERM]};
-    } else if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        meaning->vote_reply = (struct raft_vote_reply){fields[TYPE] == PRE_VOTE_REPLY, is_ok};
-    } else if (meaning->type == RAFT_MESSAGE_APPEND) {
-        meaning->append = (struct raft_append){fields[INDEX], fields[LOG_TERM], fields[COMMIT],
-                                               count, common->entries};
-    } else if (meaning->type == RAFT_MESSAGE_APPEND_REPLY) {
-        /* The reply to a leader of an older term has no index, and `reject` is not set. */
-        meaning->append_reply.ok = is_ok && (fields[INDEX] != 0 || fields[TYPE] == HEARTBEAT_REPLY);
-        meaning->append_reply.index = fields[INDEX];
-        meaning->append_reply.hint_index = fields[HINT];
-    } else if (meaning->type == RAFT_MESSAGE_READ_REPLY) {
-        meaning->read_reply.index = fields[INDEX];
+    uint64_t value = field->value;
+    switch (field->number) {
+    case FIELD_TYPE:
+        message->kind = value < sizeof types / sizeof types[0] ? &types[value] : &types[0];
+        break;
+    case FIELD_TO:
+        message->to = value;
+        break;
+    case FIELD_FROM:
+        message->from = value;
+        break;
+    case FIELD_TERM:
+        message->term = value;
+        break;
+    case FIELD_LOG_TERM:
+        message->log_term = value;
+        break;
+    case FIELD_INDEX:
+        message->index = value;
+        break;
+    case FIELD_COMMIT:
+        message->commit = value;
+        break;
+    case FIELD_REJECT:
+        message->is_rejection = value != 0;
+        break;
+    case FIELD_REJECT_HINT:
+        message->reject_hint = value;
+        break;
+    case FIELD_CONTEXT:
+        message->has_context = value != 0;
+        break;
+    default:
+        break;
+    }
+}
+
+/* Returns false if the bytes are malformed. message->entries must be freed in any case. */
+static bool decode(struct raft_span bytes, struct etcd_message *message)
+{
+    struct raft_reader reader = {.next = bytes.data, .left = bytes.bytes};
+    *message = (struct etcd_message){.kind = &types[0]};
+
+    while (reader.left > 0 && !reader.bad) {
+        const struct proto_field field = read_field(&reader);
+        if (field.number == FIELD_ENTRY && field.data != NULL) {
+            const struct raft_span entry = {field.data, (size_t)field.value};
+            raft_reader_require(&reader, add_entry(message, entry));
+        } else {
+            set_field(message, &field);
+        }
     }
 
-    common->missing = fields[TYPE] == HEARTBEAT ? RAFT_PROGRAM_BIT(PREV_LOG_INDEX) : 0;
+    return !reader.bad;
+}
+
+/* -- the message of Raft ----------------------------------------------------------------------- */
+
+static bool is_valid(const struct etcd_message *message)
+{
+    if (message->kind->type == 0 && message->kind->name == NULL) {
+        return false;
+    }
+
+    if (message->term >= NUMBER_END || message->log_term >= NUMBER_END ||
+        message->index >= NUMBER_END || message->commit >= NUMBER_END) {
+        return false;
+    }
+
+    /* The entries of an append follow its previous entry. Those of a proposal have no index yet. */
+    if (message->kind->type == RAFT_MESSAGE_APPEND) {
+        for (uint32_t i = 0; i < message->entries_count; i++) {
+            if (message->entries[i].index != message->index + i + 1) {
+                return false;
+            }
+        }
+    }
+
+    return true;
+}
+
+static bool is_acknowledgement(const struct etcd_message *reply)
+{
+    if (reply->is_rejection) {
+        return false;
+    }
+
+    /* The reply to an append of an older term has no index, and `reject` is not set. */
+    return reply->kind->is_heartbeat || reply->index != 0;
+}
+
+static struct raft_message find_meaning(const struct etcd_message *message)
+{
+    const struct etcd_type *kind = message->kind;
+    struct raft_message meaning = {.type = kind->type, .term = message->term};
+
+    if (kind->type == RAFT_MESSAGE_VOTE) {
+        meaning.vote = (struct raft_vote){
+            .pre = kind->is_pre_vote,
+            .transfer = message->has_context, /* Only the vote for a transfer has one. */
+            .last_index = message->index,
+            .last_term = message->log_term,
+        };
+    } else if (kind->type == RAFT_MESSAGE_VOTE_REPLY) {
+        meaning.vote_reply.pre = kind->is_pre_vote;
+        meaning.vote_reply.granted = !message->is_rejection;
+    } else if (kind->type == RAFT_MESSAGE_APPEND) {
+        meaning.append = (struct raft_append){
+            .prev_index = message->index,
+            .prev_term = message->log_term,
+            .commit = message->commit,
+            .count = message->entries_count,
+            .entries = message->entries,
+        };
+    } else if (kind->type == RAFT_MESSAGE_APPEND_REPLY) {
+        meaning.append_reply.ok = is_acknowledgement(message);
+        meaning.append_reply.index = message->index;
+        meaning.append_reply.hint_index = message->reject_hint;
+    } else if (kind->type == RAFT_MESSAGE_READ_REPLY) {
+        meaning.read_reply.index = message->index;
+    }
+
+    return meaning;
 }
 
 bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
 {
+    struct etcd_message sent;
+    bool is_decoded = decode(bytes, &sent);
+
+    /* It is filled also after an error: the caller's finish frees the entries. An id -1 = none. */
+    *message = (struct raft_etcd_message){
+        .common = {.id = -1,
+                   .reply_to = -1,
+                   .meaning = find_meaning(&sent),
+                   .entries = sent.entries},
+        .sender = sent.from,
+        .receiver = sent.to,
+        .is_heartbeat = sent.kind->is_heartbeat,
+        .changes_members = sent.changes_members,
+    };
+
     struct raft_program_message *common = &message->common;
-    struct raft_reader reader = {.next = bytes.data, .left = bytes.bytes};
-    uint64_t fields[FIELDS] = {0};
-    size_t room = 0;
-    uint32_t count = 0;
-
-    *message = (struct raft_etcd_message){.common = {.id = -1, .reply_to = -1}}; /* -1 = none */
-    while (reader.left > 0 && !reader.bad) {
-        struct raft_span entry = read_field(&reader, fields, ENTRIES);
-        if (entry.data != NULL) { /* etcd writes type, term and index: at least 6 bytes. */
-            common->entries =
-                raft_array_reserve(common->entries, &room, count + 1, sizeof *common->entries);
-            reader.bad = entry.bytes < 6 ||
-                         !read_entry(entry, &common->entries[count++], &message->changes_members);
-        }
+    if (sent.kind->name != NULL) {
+        (void)snprintf(common->type, sizeof common->type, "%s", sent.kind->name);
     }
 
-    uint64_t type = fields[TYPE] < TYPES ? fields[TYPE] : 0;
-    for (uint32_t i = 0; i < count && types[type].type == RAFT_MESSAGE_APPEND; i++) {
-        raft_reader_require(&reader, common->entries[i].index == fields[INDEX] + i + 1);
+    /* A heartbeat of etcd has no previous entry. */
+    if (sent.kind->type == RAFT_MESSAGE_APPEND && sent.kind->is_heartbeat) {
+        common->missing = RAFT_PROGRAM_BIT(PREV_LOG_INDEX);
     }
 
-    common->meaning = (struct raft_message){.type = types[type].type, .term = fields[TERM]};
-    fill_raft_message(common, fields, count);
-    (void)snprintf(common->type, sizeof common->type, "%s",
-                   types[type].name != NULL ? types[type].name : "");
-
-    message->sender = fields[FROM];
-    message->receiver = fields[TO];
-    message->is_heartbeat = type == HEARTBEAT || type == HEARTBEAT_REPLY;
-
-    /* Terms and indexes stay below 2^62, so that sums of them fit into int64_t. */
-    return !reader.bad && (types[type].type != 0 || types[type].name != NULL) &&
-           (fields[TERM] | fields[LOG_TERM] | fields[INDEX] | fields[COMMIT]) >> 62 == 0;
+    return is_decoded && is_valid(&sent);
 }
 
 void raft_etcd_address(struct raft_etcd_message *message, raft_id from, raft_id to, int64_t id,
