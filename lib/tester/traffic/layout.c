@@ -142,36 +142,52 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
     }
 }
 
+static bool looks_like_reply(const struct raft_traffic_layout *layout,
+                             const struct raft_traffic_value *value, const char *label)
+{
+    static const char replies[] = "*res *resp* *rsp *rep *reply* *result* *ack *ok *grant* "
+                                  "*deny *denied *reject* *answer* *ret";
+    if (raft_program_matches(replies, label)) {
+        return true;
+    }
+
+    /* Only a request describes the log of its sender in this way. */
+    if (HAS(PREV_LOG_INDEX) || HAS(LAST_LOG_TERM)) {
+        return false;
+    }
+
+    /* If a call and its return share one structure, the call has a result that it does not use. */
+    if (value->part == RAFT_TRAFFIC_CALL && value->omits_zeros &&
+        raft_program_matches("*req* *ask* elect*", label)) {
+        return false;
+    }
+
+    return HAS(SUCCESS) || HAS(VOTE_GRANTED);
+}
+
+/* Guesses the type from a normalized label, such as "askvote", "votegranted" or "replicatelog". */
 static enum raft_program_field guess_by_label(const struct raft_traffic_layout *layout,
                                               const struct raft_traffic_value *value,
                                               const char *label, bool has_vote_keys)
 {
-    bool is_call = value->part == RAFT_TRAFFIC_CALL;
-
-    /* If a call and its return share one structure, the call has a result that it does not use. */
-    bool is_request =
-        is_call && value->omits_zeros && raft_program_matches("*req* *ask* elect*", label);
-    bool has_result = (HAS(SUCCESS) || HAS(VOTE_GRANTED)) && !is_request;
-    bool is_reply = raft_program_matches("*res *resp* *rsp *rep *reply* *result* *ack *ok *grant* "
-                                         "*deny *denied *reject* *answer* *ret",
-                                         label) ||
-                    (has_result && !HAS(PREV_LOG_INDEX) && !HAS(LAST_LOG_TERM));
-
     if (raft_program_matches("*vot* *elect*", label)) {
-        if (is_reply) {
+        if (looks_like_reply(layout, value, label)) {
             return RAFT_PROGRAM_REQUEST_VOTE_REPLY;
         }
-        bool may_be_vote = has_vote_keys || is_call || raft_program_matches("*req* *ask*", label);
-        return may_be_vote ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_TRAFFIC_NO_TYPE;
+
+        bool is_request = has_vote_keys || value->part == RAFT_TRAFFIC_CALL ||
+                          raft_program_matches("*req* *ask*", label);
+        return is_request ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_TRAFFIC_NO_TYPE;
     }
 
     if (raft_program_matches("*append* *heartbeat* *replicat* logreq* logres*", label)) {
-        if (is_reply) {
+        if (looks_like_reply(layout, value, label)) {
             return RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
         }
-        if (HAS(PREV_LOG_INDEX) || HAS(LEADER_COMMIT) || strstr(label, "heartbeat") != NULL) {
-            return RAFT_PROGRAM_APPEND_ENTRIES;
-        }
+
+        bool is_request =
+            HAS(PREV_LOG_INDEX) || HAS(LEADER_COMMIT) || strstr(label, "heartbeat") != NULL;
+        return is_request ? RAFT_PROGRAM_APPEND_ENTRIES : RAFT_TRAFFIC_NO_TYPE;
     }
 
     return RAFT_TRAFFIC_NO_TYPE;

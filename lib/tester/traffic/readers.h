@@ -66,6 +66,10 @@ size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span by
 void raft_traffic_free_gob(struct raft_traffic_gob *gob); /* NULL is fine */
 
 size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes);
+
+bool raft_traffic_is_json(struct raft_span first);
+/* Returns whether the bytes have the whole object. It then ends at scan->offset. */
+bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span bytes);
 /* Returns NULL unless the bytes are one JSON object. */
 struct raft_json *raft_traffic_decode_json(struct raft_span bytes);
 

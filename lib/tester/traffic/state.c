@@ -336,31 +336,73 @@ static void take_own_pre_vote(struct raft_facts *facts, raft_term term)
     raft_facts_report_leader(facts);
 }
 
+/* Returns whether a sent message accepts an append of a lower term than that of the facts, and
+ * cannot be a late one. */
+static bool follows_older_leader(const struct raft_facts *facts,
+                                 const struct raft_traffic_message *sent,
+                                 const struct open_request *request)
+{
+    raft_term asked_term = request->message.meaning.term;
+    if (sent->meaning.type != RAFT_MESSAGE_APPEND_REPLY) {
+        return false;
+    }
+
+    bool says_no = !sent->is_yes && (sent->missing & BIT(SUCCESS)) == 0;
+    if (says_no || sent->meaning.term > asked_term) {
+        return false;
+    }
+
+    /* The reply is not late if the facts had their term already when the request came. */
+    return asked_term < facts->term && request->term_before == facts->term;
+}
+
+/* Returns whether a sent message shows that the node has never taken the term of its leader. */
+static bool has_kept_lower_term(const struct raft_traffic_state *state,
+                                const struct raft_traffic_message *sent,
+                                const struct open_request *request)
+{
+    raft_term term = sent->meaning.term;
+    if (state->own_term == TERM_SAME || term >= state->facts->term) {
+        return false;
+    }
+
+    /* The node has named a higher term itself, so this message is late. */
+    if (term < state->said) {
+        return false;
+    }
+
+    bool is_reply = sent->meaning.type != request->message.meaning.type;
+    if (is_reply) {
+        return follows_older_leader(state->facts, sent, request);
+    }
+
+    bool may_be_late = state->own_term == TERM_UNSURE && raft_traffic_has_campaigned(state, term);
+    return !may_be_late;
+}
+
 /* Takes the facts back if a sent message contradicts them, and cannot be a late one. */
 static void correct_facts(struct raft_traffic_state *state, const struct raft_traffic_message *sent,
                           const struct open_request *request)
 {
     struct raft_facts *facts = state->facts;
-    const struct raft_message *meaning = &sent->meaning;
-    const struct raft_message *asked = &request->message.meaning;
-    bool may_be_late =
-        state->own_term == TERM_UNSURE && raft_traffic_has_campaigned(state, meaning->term);
-    bool is_new_request = meaning->type == asked->type && !may_be_late;
-    bool follows_older = meaning->type == RAFT_MESSAGE_APPEND_REPLY &&
-                         (sent->is_yes || (sent->missing & BIT(SUCCESS)) != 0) &&
-                         meaning->term <= asked->term && asked->term < facts->term &&
-                         request->term_before == facts->term;
+    raft_term term = sent->meaning.term;
 
-    if (state->own_term != TERM_SAME && (is_new_request || follows_older) &&
-        meaning->term >= state->said && meaning->term < facts->term) {
-        /* It has never taken the term of its leader. */
-        raft_facts_set_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
-    } else if (facts->role == RAFT_ROLE_CANDIDATE && follows_older && meaning->term != 0) {
-        /* It has given up the term of its campaign. */
-        raft_facts_set_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
-    } else if (facts->role == RAFT_ROLE_FOLLOWER && meaning->type == RAFT_MESSAGE_VOTE &&
-               meaning->term == facts->term && !raft_traffic_has_campaigned(state, facts->term)) {
-        /* It campaigns without a new term. */
+    if (has_kept_lower_term(state, sent, request)) {
+        raft_facts_set_term(facts, term, RAFT_ROLE_FOLLOWER);
+        return;
+    }
+
+    /* It has given up the term of its campaign. */
+    if (facts->role == RAFT_ROLE_CANDIDATE && term != 0 &&
+        follows_older_leader(facts, sent, request)) {
+        raft_facts_set_term(facts, term, RAFT_ROLE_FOLLOWER);
+        return;
+    }
+
+    /* It campaigns without a new term. */
+    bool begins_campaign =
+        sent->meaning.type == RAFT_MESSAGE_VOTE && !raft_traffic_has_campaigned(state, term);
+    if (begins_campaign && facts->role == RAFT_ROLE_FOLLOWER && term == facts->term) {
         facts->leader = 0;
         facts->vote = 0;
     }

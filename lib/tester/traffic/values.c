@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads a flow of JSON objects or msgpack maps. Both show their own end, so the framing need not be
- * known: line ends, lengths, or a word for the type. The bytes before a value are its "prefix".
- * What is left of it without the length becomes the path, because it may name a type or a Raft
- * group.
+ * Reads a flow of JSON objects or msgpack maps. Both show their own end (json.c, msgpack.c), so the
+ * framing need not be known. The bytes before a value are its "prefix". What is left of it without
+ * the length and the separators becomes the "path", because it may name a type or a Raft group:
+ *
+ *     bytes                       path
+ *     {"term":3}\n                none
+ *     \0\0\0\x0a{"term":3}        none: the prefix is only the length
+ *     VOTE 10 {"term":3}          VOTE
+ *
+ * The path of the first value is the "greeting" of the flow. It also counts for later values that
+ * have no path. Begin with raft_traffic_read_values() at the end.
  */
-#include <ctype.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -15,63 +21,23 @@
 enum { PREFIX_MAX = 256 };
 enum { GREETING_LINES_MAX = 2 };
 
-/* A length may contain a brace, so a key must follow. */
-static bool is_json(struct raft_span first)
-{
-    const uint8_t *text = first.data;
-    size_t at = 1;
-    if (text[0] != '{') {
-        return false;
-    }
+/* One value in the flow, with what precedes it. */
+struct value_frame {
+    struct raft_span prefix;
+    struct raft_span value;
+    bool is_json; /* else it is msgpack */
+};
 
-    while (at < first.bytes && at < PREFIX_MAX && isspace(text[at])) {
-        at++;
-    }
+/* -- the path ---------------------------------------------------------------------------------- */
 
-    if (at < first.bytes && text[at] == '}') {
-        return true;
-    }
-
-    return at + 1 < first.bytes && text[at] == '"' && text[at + 1] >= ' ' && text[at + 1] != '{';
-}
-
-static bool scan_json(struct raft_traffic_scan *scan, struct raft_span bytes)
-{
-    while (scan->offset < bytes.bytes) {
-        char next = ((const char *)bytes.data)[scan->offset++];
-        if (next == '\\') {
-            scan->offset++;
-        } else if (next == '"') {
-            scan->is_in_string = !scan->is_in_string;
-        } else if (next == '{' && !scan->is_in_string) {
-            scan->open++;
-        } else if (next == '}' && !scan->is_in_string && --scan->open == 0) {
-            return true;
-        }
-    }
-
-    return false;
-}
-
-struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
-{
-    struct raft_json *json = NULL;
-    struct raft_json_mistake mistake;
-    enum raft_error error = raft_json_read(bytes, true, &json, &mistake);
-    if (error == RAFT_TOO_LARGE) { /* A random id may need all 64 bits. */
-        error = raft_json_read(bytes, false, &json, &mistake);
-    }
-
-    if (error != RAFT_OK || raft_json_kind(json) != RAFT_JSON_OBJECT) {
-        raft_json_free(&json);
-    }
-    return json;
-}
-
-/* Overwrites a length with zeros: in decimal digits, or in bytes of either order. */
+/* Overwrites a length with zeros: in decimal digits, or in bytes of either order. Returns false if
+ * the prefix does not have it. */
 static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
 {
     char digits[24];
+    size_t digits_count = (size_t)snprintf(digits, sizeof digits, "%zu", length);
+
+    /* The width of a binary length is not known, so its leading zeros are left out. */
     uint8_t little[sizeof length];
     uint8_t big[sizeof length];
     unsigned count = 0;
@@ -80,11 +46,7 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
     }
     raft_bytes_put(big, length, count);
 
-    const struct raft_span forms[] = {
-        {digits, (size_t)snprintf(digits, sizeof digits, "%zu", length)},
-        {big, count},
-        {little, count}};
-
+    const struct raft_span forms[] = {{digits, digits_count}, {big, count}, {little, count}};
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         void *found = memmem(prefix, bytes, forms[i].data, forms[i].bytes);
         if (found != NULL) {
@@ -96,21 +58,39 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
     return false;
 }
 
-static void make_path(struct raft_span prefix, size_t length, char path[RAFT_TRAFFIC_NAME_BYTES])
+static bool is_separator(uint8_t byte)
 {
-    uint8_t copy[PREFIX_MAX];
-    size_t kept = 0;
-    memcpy(copy, prefix.data, prefix.bytes);
-    if (prefix.bytes > 1 && !erase_length(copy, prefix.bytes, length)) {
-        (void)erase_length(copy, prefix.bytes, length + 1); /* with a line end or a type */
+    return byte == 0 || strchr(" \r\n[],", byte) != NULL;
+}
+
+static void make_path(const struct value_frame *frame, char path[RAFT_TRAFFIC_NAME_BYTES])
+{
+    uint8_t prefix[PREFIX_MAX];
+    size_t bytes = frame->prefix.bytes;
+    memcpy(prefix, frame->prefix.data, bytes);
+
+    /* A single byte is not taken for a length. A length may include a line end or a type. */
+    if (bytes > 1 && !erase_length(prefix, bytes, frame->value.bytes)) {
+        (void)erase_length(prefix, bytes, frame->value.bytes + 1);
     }
 
-    for (size_t i = 0; i < prefix.bytes; i++) {
-        if (copy[i] != 0 && strchr(" \r\n[],", copy[i]) == NULL) {
-            copy[kept++] = copy[i];
+    size_t kept = 0;
+    for (size_t i = 0; i < bytes; i++) {
+        if (!is_separator(prefix[i])) {
+            prefix[kept++] = prefix[i];
         }
     }
-    raft_text_escape((struct raft_span){copy, kept}, path, RAFT_TRAFFIC_NAME_BYTES);
+
+    raft_text_escape((struct raft_span){prefix, kept}, path, RAFT_TRAFFIC_NAME_BYTES);
+}
+
+/* -- hashicorp/raft ---------------------------------------------------------------------------- */
+
+/* All its messages are msgpack with this key, and follow at least one byte. */
+static bool is_hashicorp(const struct value_frame *frame, const struct raft_json *body)
+{
+    return !frame->is_json && frame->prefix.bytes > 0 &&
+           raft_json_get(body, "ProtocolVersion") != NULL;
 }
 
 /* hashicorp/raft writes one byte for the type before a request, and an error text before a reply.
@@ -121,18 +101,21 @@ static void emit_hashicorp(struct raft_traffic_flow *flow, struct raft_span pref
     enum { SNAPSHOT = 2 };
     static const char *const types[] = {"AppendEntries", "RequestVote", "InstallSnapshot",
                                         "TimeoutNow", "RequestPreVote"};
-    char path[RAFT_TRAFFIC_NAME_BYTES] = "";
     uint8_t type = ((const uint8_t *)prefix.data)[prefix.bytes - 1];
     bool is_call = flow->side == RAFT_TRAFFIC_OPENER;
+
+    /* A server may put bytes of its own before the first type. */
     if (flow->count == 0) {
         raft_text_escape((struct raft_span){prefix.data, prefix.bytes - 1}, flow->greeting,
                          sizeof flow->greeting);
     }
 
+    char path[RAFT_TRAFFIC_NAME_BYTES] = "";
     if (is_call && type < sizeof types / sizeof types[0]) {
         raft_text_format(path, sizeof path, "%s/%s", flow->greeting, types[type]);
     }
 
+    /* Here this key names the sender. Elsewhere it may name a Raft group (marks.h). */
     struct raft_json *sender = raft_json_take(value.body, "ID");
     raft_json_free(&sender);
 
@@ -140,46 +123,58 @@ static void emit_hashicorp(struct raft_traffic_flow *flow, struct raft_span pref
     value.path = path;
     raft_traffic_emit(flow, value);
 
-    if (is_call && type == SNAPSHOT) { /* Its data follows, and then the connection is closed. */
+    /* The data of the snapshot follows, and then the connection is closed. */
+    if (is_call && type == SNAPSHOT) {
         flow->connection->is_stopped = true;
     }
 }
 
-static void emit_value(struct raft_traffic_flow *flow, struct raft_span prefix,
-                       struct raft_span bytes)
+/* -- the reader -------------------------------------------------------------------------------- */
+
+static void emit_frame(struct raft_traffic_flow *flow, const struct value_frame *frame)
 {
-    char path[RAFT_TRAFFIC_NAME_BYTES];
-    bool has_json = is_json(bytes);
-    struct raft_traffic_value value = {.number = flow->count,
-                                       .format = has_json ? "JSON" : "msgpack",
-                                       .body = has_json ? raft_traffic_decode_json(bytes)
-                                                        : raft_traffic_decode_msgpack(bytes)};
+    struct raft_traffic_value value = {.number = flow->count};
+    if (frame->is_json) {
+        value.format = "JSON";
+        value.body = raft_traffic_decode_json(frame->value);
+    } else {
+        value.format = "msgpack";
+        value.body = raft_traffic_decode_msgpack(frame->value);
+    }
+
     if (value.body == NULL) {
-        raft_traffic_stop(flow, has_json ? "it has damaged JSON" : "it has damaged msgpack");
+        raft_traffic_stop(flow, frame->is_json ? "it has damaged JSON" : "it has damaged msgpack");
         return;
     }
 
-    if (!has_json && prefix.bytes > 0 && raft_json_get(value.body, "ProtocolVersion") != NULL) {
-        emit_hashicorp(flow, prefix, value);
+    if (is_hashicorp(frame, value.body)) {
+        emit_hashicorp(flow, frame->prefix, value);
         return;
     }
 
-    make_path(prefix, bytes.bytes, path);
+    char path[RAFT_TRAFFIC_NAME_BYTES];
+    make_path(frame, path);
     if (flow->count == 0) {
         memcpy(flow->greeting, path, strlen(path) + 1);
     }
     value.path = path[0] != 0 ? path : flow->greeting;
 
-    if (flow->http.part == RAFT_HTTP_WHOLE) { /* the body of a response without a length */
+    /* http1.c leaves the body of a response without a length to this reader. */
+    if (flow->http.part == RAFT_HTTP_WHOLE) {
         value.part = RAFT_TRAFFIC_RETURN;
     }
 
     raft_traffic_emit(flow, value);
 }
 
-/* Short lines need long to fill a prefix, and the user would not learn why nothing is shown. */
+/* Reports once that a flow begins with several lines of text. Short lines need long to reach
+ * PREFIX_MAX, and until then the user would not learn why nothing is shown. */
 static void report_lines(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
+    if (flow->count > 0 || flow->has_told_lines) {
+        return;
+    }
+
     const char *text = bytes.data;
     uint32_t lines = 0;
     for (size_t i = 1; i < bytes.bytes; i++) {
@@ -188,39 +183,63 @@ static void report_lines(struct raft_traffic_flow *flow, struct raft_span bytes)
         }
     }
 
-    if (lines > GREETING_LINES_MAX && flow->count == 0 && !flow->has_told_lines) {
+    if (lines > GREETING_LINES_MAX) {
         flow->has_told_lines = true;
         raft_traffic_skip(flow, "it has lines of text", bytes);
     }
 }
 
-size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes)
+/* Finds where the next value begins. frame->value gets all bytes from there on. */
+static bool find_start(struct raft_span bytes, struct value_frame *frame)
 {
-    struct raft_span rest = bytes;
-    size_t start = 0;
-    while (!is_json(rest) && !raft_traffic_is_msgpack(rest)) {
-        if (++start > PREFIX_MAX) {
-            return raft_traffic_stop(flow, "its format is not known");
+    for (size_t start = 0; start < bytes.bytes && start <= PREFIX_MAX; start++) {
+        const struct raft_span rest = {(const char *)bytes.data + start, bytes.bytes - start};
+        bool is_json = raft_traffic_is_json(rest);
+        if (is_json || raft_traffic_is_msgpack(rest)) {
+            *frame = (struct value_frame){
+                .prefix = {bytes.data, start}, .value = rest, .is_json = is_json};
+            return true;
         }
-        if (start == bytes.bytes) {
-            report_lines(flow, bytes);
-            return 0;
-        }
-        rest = (struct raft_span){(const char *)bytes.data + start, bytes.bytes - start};
     }
 
-    bool is_whole =
-        is_json(rest) ? scan_json(&flow->scan, rest) : raft_traffic_scan_msgpack(&flow->scan, rest);
+    return false;
+}
+
+/* Cuts frame->value at its end. Returns false if that has not come yet; the next call then goes on
+ * from the same place. */
+static bool find_end(struct raft_traffic_scan *scan, struct value_frame *frame)
+{
+    bool is_whole = frame->is_json ? raft_traffic_scan_json(scan, frame->value)
+                                   : raft_traffic_scan_msgpack(scan, frame->value);
     if (!is_whole) {
+        return false;
+    }
+
+    frame->value.bytes = (size_t)scan->offset;
+    *scan = (struct raft_traffic_scan){.offset = 0};
+    return true;
+}
+
+size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes)
+{
+    struct value_frame frame;
+    if (!find_start(bytes, &frame)) {
+        if (bytes.bytes > PREFIX_MAX) {
+            return raft_traffic_stop(flow, "its format is not known");
+        }
+
+        report_lines(flow, bytes);
         return 0;
     }
 
-    rest.bytes = (size_t)flow->scan.offset;
-    flow->scan = (struct raft_traffic_scan){.offset = 0};
-    if (rest.bytes > RAFT_TRAFFIC_BYTES_MAX) {
+    if (!find_end(&flow->scan, &frame)) {
+        return 0;
+    }
+
+    if (frame.value.bytes > RAFT_TRAFFIC_BYTES_MAX) {
         return raft_traffic_stop(flow, RAFT_TRAFFIC_TOO_LARGE);
     }
 
-    emit_value(flow, (struct raft_span){bytes.data, start}, rest);
-    return start + rest.bytes;
+    emit_frame(flow, &frame);
+    return frame.prefix.bytes + frame.value.bytes;
 }
