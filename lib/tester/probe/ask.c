@@ -371,46 +371,97 @@ static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message
     }
 }
 
-/* Writes and reads the TCP connection, or reads the output of the command. */
-static void serve_stream(struct raft_probe *probe, struct ask *ask)
+/* Adds all that has arrived to the answer. Returns the result of the last read(), with errno. */
+static ssize_t read_stream(struct ask *ask)
 {
     char chunk[CHUNK_BYTES];
+    for (;;) {
+        ssize_t got = read(ask->stream, chunk, sizeof chunk);
+        if (got <= 0 || append_received(chunk, 1, (size_t)got, ask) == 0) {
+            return got;
+        }
+    }
+}
+
+static void serve_command(struct raft_probe *probe, struct ask *ask)
+{
+    /* The end is checked before the output is read, so that the last bytes are not missed. */
     int code = 0;
     int signal = 0;
-    bool has_ended = ask->program != NULL && raft_program_has_ended(ask->program, &code, &signal);
-    if (ask->body != NULL) { /* It is a TCP request. */
-        /* Avoids an empty send(): it would clear the error that read() must see. */
-        size_t left = ask->request.body.bytes - ask->sent;
-        ssize_t written =
-            left > 0 ? send(ask->stream, ask->body + ask->sent, left, MSG_NOSIGNAL) : 0;
+    bool has_ended = raft_program_has_ended(ask->program, &code, &signal);
+    ssize_t got = read_stream(ask);
+
+    if (has_ended) {
+        set_outcome(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
+        return;
+    }
+
+    /* The command still runs. If it has closed its output, that would always be readable. */
+    set_events(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
+}
+
+/* Writes as much of a TCP request as the connection takes. */
+static void send_body(struct raft_probe *probe, struct ask *ask)
+{
+    size_t bytes = ask->request.body.bytes;
+
+    /* Avoids an empty send(): it would clear the error that read() must see. */
+    if (ask->sent < bytes) {
+        ssize_t written = send(ask->stream, ask->body + ask->sent, bytes - ask->sent, MSG_NOSIGNAL);
         if (written > 0) {
             ask->sent += (size_t)written;
         }
-        set_events(probe, ask->stream, (size_t)written == left ? EPOLLIN : EPOLLIN | EPOLLOUT, 0);
     }
 
-    size_t before = ask->answer.text.bytes.bytes;
-    ssize_t got = 0;
-    while ((got = read(ask->stream, chunk, sizeof chunk)) > 0 &&
-           append_received(chunk, 1, (size_t)got, ask) > 0) {
-    }
-    const char *error = got < 0 && errno != EAGAIN ? strerror(errno) : NULL;
+    set_events(probe, ask->stream, ask->sent < bytes ? EPOLLIN | EPOLLOUT : EPOLLIN, 0);
+}
 
+/* Returns whether the condition `until` says that the answer is whole. */
+static bool meets_until(struct ask *ask)
+{
+    /* A copy, because a rule keeps the JSON that it has parsed, and the answer may still grow. */
     struct raft_probe_text text = {.bytes = ask->answer.text.bytes};
-    if (has_ended) {
-        set_outcome(ask, signal != 0 ? "a signal has ended the command" : NULL, code == 0);
-    } else if (ask->program != NULL) { /* The command still runs; its output may have ended. */
-        set_events(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
-    } else if (text.bytes.bytes > before && raft_probe_field_holds(ask->request.until, &text)) {
-        set_outcome(ask, NULL, true); /* The condition `until` says that the answer is whole. */
-    } else if (got == 0 && ask->request.until == NULL && text.bytes.bytes > 0) {
-        set_outcome(ask, NULL, true); /* Without `until`, the answer ends with the connection. */
-    } else if (got == 0 || error != NULL) {
-        set_outcome(ask, error != NULL ? error : "the server has closed the connection", false);
-    }
-
+    bool holds = raft_probe_field_holds(ask->request.until, &text);
     ask->answer.text.has_hit_limit = text.has_hit_limit;
     raft_json_free(&text.json);
+    return holds;
+}
+
+static void serve_connection(struct raft_probe *probe, struct ask *ask)
+{
+    send_body(probe, ask);
+
+    size_t before = ask->answer.text.bytes.bytes;
+    ssize_t got = read_stream(ask);
+    int error = got < 0 ? errno : 0;
+    size_t received = ask->answer.text.bytes.bytes;
+
+    ask->answer.text.has_hit_limit = false;
+    if (received > before && meets_until(ask)) {
+        set_outcome(ask, NULL, true);
+        return;
+    }
+
+    /* Without `until`, the answer ends with the connection. */
+    if (got == 0 && ask->request.until == NULL && received > 0) {
+        set_outcome(ask, NULL, true);
+        return;
+    }
+
+    if (got == 0) {
+        set_outcome(ask, "the server has closed the connection", false);
+    } else if (error != 0 && error != EAGAIN) {
+        set_outcome(ask, strerror(error), false);
+    }
+}
+
+static void serve_stream(struct raft_probe *probe, struct ask *ask)
+{
+    if (ask->program != NULL) {
+        serve_command(probe, ask);
+    } else {
+        serve_connection(probe, ask);
+    }
 }
 
 static void deliver_and_free(struct raft_probe *probe, struct ask *ask)

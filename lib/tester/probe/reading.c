@@ -116,45 +116,83 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     return is_host && is_port;
 }
 
+/* Does a server get its index, from 0, on its command line? Else it may get its id. */
+static bool uses_index(const struct raft_spec *spec)
+{
+    return strstr(spec->program, "{index}") != NULL;
+}
+
+/* Returns whether the number in a name such as node-2 can be trusted to name a node. */
+static bool can_use_number(const struct raft_probe_reading *reading, const char *name)
+{
+    const struct raft_spec *spec = reading->spec;
+
+    /* The servers tell their real names. */
+    if (raft_probe_find(reading, RAFT_RECIPE_SELF) != NO_PROBE) {
+        return false;
+    }
+
+    /* raftctl has not numbered servers that run elsewhere. A plain 0 still means no leader. */
+    if (raft_spec_is_watched(spec)) {
+        return strcmp(name, "0") == 0;
+    }
+
+    /* If its command line has both, the number may be the index or the id. */
+    return !uses_index(spec) || strstr(spec->program, "{id}") == NULL;
+}
+
+/* Reads the number of a name such as "2", "node-2" or "raft_2". */
+static bool read_name_number(const char *name, uint64_t *number)
+{
+    /* A dash at the start is the sign of -1. */
+    if (name[0] == '-') {
+        return false;
+    }
+
+    const char *digits = name;
+    while (isalpha((unsigned char)*digits) || *digits == '-' || *digits == '_') {
+        digits++;
+    }
+
+    return raft_text_number(digits, number);
+}
+
+/* Is `name` the `self`, the name or the address of spec->nodes[index]? */
+static bool names_node(const struct raft_probe_reading *reading, uint32_t index, const char *name)
+{
+    const struct raft_spec_node *node = &reading->spec->nodes[index];
+    return strcmp(name, reading->selves[index]) == 0 || strcmp(name, node->name) == 0 ||
+           is_address(reading->spec, node, name);
+}
+
 /* Finds the node that a server means by `name`: by its `self`, its name, its address, or the number
  * in a name such as node-2. Returns false if the name is not understood. A name for "no leader"
  * returns true and leaves *id at 0. */
 static bool resolve_name(const struct raft_probe_reading *reading, const char *name, raft_id *id)
 {
-    if (reading->recipe->has_rest && name[0] != 0) { /* A raftnode gives the id itself. */
+    const struct raft_spec *spec = reading->spec;
+    if (name[0] == 0) {
+        return true;
+    }
+
+    /* A raftnode gives the id itself. */
+    if (reading->recipe->has_rest) {
         *id = raft_text_node(name);
         return *id != 0;
     }
 
-    const struct raft_spec *spec = reading->spec;
-    bool uses_index = strstr(spec->program, "{index}") != NULL;
-    const char *digits = name;
     uint64_t number = 0;
-    while (isalpha((unsigned char)*digits) || (digits > name && *digits == '-') || *digits == '_') {
-        digits++;
-    }
-
-    /* The number is the node's index if the server's command line has {index}, else its id. It is
-     * not used if that line has both, if a probe gives `self`, or if the servers run elsewhere,
-     * where raftctl has not numbered them. For such servers a plain 0 still means no leader. */
-    bool is_ambiguous = raft_spec_is_watched(spec)
-                            ? strcmp(name, "0") != 0
-                            : uses_index && strstr(spec->program, "{id}") != NULL;
-    bool is_numbered = raft_probe_find(reading, RAFT_RECIPE_SELF) == NO_PROBE && !is_ambiguous &&
-                       raft_text_number(digits, &number);
-
-    for (uint32_t i = 0; i < spec->nodes_count && name[0] != 0; i++) {
-        const struct raft_spec_node *node = &spec->nodes[i];
-        if (strcmp(name, reading->selves[i]) == 0 || strcmp(name, node->name) == 0 ||
-            is_address(spec, node, name) ||
-            (is_numbered && number == (uses_index ? i : node->id))) {
-            *id = node->id;
+    bool has_number = can_use_number(reading, name) && read_name_number(name, &number);
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        uint64_t own_number = uses_index(spec) ? i : spec->nodes[i].id;
+        if (names_node(reading, i, name) || (has_number && number == own_number)) {
+            *id = spec->nodes[i].id;
             return true;
         }
     }
 
-    return name[0] == 0 || strcmp(name, "-1") == 0 || strcasecmp(name, "none") == 0 ||
-           (is_numbered && number == 0);
+    /* The usual names for "no leader". */
+    return strcmp(name, "-1") == 0 || strcasecmp(name, "none") == 0 || (has_number && number == 0);
 }
 
 /* For the rules term, commit and applied: is `text` not a number, or lower than `old`? */
@@ -285,52 +323,85 @@ static bool leads_or_campaigns(const struct raft_recipe *recipe,
     return read_role(recipe, source->values[RAFT_RECIPE_ROLE], &role) && role != RAFT_ROLE_FOLLOWER;
 }
 
-bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
-                     struct raft_probe_text *text)
+static bool reads_file(const struct raft_probe_reading *reading, uint32_t index)
 {
-    const struct raft_recipe *recipe = reading->recipe;
-    struct raft_probe_source *source = &reading->sources[index];
-    struct raft_probe_source next = *source;
-    bool is_line = recipe->probes[index].source == RAFT_RECIPE_FILE;
-    uint32_t found = read_values(recipe, &next, text, is_line);
+    return reading->recipe->probes[index].source == RAFT_RECIPE_FILE;
+}
 
-    if (read_voters(reading, &next, text, is_line)) {
-        found |= BIT(VOTERS);
-    }
-
-    bool has_role = (found & BIT(ROLE)) != 0;
+/* Returns whether one answer has shown the role leader and a term, and sets that term. */
+static bool read_led_term(const struct raft_recipe *recipe, const struct raft_probe_source *source,
+                          uint64_t *term)
+{
     enum raft_role role = RAFT_ROLE_FOLLOWER;
-    uint64_t term = 0;
-    update_pairing(&next, source, found, is_line);
-    bool says_leader =
-        !is_line && next.is_paired && read_role(recipe, next.values[RAFT_RECIPE_ROLE], &role) &&
-        role == RAFT_ROLE_LEADER && read_number(recipe, next.values[RAFT_RECIPE_TERM], &term);
-    if (says_leader && term != source->led_term) { /* A second answer must confirm it. */
-        source->led_term = term;
+    if (!source->is_paired || !read_role(recipe, source->values[RAFT_RECIPE_ROLE], &role)) {
         return false;
     }
 
+    return role == RAFT_ROLE_LEADER && read_number(recipe, source->values[RAFT_RECIPE_TERM], term);
+}
+
+/* Sets reading->is_term_old. `found` has a bit for each rule that found a value in the text. */
+static void update_term_age(struct raft_probe_reading *reading, uint32_t index,
+                            const struct raft_probe_source *next, uint32_t found)
+{
     bool has_term = (found & BIT(TERM)) != 0 && raft_probe_find(reading, RAFT_RECIPE_TERM) == index;
+
     /* A new role or leader may belong to a new term. So the stored term counts as old, unless this
      * text has the term too and the recipe has a rule for the role. */
-    if (is_changed(reading, index, &next, RAFT_RECIPE_ROLE) ||
-        is_changed(reading, index, &next, RAFT_RECIPE_LEADER)) {
+    if (is_changed(reading, index, next, RAFT_RECIPE_ROLE) ||
+        is_changed(reading, index, next, RAFT_RECIPE_LEADER)) {
         reading->is_term_old = !has_term || raft_probe_find(reading, RAFT_RECIPE_ROLE) == NO_PROBE;
     } else if (has_term) {
         reading->is_term_old = false;
     }
+}
 
-    bool stays_follower = !leads_or_campaigns(recipe, source) && !leads_or_campaigns(recipe, &next);
-    if (is_line && stays_follower && (source->had & BIT(TERM)) != 0 &&
-        is_changed(reading, index, &next, RAFT_RECIPE_TERM)) {
+/* Does `next` have a new term of a node that was a follower and still is one? */
+static bool has_new_follower_term(const struct raft_probe_reading *reading, uint32_t index,
+                                  const struct raft_probe_source *next)
+{
+    const struct raft_probe_source *source = &reading->sources[index];
+    if (leads_or_campaigns(reading->recipe, source) || leads_or_campaigns(reading->recipe, next)) {
+        return false;
+    }
+
+    return (source->had & BIT(TERM)) != 0 && is_changed(reading, index, next, RAFT_RECIPE_TERM);
+}
+
+/* Returns the bits of the older values that stay after a line: all, but not the leader if the line
+ * has a role. */
+static uint32_t find_kept_values(const struct raft_probe_source *source, uint32_t found)
+{
+    return (found & BIT(ROLE)) != 0 ? source->has & ~BIT(LEADER) : source->has;
+}
+
+bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
+                     struct raft_probe_text *text)
+{
+    struct raft_probe_source *source = &reading->sources[index];
+    struct raft_probe_source next = *source;
+    bool is_line = reads_file(reading, index);
+
+    uint32_t found = read_values(reading->recipe, &next, text, is_line);
+    if (read_voters(reading, &next, text, is_line)) {
+        found |= BIT(VOTERS);
+    }
+    update_pairing(&next, source, found, is_line);
+
+    /* A server may read its role and its term at different moments. So a second answer must confirm
+     * that it leads this term. */
+    uint64_t term = 0;
+    if (!is_line && read_led_term(reading->recipe, &next, &term) && term != source->led_term) {
+        source->led_term = term;
+        return false;
+    }
+
+    update_term_age(reading, index, &next, found);
+    if (is_line && has_new_follower_term(reading, index, &next)) {
         reading->logs_terms = true;
     }
 
-    /* A line keeps the older values, but not the leader if the line has a role. */
-    next.has = found;
-    if (is_line) {
-        next.has |= source->has & ~(has_role ? BIT(LEADER) : 0);
-    }
+    next.has = is_line ? found | find_kept_values(source, found) : found;
     next.had |= found;
     next.has_failed = false;
     *source = next;
@@ -445,74 +516,133 @@ static bool may_be_unknown_server(const struct raft_probe_reading *reading, raft
            raft_config_flags(&voters->nodes, leader) == 0;
 }
 
-/* Sets core->role and core->leader; each may complete or correct the other. Returns the
- * RAFT_KNOWN_ bits of those that are known. */
-static uint32_t conclude_role_and_leader(const struct raft_probe_reading *reading,
-                                         struct raft_status *core, bool *is_paired)
+struct role_and_leader {
+    bool has_role;
+    enum raft_role role; /* follower if it is not known */
+    bool is_paired;      /* one text gave this role and the term */
+    bool has_leader;
+    raft_id leader; /* 0 = none, or it is not known */
+};
+
+/* Reads both as the server shows them. */
+static struct role_and_leader read_role_and_leader(const struct raft_probe_reading *reading)
 {
+    struct role_and_leader shown = {.role = RAFT_ROLE_FOLLOWER};
+
     const char *role = find_value(reading, RAFT_RECIPE_ROLE);
-    const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
+    if (role != NULL && read_role(reading->recipe, role, &shown.role)) {
+        shown.has_role = true;
+        shown.is_paired = reading->sources[raft_probe_find(reading, RAFT_RECIPE_ROLE)].is_paired;
+    }
+
+    const char *name = find_value(reading, RAFT_RECIPE_LEADER);
+    raft_id leader = 0;
+    if (name != NULL && resolve_name(reading, name, &leader) &&
+        !may_be_unknown_server(reading, leader)) {
+        shown.has_leader = true;
+        shown.leader = leader;
+    }
+
+    return shown;
+}
+
+/* Role and leader may complete or correct each other. */
+static struct role_and_leader conclude_role_and_leader(const struct raft_probe_reading *reading)
+{
+    struct role_and_leader state = read_role_and_leader(reading);
     uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
+    bool names_itself = state.leader == reading->id;
 
-    core->role = RAFT_ROLE_FOLLOWER;
-    core->leader = 0;
-    bool has_role = role != NULL && read_role(reading->recipe, role, &core->role);
-    bool has_leader = leader != NULL && resolve_name(reading, leader, &core->leader);
-
-    if (may_be_unknown_server(reading, core->leader)) {
-        has_leader = false;
-        core->leader = 0;
+    /* Without a rule for the role, it follows from the name of the leader. */
+    if (role_probe == NO_PROBE) {
+        state.has_role = state.leader != 0;
+        state.role = names_itself ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
+        return state;
     }
 
-    *is_paired = has_role && reading->sources[role_probe].is_paired;
-    if (role_probe == NO_PROBE) { /* The role follows from the name of the leader. */
-        has_role = core->leader != 0;
-        core->role = core->leader == reading->id ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
-    } else if (role == NULL && reading->recipe->probes[role_probe].source == RAFT_RECIPE_FILE) {
-        /* A server may print only changes of its role. If it names another leader, it follows. */
-        has_role = core->leader != 0 && core->leader != reading->id &&
-                   !reading->sources[role_probe].has_failed;
-    } else if (has_role && (core->role != RAFT_ROLE_FOLLOWER || core->leader == reading->id)) {
-        /* The role overrules the leader. If a follower names itself, its leader is unknown. */
-        has_leader = core->role != RAFT_ROLE_FOLLOWER;
-        core->leader = core->role == RAFT_ROLE_LEADER ? reading->id : 0;
+    /* A server may print only changes of its role. If it names another leader, it follows. */
+    if (reads_file(reading, role_probe) && find_value(reading, RAFT_RECIPE_ROLE) == NULL) {
+        bool names_other = state.leader != 0 && !names_itself;
+        state.has_role = names_other && !reading->sources[role_probe].has_failed;
+        return state;
     }
 
-    return (has_role ? RAFT_KNOWN_ROLE : 0U) | (has_leader ? RAFT_KNOWN_LEADER : 0U);
+    /* The role overrules the leader: a leader is its own, and a candidate has none. */
+    if (state.role != RAFT_ROLE_FOLLOWER) {
+        state.has_leader = true;
+        state.leader = state.role == RAFT_ROLE_LEADER ? reading->id : 0;
+        return state;
+    }
+
+    /* If a follower names itself, its leader is unknown. */
+    if (state.has_role && names_itself) {
+        state.has_leader = false;
+        state.leader = 0;
+    }
+
+    return state;
+}
+
+/* If no probe has a role, a leader's term comes from the answer that names the leader. Such a
+ * "loose" term may be too old: etcd gives the term of its last applied entry. */
+static bool is_term_loose(const struct raft_probe_reading *reading, enum raft_role role)
+{
+    if (role != RAFT_ROLE_LEADER || raft_probe_find(reading, RAFT_RECIPE_ROLE) != NO_PROBE) {
+        return false;
+    }
+
+    uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
+    return term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
+           !reads_file(reading, term_probe);
+}
+
+/* Sets the term, and its bits in status->unknown. */
+static void conclude_term(const struct raft_probe_reading *reading,
+                          const struct role_and_leader *state, struct raft_node_status *status)
+{
+    /* This log has never shown that a follower takes a new term. */
+    uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
+    if (term_probe != NO_PROBE && reads_file(reading, term_probe) && !reading->logs_terms) {
+        status->unknown |= RAFT_SHM_SKIPS_TERMS;
+    }
+
+    /* An old role with a new term could show a second leader that never existed. */
+    bool is_loose = is_term_loose(reading, state->role);
+    if (state->role != RAFT_ROLE_FOLLOWER && !state->is_paired && !is_loose) {
+        status->core.term = 0;
+        return;
+    }
+
+    if (!find_number(reading, RAFT_RECIPE_TERM, &status->core.term)) {
+        return;
+    }
+
+    status->unknown &= ~(uint32_t)RAFT_KNOWN_TERM;
+    if (is_loose) {
+        status->unknown |= RAFT_SHM_LOOSE_TERM;
+    }
 }
 
 void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status)
 {
-    struct raft_status *core = &status->core;
-    bool is_paired;
-    uint32_t known = conclude_role_and_leader(reading, core, &is_paired);
+    const struct role_and_leader state = conclude_role_and_leader(reading);
+    status->core.role = state.role;
+    status->core.leader = state.leader;
 
-    /* If no probe has a role, a leader's term comes from the answer that names the leader. Such a
-     * "loose" term may be too old: etcd gives the term of its last applied entry. */
-    uint32_t role_probe = raft_probe_find(reading, RAFT_RECIPE_ROLE);
-    uint32_t term_probe = raft_probe_find(reading, RAFT_RECIPE_TERM);
-    bool is_term_loose = role_probe == NO_PROBE && core->role == RAFT_ROLE_LEADER &&
-                         term_probe == raft_probe_find(reading, RAFT_RECIPE_LEADER) &&
-                         reading->recipe->probes[term_probe].source != RAFT_RECIPE_FILE;
-
-    bool has_term = find_number(reading, RAFT_RECIPE_TERM, &core->term) &&
-                    (is_paired || is_term_loose || core->role == RAFT_ROLE_FOLLOWER);
-    bool has_commit = find_number(reading, RAFT_RECIPE_COMMIT, &core->commit);
-    bool has_applied = find_number(reading, RAFT_RECIPE_APPLIED, &status->applied);
-    if (!has_term) {
-        core->term = 0;
+    uint32_t known = 0;
+    if (state.has_role) {
+        known |= RAFT_KNOWN_ROLE;
     }
-
-    known |= (has_term ? RAFT_KNOWN_TERM : 0U) | (has_commit ? RAFT_KNOWN_COMMIT : 0U) |
-             (has_applied ? RAFT_KNOWN_APPLIED : 0U);
+    if (state.has_leader) {
+        known |= RAFT_KNOWN_LEADER;
+    }
+    if (find_number(reading, RAFT_RECIPE_COMMIT, &status->core.commit)) {
+        known |= RAFT_KNOWN_COMMIT;
+    }
+    if (find_number(reading, RAFT_RECIPE_APPLIED, &status->applied)) {
+        known |= RAFT_KNOWN_APPLIED;
+    }
     status->unknown = RAFT_KNOWN_ALL & ~known;
 
-    if (is_term_loose && has_term) {
-        status->unknown |= RAFT_SHM_LOOSE_TERM;
-    }
-
-    if (term_probe != NO_PROBE && reading->recipe->probes[term_probe].source == RAFT_RECIPE_FILE &&
-        !reading->logs_terms) {
-        status->unknown |= RAFT_SHM_SKIPS_TERMS;
-    }
+    conclude_term(reading, &state, status);
 }
