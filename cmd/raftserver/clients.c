@@ -47,6 +47,7 @@ struct kv_request {
 };
 
 static const char *const verbs[STEPS] = {"", "put", "get", "del", "cas", "PUT"};
+static const struct raft_span no_value = {"", 0};
 static const struct raft_recipe_step no_step;
 static const struct raft_recipe_step rest_step = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
                                                   .body = "{value}",
@@ -338,50 +339,104 @@ static bool is_rejection(const struct raft_probe_answer *answer)
     return (status >= 400 && status <= 405) || (status >= 413 && status <= 415);
 }
 
+/* Ends a request without a result. The client gets a description of the answer. */
+static void finish_with_answer(struct kv_request *request, enum raft_reply_status status,
+                               const struct raft_probe_answer *answer)
+{
+    char text[TEXT_BYTES];
+    clients_describe(verbs[request->step], answer, false, text);
+    finish(request, status, (struct raft_span){text, strlen(text)});
+}
+
+/* Returns whether the request has certainly had no effect, and may work later or elsewhere. */
+static bool is_refused(int step, struct raft_probe_answer *answer)
+{
+    if (!answer->is_sent) {
+        return true;
+    }
+
+    /* A raftnode has no leader, so the request has had no effect. */
+    if (step == REST && answer->text.status == 503) {
+        return true;
+    }
+
+    return matches(step, RAFT_RECIPE_REFUSED, answer);
+}
+
+/* Passes on the body of a whole answer. A long one is dropped. */
+static void take_rest_answer(struct kv_request *request, const struct raft_probe_answer *answer)
+{
+    struct raft_span body = answer->text.bytes;
+    if (body.bytes >= REST_BYTES) {
+        body.bytes = 0;
+    }
+
+    finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD, body);
+}
+
+static void take_write_answer(struct kv_request *request, struct raft_probe_answer *answer)
+{
+    int step = request->step;
+    if (step == RAFT_KV_CAS && matches(step, RAFT_RECIPE_DIFFERS, answer)) {
+        finish_with_result(request, RAFT_KV_MISMATCH, no_value);
+        return;
+    }
+
+    if (answer->is_success && matches(step, RAFT_RECIPE_OK, answer)) {
+        finish_with_result(request, RAFT_KV_OK, no_value);
+        return;
+    }
+
+    if (is_rejection(answer)) {
+        char text[TEXT_BYTES];
+        clients_describe(verbs[step], answer, true, text);
+        finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
+        return;
+    }
+
+    /* The write may have run, so the client must not repeat it. */
+    finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
+}
+
+static void take_get_answer(struct kv_request *request, struct raft_probe_answer *answer)
+{
+    if (!answer->text.has_hit_limit && finish_get(request, answer)) {
+        return;
+    }
+
+    /* A too large answer is final, and its text says so itself. */
+    bool is_too_large = answer->is_too_large || answer->text.has_hit_limit;
+    const char *why = is_too_large ? "" : find_lasting_failure(answer->text.status);
+    if (why != NULL) {
+        char text[TEXT_BYTES];
+        clients_describe(verbs[RAFT_KV_GET], answer, true, text);
+        refuse_get(request, why, text);
+        return;
+    }
+
+    /* A read has no effect, so the client may try again. */
+    finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+}
+
 /* Ends a request according to the answer of the server. */
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
-    static const struct raft_span empty = {"", 0};
     struct kv_request *request = context;
     int step = request->step;
-    char text[TEXT_BYTES];
-
     request->is_open = false;
     request->is_sent = answer->is_sent;
     open_count--;
 
-    clients_describe(verbs[step], answer, false, text);
-    bool has_no_leader = step == REST && answer->text.status == 503; /* It has had no effect. */
-    if (!answer->is_sent || has_no_leader || matches(step, RAFT_RECIPE_REFUSED, answer)) {
-        finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
-    } else if (step == REST && answer->failure == NULL) { /* A long body is dropped. */
-        if (answer->text.bytes.bytes >= REST_BYTES) {
-            answer->text.bytes.bytes = 0;
-        }
-        finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
-                           answer->text.bytes);
+    if (is_refused(step, answer)) {
+        finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+    } else if (step == REST && answer->failure == NULL) {
+        take_rest_answer(request, answer);
     } else if (matches(step, RAFT_RECIPE_MISSING, answer)) {
-        finish_with_result(request, RAFT_KV_NOT_FOUND, empty);
-    } else if (step == RAFT_KV_CAS && matches(step, RAFT_RECIPE_DIFFERS, answer)) {
-        finish_with_result(request, RAFT_KV_MISMATCH, empty);
-    } else if (step != RAFT_KV_GET && answer->is_success && matches(step, RAFT_RECIPE_OK, answer)) {
-        finish_with_result(request, RAFT_KV_OK, empty);
-    } else if (step != RAFT_KV_GET && is_rejection(answer)) {
-        clients_describe(verbs[step], answer, true, text);
-        finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
-    } else if (step != RAFT_KV_GET) {
-        clients_describe(verbs[step], answer, false, text); /* A rule may have hit a limit. */
-        finish(request, RAFT_REPLY_UNKNOWN, (struct raft_span){text, strlen(text)});
-    } else if (answer->text.has_hit_limit || !finish_get(request, answer)) {
-        /* NULL = try again. A too large answer is final, and its text says so itself. */
-        bool is_too_large = answer->is_too_large || answer->text.has_hit_limit;
-        const char *why = is_too_large ? "" : find_lasting_failure(answer->text.status);
-        if (why != NULL) {
-            clients_describe(verbs[step], answer, true, text);
-            refuse_get(request, why, text);
-        } else {
-            finish(request, RAFT_REPLY_NO_LEADER, (struct raft_span){text, strlen(text)});
-        }
+        finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
+    } else if (step == RAFT_KV_GET) {
+        take_get_answer(request, answer);
+    } else {
+        take_write_answer(request, answer);
     }
 }
 

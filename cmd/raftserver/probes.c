@@ -56,6 +56,7 @@ struct probes probes;
 static struct raft_probe_reading *const reading = &probes.reading;
 static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
 static struct raft_node_status told; /* the status that the observers were last told */
+static bool has_told_role;           /* the role in that status was known */
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 
@@ -106,58 +107,137 @@ static bool has_loose_terms(void)
            raft_probe_find(reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
 }
 
-/* Reports what differs from `told`. A role or leader that becomes unknown is no change. */
+/* What is new in a status, compared with `told`. A role or leader that becomes unknown is not. */
+struct status_change {
+    raft_term term; /* for the events; 0 = they name none */
+    bool has_new_term;
+    bool has_new_role; /* its event also has the term */
+    bool has_new_leader;
+};
+
+/* Returns 0 if the term may be older than the role or the leader. */
+static raft_term find_event_term(const struct raft_node_status *now)
+{
+    if ((now->unknown & RAFT_SHM_LOOSE_TERM) != 0) {
+        return 0;
+    }
+
+    if (now->core.role == RAFT_ROLE_FOLLOWER && reading->is_term_old) {
+        return 0;
+    }
+
+    return now->core.term;
+}
+
+static bool needs_role_event(const struct raft_node_status *now, bool has_new_term)
+{
+    if ((now->unknown & RAFT_KNOWN_ROLE) != 0) {
+        return false;
+    }
+
+    if (now->core.role != told.core.role || has_new_term) {
+        return true;
+    }
+
+    /* A follower also gets one if its term becomes unknown, or known again. */
+    bool knows_term = (now->unknown & RAFT_KNOWN_TERM) == 0;
+    bool knew_term = (told.unknown & RAFT_KNOWN_TERM) == 0;
+    return now->core.role == RAFT_ROLE_FOLLOWER && told.core.term != 0 && knows_term != knew_term;
+}
+
+static struct status_change find_change(const struct raft_node_status *now)
+{
+    struct status_change change = {.term = find_event_term(now)};
+    change.has_new_term = change.term != 0 && change.term != told.core.term;
+    change.has_new_role = needs_role_event(now, change.has_new_term);
+    change.has_new_leader =
+        (now->unknown & RAFT_KNOWN_LEADER) == 0 && now->core.leader != told.core.leader;
+    return change;
+}
+
+static bool has_news(const struct raft_node_status *now, const struct status_change *change)
+{
+    if (change->has_new_term || change->has_new_role || change->has_new_leader) {
+        return true;
+    }
+
+    /* These fields have no event, but the status table shows them. */
+    return now->unknown != told.unknown || now->core.commit != told.core.commit ||
+           now->applied != told.applied || now->core.config_index != told.core.config_index ||
+           !raft_config_equals(&now->core.config, &told.core.config) ||
+           now->core.config_committed != told.core.config_committed;
+}
+
+/* Does one answer give a leader and its term? A term from another probe may not be its own. */
+static bool reads_term_with_leader(void)
+{
+    return !has_loose_terms() && raft_probe_find(reading, RAFT_RECIPE_LEADER) ==
+                                     raft_probe_find(reading, RAFT_RECIPE_TERM);
+}
+
+static void report_change(const struct raft_node_status *now, const struct status_change *change)
+{
+    const struct raft_status *core = &now->core;
+
+    /* After an unknown role, an event names no former role. */
+    enum raft_role former_role = has_told_role ? told.core.role : core->role;
+
+    raft_term leader_term = change->term;
+    if (core->role == RAFT_ROLE_FOLLOWER && !reads_term_with_leader()) {
+        leader_term = 0;
+    }
+
+    for (struct raft_node_observer *o = adapter.common.base.observers; o != NULL; o = o->next) {
+        if (o->role != NULL && change->has_new_role) {
+            o->role(o->context, former_role, core->role, change->term);
+        }
+        if (o->leader != NULL && change->has_new_leader) {
+            o->leader(o->context, core->leader, leader_term);
+        }
+        if (o->commit != NULL) { /* It makes the server publish the whole status. */
+            o->commit(o->context, core->commit, now->applied);
+        }
+    }
+}
+
+/* Of role, leader and term, `told` keeps the last known values, not the unknown ones. */
+static void remember_told(struct raft_node_status *now, const struct status_change *change)
+{
+    if (!change->has_new_role) {
+        now->core.role = told.core.role;
+    }
+    if (!change->has_new_leader) {
+        now->core.leader = told.core.leader;
+    }
+    if (!change->has_new_term) {
+        now->core.term = told.core.term;
+    }
+
+    told = *now;
+    has_told_role = (now->unknown & RAFT_KNOWN_ROLE) == 0;
+}
+
+/* Reports what differs from `told`. */
 static void tell_observers(void)
 {
-    static bool had_role; /* After an unknown role, an event names no former role. */
-    struct raft_node_status now = {.unknown = 0};
     bool has_started = adapter.common.base.observers != NULL;
     if (!has_started || probes.recipe.reads_traffic) {
         return;
     }
 
+    struct raft_node_status now = {.unknown = 0};
     probes_status(&now);
     if (raft_spec_is_watched(reading->spec)) {
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
 
-    const struct raft_status *core = &now.core;
-    bool follows = core->role == RAFT_ROLE_FOLLOWER;
-    bool is_loose = (now.unknown & RAFT_SHM_LOOSE_TERM) != 0;
-    raft_term term = is_loose || (follows && reading->is_term_old) ? 0 : core->term;
-    bool is_new_term = term != told.core.term && term != 0;
-    bool term_flips = told.core.term != 0 && ((now.unknown ^ told.unknown) & RAFT_KNOWN_TERM) != 0;
-    bool is_new_role = (now.unknown & RAFT_KNOWN_ROLE) == 0 && /* Its event also has the term. */
-                       (core->role != told.core.role || is_new_term || (follows && term_flips));
-    bool is_new_leader = (now.unknown & RAFT_KNOWN_LEADER) == 0 && core->leader != told.core.leader;
-    bool is_same_probe = !has_loose_terms() && raft_probe_find(reading, RAFT_RECIPE_LEADER) ==
-                                                   raft_probe_find(reading, RAFT_RECIPE_TERM);
-    bool is_changed = is_new_term || is_new_role || is_new_leader || now.unknown != told.unknown ||
-                      core->commit != told.core.commit || now.applied != told.applied ||
-                      core->config_index != told.core.config_index ||
-                      !raft_config_equals(&core->config, &told.core.config) ||
-                      core->config_committed != told.core.config_committed;
-
-    for (struct raft_node_observer *o = adapter.common.base.observers;
-         o != NULL && is_changed && !probes.has_wire_facts; o = o->next) {
-        if (o->role != NULL && is_new_role) {
-            o->role(o->context, had_role ? told.core.role : core->role, core->role, term);
-        }
-        if (o->leader != NULL && is_new_leader) {
-            /* A follower's term from another probe may not be the term of this leader. */
-            o->leader(o->context, core->leader, is_same_probe || !follows ? term : 0);
-        }
-        if (o->commit != NULL) { /* It makes the server publish the whole status. */
-            o->commit(o->context, core->commit, now.applied);
-        }
+    /* While messages give the state, the observers learn it from them (wire.c). */
+    const struct status_change change = find_change(&now);
+    if (!probes.has_wire_facts && has_news(&now, &change)) {
+        report_change(&now, &change);
     }
 
-    /* Remembers the last known values, not the unknown ones. */
-    now.core.role = is_new_role ? core->role : told.core.role;
-    now.core.leader = is_new_leader ? core->leader : told.core.leader;
-    now.core.term = is_new_term ? core->term : told.core.term;
-    had_role = (now.unknown & RAFT_KNOWN_ROLE) == 0;
-    told = now;
+    remember_told(&now, &change);
 }
 
 /* Adds what was seen of the first probe that has failed or lacks a field for the role. */

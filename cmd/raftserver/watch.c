@@ -30,6 +30,13 @@ static struct {
     bool is_ongoing;   /* the last answer belongs to the period */
 } led;
 
+/* What the earlier answers have shown. */
+static struct {
+    raft_term term;    /* the last term that was read; 0 = none */
+    raft_index commit; /* of the last answer; 0 = unknown */
+    bool was_away;     /* the last probe got no answer */
+} earlier;
+
 /* `unknown` is the mask of a node's unknown fields. Has its server answered with some field? */
 static bool has_answer(uint32_t unknown)
 {
@@ -86,36 +93,71 @@ static void update_period(const struct raft_node_status *now, uint64_t read_ms,
     led.is_ongoing = leads;
 }
 
+/* What an answer shows of the progress of the cluster. */
+struct probed_progress {
+    bool has_answer;
+    bool has_term;
+    raft_term term;
+    bool has_commit;
+    raft_index commit;
+};
+
+static struct probed_progress read_progress(const struct raft_node_status *now)
+{
+    if (!has_answer(now->unknown)) {
+        return (struct probed_progress){.has_answer = false};
+    }
+
+    return (struct probed_progress){.has_answer = true,
+                                    .has_term = (now->unknown & RAFT_KNOWN_TERM) == 0,
+                                    .term = now->core.term,
+                                    .has_commit = (now->unknown & RAFT_KNOWN_COMMIT) == 0,
+                                    .commit = now->core.commit};
+}
+
+/* Returns what has gone back since the earlier answers, or NULL. */
+static const char *find_regression(const struct probed_progress *now)
+{
+    if (now->has_term && now->term < earlier.term) {
+        return "its term went back";
+    }
+
+    if (now->has_commit && now->commit < earlier.commit) {
+        return "its commit index went back";
+    }
+
+    return NULL;
+}
+
+static void restart_checks(const char *reason)
+{
+    char text[RAFT_SHM_TEXT];
+    (void)snprintf(text, sizeof text,
+                   "%s: the cluster may be restored or new, so the checks begin anew", reason);
+    server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW}, text);
+}
+
 /* Restarts the checks if the term or the commit index went back, or if this node answers again and
  * no majority of others does. Neither the cluster's id nor its term can rule out a restore: a new
  * etcd with the same members has the old id, and a restored cluster may reach its old term
  * again. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
 {
-    static raft_term term;    /* the last term that was read */
-    static raft_index commit; /* of the last answer; 0 = unknown */
-    static bool was_away;     /* the last probe got no answer */
-    char text[RAFT_SHM_TEXT];
+    const struct probed_progress progress = read_progress(now);
+    const char *regression = find_regression(&progress);
+    bool has_returned = progress.has_answer && earlier.was_away && earlier.term != 0;
+    update_period(now, read_ms, regression != NULL || has_returned);
 
-    bool has_term = has_answer(now->unknown) && (now->unknown & RAFT_KNOWN_TERM) == 0;
-    bool is_term_lower = has_term && now->core.term < term;
-    bool has_commit = has_answer(now->unknown) && (now->unknown & RAFT_KNOWN_COMMIT) == 0;
-    bool has_gone_back = is_term_lower || (has_commit && now->core.commit < commit);
-    bool has_returned = has_answer(now->unknown) && was_away && term != 0;
-
-    update_period(now, read_ms, has_gone_back || has_returned);
-    if (has_gone_back || (has_returned && !has_other_majority())) {
-        const char *other_reason = was_away ? "no majority answered" : "its commit index went back";
-        (void)snprintf(text, sizeof text,
-                       "%s: the cluster may be restored or new, so the checks begin anew",
-                       is_term_lower ? "its term went back" : other_reason);
-        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW}, text);
+    if (regression != NULL) {
+        restart_checks(regression);
+    } else if (has_returned && !has_other_majority()) {
+        restart_checks("no majority answered");
     }
 
-    was_away = !has_answer(now->unknown);
-    commit = has_commit ? now->core.commit : 0;
-    if (has_term) {
-        term = now->core.term;
+    earlier.was_away = !progress.has_answer;
+    earlier.commit = progress.has_commit ? progress.commit : 0;
+    if (progress.has_term) {
+        earlier.term = progress.term;
     }
 }
 
