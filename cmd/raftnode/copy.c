@@ -359,27 +359,97 @@ static bool give_name(int fd, const char *part, const char *file)
            rename(part, file) == 0;
 }
 
-/* Renames a written file. A store first replaces the mark of --recover, so that the mark goes in
- * the step that completes the store. */
-static bool move_in_place(const char *part, const char *file, const char *store)
-{
-    char mark[PATH_MAX];
-    if (store == NULL) {
-        return rename(part, file) == 0;
-    }
+/* Where copy_save() writes. */
+struct copy_target {
+    const char *file;
+    char part[PATH_MAX + 8]; /* the name of the file until it is complete */
+    uid_t owner;
+    gid_t group;
+};
 
-    (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, store);
-    return rename(part, mark) == 0 && rename(mark, file) == 0;
+static int create_part(const struct copy_target *target)
+{
+    return open(target->part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-/* Writes a backup as a file without a name, if the file system can, and then names it. Otherwise
- * writes FILE.part and renames it. A store is written as FILE.new, because a file of another owner
- * may not be linked, and FILE.part is its mark. EPERM of fchown() is ignored: root in a container
- * may lack the right to change the owner, and then runs the node itself. */
+/* Sets the owner of a written file, and syncs it. Returns false with errno. */
+static bool finish_file(int fd, const struct copy_target *target)
+{
+    /* Root in a container may lack the right to change the owner. It then runs the node itself. */
+    if (fchown(fd, target->owner, target->group) != 0 && errno != EPERM) {
+        return false;
+    }
+
+    return fsync(fd) == 0;
+}
+
+/* Writes a file without a name, if the file system can, and then names it. Otherwise writes
+ * target->part and renames it. */
+static enum raft_error save_backup(struct copy *copy, int folder, const struct copy_target *target)
+{
+    int fd = openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    bool is_unnamed = fd >= 0;
+    if (!is_unnamed) {
+        fd = create_part(target);
+    }
+
+    bool is_saved = fd >= 0 && copy_to_end(copy->fd, fd) && finish_file(fd, target);
+    if (is_saved) {
+        is_saved = is_unnamed ? give_name(fd, target->part, target->file)
+                              : rename(target->part, target->file) == 0;
+    }
+
+    enum raft_error error = is_saved ? RAFT_OK : copy_fail(copy, "write", target->file);
+    raft_file_close(&fd);
+    return error;
+}
+
+/* The written file first replaces the mark of --recover, so that the mark goes in the step that
+ * completes the store. */
+static bool move_into_store(const struct copy_target *target, const char *store)
+{
+    char mark[PATH_MAX];
+    (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, store);
+    return rename(target->part, mark) == 0 && rename(mark, target->file) == 0;
+}
+
+/* A store has a name from the start, because a file of another owner may not be linked. */
+static enum raft_error save_store(struct copy *copy, const char *store,
+                                  const struct copy_target *target)
+{
+    int fd = create_part(target);
+    if (fd < 0) {
+        return copy_fail(copy, "write", target->file);
+    }
+
+    enum raft_error error = RAFT_OK;
+    if (!copy_to_end(copy->fd, fd)) {
+        error = copy_fail(copy, "write", target->file);
+    }
+    if (error == RAFT_OK) {
+        error = add_origin(copy, store, fd, target->owner, target->group);
+    }
+    if (error == RAFT_OK && (!finish_file(fd, target) || !move_into_store(target, store))) {
+        error = copy_fail(copy, "write", target->file);
+    }
+
+    raft_file_close(&fd);
+    return error;
+}
+
+/* Opens the folder of a file. Its lock lets two processes save the same file in turn. */
+static int lock_folder_of(const char *file)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s", file);
+    int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    (void)flock(folder, LOCK_EX); /* Not all file systems have locks. */
+    return folder;
+}
+
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group)
 {
-    char part[PATH_MAX + 8];
     raft_log_close(&copy->to);
 
     if (strcmp(file, "-") == 0) {
@@ -387,40 +457,26 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
                                                     : copy_fail(copy, "write to", "the output");
     }
 
-    /* The lock lets two processes save the same file in turn. Not all file systems have locks. */
-    (void)snprintf(part, sizeof part, "%s", file);
-    int folder = open(dirname(part), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    (void)flock(folder, LOCK_EX);
+    /* In a store, FILE.part is the mark of --recover. */
+    struct copy_target target = {.file = file, .owner = owner, .group = group};
+    (void)snprintf(target.part, sizeof target.part, "%s.%s", file, store != NULL ? "new" : "part");
 
-    (void)snprintf(part, sizeof part, "%s.%s", file, store != NULL ? "new" : "part");
-    (void)unlink(part); /* A killed process may have left it. */
-    int unnamed = store == NULL ? openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) : -1;
-    int fd = unnamed >= 0 ? unnamed : open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    bool is_written = fd >= 0 && copy_to_end(copy->fd, fd);
-    enum raft_error error = is_written ? RAFT_OK : copy_fail(copy, "write", file);
-
-    if (error == RAFT_OK && store != NULL) {
-        error = add_origin(copy, store, fd, owner, group);
+    int folder = lock_folder_of(file);
+    (void)unlink(target.part); /* A killed process may have left it. */
+    enum raft_error error =
+        store != NULL ? save_store(copy, store, &target) : save_backup(copy, folder, &target);
+    if (error != RAFT_OK) {
+        (void)unlink(target.part);
     }
+    raft_file_close(&folder);
 
-    bool is_saved = error == RAFT_OK && (fchown(fd, owner, group) == 0 || errno == EPERM) &&
-                    fsync(fd) == 0 &&
-                    (unnamed >= 0 ? give_name(fd, part, file) : move_in_place(part, file, store));
-    if (error == RAFT_OK && !is_saved) {
-        error = copy_fail(copy, "write", file);
-    }
-
-    (void)close(fd); /* It was synced. */
-    if (!is_saved) {
-        (void)unlink(part);
-    }
-    (void)close(folder); /* It was only locked. */
-    if (!is_saved) {
+    if (error != RAFT_OK) {
         return error;
     }
 
-    return raft_text_fail(copy->message, sizeof copy->message, raft_directory_sync(dirname(part)),
-                          "cannot sync the folder of %s", file);
+    return raft_text_fail(copy->message, sizeof copy->message,
+                          raft_directory_sync(dirname(target.part)), "cannot sync the folder of %s",
+                          file);
 }
 
 void copy_close(struct copy *copy)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/assert.h"
@@ -114,36 +115,62 @@ static enum raft_error open_folder(const struct node_options *options, struct co
     return error;
 }
 
+/* A backup is a file, or "-" for the standard input. */
+static bool names_backup(const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) == 0) {
+        return !S_ISDIR(status.st_mode);
+    }
+
+    return strcmp(path, "-") == 0;
+}
+
+static enum raft_error print_log(struct raft_log *log, const struct node_options *options)
+{
+    struct raft_log_state state;
+    enum raft_error error = raft_log_load(log, &state);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    if (options->lost) {
+        print_lost(&state);
+        return RAFT_OK;
+    }
+
+    /* A person who asks where the log ends gets an answer also if it has no entries. */
+    bool asks_for_end = options->first < 0 && !options->json;
+    if (state.last == 0) {
+        if (asks_for_end) {
+            (void)fprintf(stderr, "%s has no entries\n", options->dump);
+        }
+        return RAFT_OK;
+    }
+
+    /* The log is only a snapshot. Users need its index to choose a folder to restore from. */
+    if (asks_for_end && state.first > state.last) {
+        (void)printf("%10" PRIu64 " %6" PRIu64 " snapshot\n", state.snapshot.index,
+                     state.snapshot.term);
+        return RAFT_OK;
+    }
+
+    raft_index first = raft_server_find_index(options->first, state.first, state.last);
+    raft_index last = raft_server_find_index(options->last, 0, state.last);
+    return print_range(log, options, first, MIN(last, state.last));
+}
+
 int dump_log(const struct node_options *options)
 {
     static struct copy copy;
-    struct raft_log_state state;
-    struct stat status;
-    bool is_backup = stat(options->dump, &status) == 0 ? !S_ISDIR(status.st_mode)
-                                                       : strcmp(options->dump, "-") == 0;
+    bool is_backup = names_backup(options->dump);
     enum raft_error error = is_backup ? open_backup(options, &copy) : open_folder(options, &copy);
     if (error != RAFT_OK) {
         copy_close(&copy);
         return fail_job("dump", error, copy.message);
     }
 
-    struct raft_log *log = copy.to;
-    error = raft_log_load(log, &state);
-    bool has_only_snapshot = error == RAFT_OK && state.last > 0 && state.first > state.last;
-    if (error == RAFT_OK && options->lost) {
-        print_lost(&state);
-    } else if (has_only_snapshot && options->first < 0 && !options->json) {
-        /* Users need the snapshot's index to choose a folder to restore from. */
-        (void)printf("%10" PRIu64 " %6" PRIu64 " snapshot\n", state.snapshot.index,
-                     state.snapshot.term);
-    } else if (error == RAFT_OK && state.last > 0) {
-        raft_index first = raft_server_find_index(options->first, state.first, state.last);
-        raft_index last = raft_server_find_index(options->last, 0, state.last);
-        error = print_range(log, options, first, last < state.last ? last : state.last);
-    } else if (error == RAFT_OK && options->first < 0 && !options->json) {
-        (void)fprintf(stderr, "%s has no entries\n", options->dump);
-    }
-
+    error = print_log(copy.to, options);
     copy_close(&copy);
     if (error != RAFT_OK) {
         return fail_job("dump", error, raft_error_text(error));

@@ -206,22 +206,83 @@ static void warn_of_dump_options(const struct node_options *options)
     }
 }
 
+/* For --backup and --recover. */
+static bool check_copy_options(const struct node_options *options, const char *job, char *message,
+                               size_t bytes)
+{
+    if (options->table != NULL) {
+        return REFUSE("%s does not go with --table (see --help)", job);
+    }
+
+    if (options->recover != NULL && options->id == 0) {
+        return REFUSE("--recover needs --id (see --help)");
+    }
+
+    return true;
+}
+
+/* For `raftnode CONFIG INDEX`. */
+static bool check_config_options(const struct node_options *options, char *message, size_t bytes)
+{
+    const struct {
+        bool is_given;
+        const char *name;
+    } conflicts[] = {
+        {options->spec != NULL, "--spec"},   {options->id != 0, "--id"},
+        {options->fresh, "--fresh"},         {options->table != NULL, "--table"},
+        {options->start != NULL, "--start"}, {options->endpoint != NULL, "--endpoint"},
+    };
+
+    for (size_t i = 0; i < sizeof conflicts / sizeof conflicts[0]; i++) {
+        if (conflicts[i].is_given) {
+            return REFUSE("%s does not go with a config (see --help)", conflicts[i].name);
+        }
+    }
+
+    if (!options->has_index) {
+        return REFUSE("INDEX is missing: which node of %s this is, from 0 on", options->config);
+    }
+
+    return true;
+}
+
+/* For a node of a cluster's file. */
+static bool check_spec_options(const struct node_options *options, char *message, size_t bytes)
+{
+    if (options->spec == NULL) {
+        return REFUSE("--spec is missing (see --help)");
+    }
+
+    if (options->id == 0) {
+        return REFUSE("--id is missing (see --help)");
+    }
+
+    bool needs_data = !options->status && options->dump == NULL;
+    if (needs_data && options->data == NULL) {
+        return REFUSE("--data is missing (see --help)");
+    }
+
+    return true;
+}
+
 static bool check_options(const struct node_options *options, char *message, size_t bytes)
 {
-    const char *job;
     if (options->help || options->version) {
         return true;
     }
 
+    const char *job;
     if (!find_job(options, &job, message, bytes)) {
         return false;
     }
 
-    if (job != NULL && strcmp(job, "--dump") == 0) { /* It needs no other option. */
+    /* It needs no other option. */
+    if (job != NULL && strcmp(job, "--dump") == 0) {
         return true;
     }
 
     warn_of_dump_options(options);
+
     bool is_status_job = options->status && !options->check; /* --check takes precedence. */
     if (options->config != NULL && (is_copy_job(options) || is_status_job)) {
         return REFUSE("%s does not go with a config (see --help)", job);
@@ -231,49 +292,15 @@ static bool check_options(const struct node_options *options, char *message, siz
         return REFUSE("%s needs --data (see --help)", job);
     }
 
-    if (is_copy_job(options) && options->table != NULL) {
-        return REFUSE("%s does not go with --table (see --help)", job);
-    }
-
     if (is_copy_job(options)) {
-        return options->backup != NULL || options->id != 0 ||
-               REFUSE("--recover needs --id (see --help)");
+        return check_copy_options(options, job, message, bytes);
     }
 
     if (options->config != NULL) {
-        const char *conflict = NULL;
-        if (options->spec != NULL) {
-            conflict = "--spec";
-        } else if (options->id != 0) {
-            conflict = "--id";
-        } else if (options->fresh) {
-            conflict = "--fresh";
-        } else if (options->table != NULL) {
-            conflict = "--table";
-        } else if (options->start != NULL) {
-            conflict = "--start";
-        } else if (options->endpoint != NULL) {
-            conflict = "--endpoint";
-        }
-        if (conflict != NULL) {
-            return REFUSE("%s does not go with a config (see --help)", conflict);
-        }
-        return options->has_index ||
-               REFUSE("INDEX is missing: which node of %s this is, from 0 on", options->config);
+        return check_config_options(options, message, bytes);
     }
 
-    bool needs_data = !options->status && options->dump == NULL;
-    if (options->spec == NULL || options->id == 0 || (options->data == NULL && needs_data)) {
-        const char *missing = "--data";
-        if (options->spec == NULL) {
-            missing = "--spec";
-        } else if (options->id == 0) {
-            missing = "--id";
-        }
-        return REFUSE("%s is missing (see --help)", missing);
-    }
-
-    return true;
+    return check_spec_options(options, message, bytes);
 }
 
 bool read_options(int argc, char **argv, struct node_options *options, char *message, size_t bytes)

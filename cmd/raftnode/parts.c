@@ -234,6 +234,68 @@ static void check_founding(const struct node_options *options, struct parts *par
     }
 }
 
+/* Has `raftctl up` founded the cluster? */
+static bool is_founded_by_supervisor(const struct node_options *options,
+                                     const struct raft_spec *spec)
+{
+    return options->table != NULL && spec->founded != 0;
+}
+
+/* For a node of `raftnode CONFIG INDEX`. */
+static void found_by_config(const struct node_options *options, const struct parts *parts,
+                            struct raft_node_options *node)
+{
+    node->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
+    node->founds_late = true;
+
+    /* A founding would add an entry to a start state. Each of two nodes has all writes, so ids
+     * would only stop their cluster after a loss. */
+    node->defers_folder =
+        options->data == NULL || parts->has_start_states || parts->spec.nodes_count <= 2;
+}
+
+/* Lists the nodes that are not in node->config. Founders are marked as voters. */
+static void list_others(const struct node_options *options, const struct raft_spec *spec,
+                        struct raft_config *others)
+{
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *other = &spec->nodes[i];
+        if (options->table != NULL && other->member == RAFT_SPEC_GONE) {
+            continue;
+        }
+
+        /* A founder has all founders in node->config. */
+        bool is_founder = raft_spec_is_founder(spec, other->id);
+        if (is_founder && raft_spec_is_founder(spec, options->id)) {
+            continue;
+        }
+
+        uint32_t flags = is_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
+        (void)raft_config_set(others, other->id, flags); /* They fit. */
+    }
+}
+
+/* For a node of a cluster's file. */
+static void found_by_spec(const struct node_options *options, struct parts *parts,
+                          struct raft_node_options *node)
+{
+    const struct raft_spec *spec = &parts->spec;
+    bool is_founder = raft_spec_is_founder(spec, options->id);
+
+    node->copies = spec->copies;
+    node->has_launcher = is_founded_by_supervisor(options, spec);
+    if (node->has_launcher && options->fresh && is_founder) {
+        node->founded = spec->founded;
+    }
+
+    if (spec->founders_count == 1 && !is_founder) {
+        node->founder = spec->founders[0];
+    }
+
+    list_others(options, spec, &node->others);
+    check_founding(options, parts, node);
+}
+
 /* Gives the data folder a random id, and sets which nodes may begin a new cluster
  * (node/founding/folders.h). Does nothing for a user's own program, nor for --start in a cluster
  * that the supervisor has not founded. */
@@ -241,9 +303,12 @@ static void choose_founding(const struct node_options *options, struct parts *pa
                             struct raft_node_options *node)
 {
     const struct raft_spec *spec = &parts->spec;
-    bool is_founder = raft_spec_is_founder(spec, options->id);
-    bool by_supervisor = options->table != NULL && spec->founded != 0; /* `raftctl up` founded it */
-    if (raft_spec_is_foreign(spec) || (options->start != NULL && !by_supervisor)) {
+    if (raft_spec_is_foreign(spec)) {
+        return;
+    }
+
+    bool by_supervisor = is_founded_by_supervisor(options, spec);
+    if (options->start != NULL && !by_supervisor) {
         return;
     }
 
@@ -258,33 +323,11 @@ static void choose_founding(const struct node_options *options, struct parts *pa
         node->founding = spec->founding;
     }
 
-    node->copies = spec->copies;
     if (options->config != NULL) {
-        node->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
-        node->founds_late = true;
-        /* A founding would add an entry to a start state. Each of two nodes has all writes, so ids
-         * would only stop their cluster after a loss. */
-        node->defers_folder =
-            options->data == NULL || parts->has_start_states || spec->nodes_count <= 2;
-        return;
+        found_by_config(options, parts, node);
+    } else {
+        found_by_spec(options, parts, node);
     }
-
-    node->founded = by_supervisor && options->fresh && is_founder ? spec->founded : 0;
-    node->has_launcher = by_supervisor;
-
-    /* `others` gets the nodes that are not in node->config. Founders are marked as voters. */
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        bool is_gone = options->table != NULL && spec->nodes[i].member == RAFT_SPEC_GONE;
-        bool is_listed_founder = raft_spec_is_founder(spec, spec->nodes[i].id);
-        bool is_in_config = is_founder && is_listed_founder;
-        if (!is_gone && !is_in_config) {
-            uint32_t flags = is_listed_founder ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER;
-            (void)raft_config_set(&node->others, spec->nodes[i].id, flags); /* They fit. */
-        }
-    }
-
-    node->founder = spec->founders_count == 1 && !is_founder ? spec->founders[0] : 0;
-    check_founding(options, parts, node);
 }
 
 /* Draws the part of an election timeout that lies above the beginning of the cluster's range. */
