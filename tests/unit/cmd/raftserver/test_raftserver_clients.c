@@ -102,6 +102,29 @@ static void only_a_rule_says_that_a_write_is_done_or_not(void **state)
     assert_int_equal(sent_bytes[0], RAFT_KV_BAD);
 }
 
+/* Ends the only open request with this answer. */
+static void deliver(struct raft_probe_answer answer)
+{
+    assert_int_equal(asked_count, 1);
+    asked_count = 0;
+    asked[0].request.done(asked[0].request.context, &answer);
+}
+
+static void a_get_that_is_over_a_limit_is_not_repeated(void **state)
+{
+    (void)state;
+    begin(LOCAL, GET);
+
+    submit(1, 1, RAFT_KV_GET);
+    deliver((struct raft_probe_answer){.is_sent = true, .is_too_large = true, .failure = "long"});
+    expect_reply(RAFT_REPLY_OK, "get at n2: long");
+    assert_int_equal(sent_bytes[0], RAFT_KV_BAD);
+
+    submit(1, 2, RAFT_KV_GET);
+    deliver((struct raft_probe_answer){.is_sent = true, .text.has_hit_limit = true});
+    expect_reply(RAFT_REPLY_OK, "get at n2: " RAFT_PROBE_LIMIT);
+}
+
 static void only_the_failure_of_a_leader_ends_a_get(void **state)
 {
     (void)state;
@@ -501,6 +524,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(only_a_rule_says_that_a_write_is_done_or_not),
+        TEST(a_get_that_is_over_a_limit_is_not_repeated),
         TEST(only_the_failure_of_a_leader_ends_a_get),
         TEST(open_requests_are_limited_and_keep_their_place),
         TEST(setup_runs_when_all_are_up_until_it_succeeds),
