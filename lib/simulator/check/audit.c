@@ -57,6 +57,7 @@ void raft_audit_destroy(struct raft_audit *audit)
         }
         free(audit->states[i]);
     }
+
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         if (audit->nodes[i] != NULL) {
             raft_chain_finish(&audit->nodes[i]->chain);
@@ -66,6 +67,7 @@ void raft_audit_destroy(struct raft_audit *audit)
         }
         free(audit->nodes[i]);
     }
+
     raft_chain_finish(&audit->committed);
     free(audit->committed_in);
     free(audit->configs);
@@ -74,14 +76,20 @@ void raft_audit_destroy(struct raft_audit *audit)
 
 void raft_audit_feed(struct raft_audit *audit, struct raft_check_event *event)
 {
+    /* Only the first failure counts. Later events could be its consequences. */
     if (audit->failure[0] != '\0') {
         return;
     }
+
+    /* The checkers of an append need its hash before the chain has the entry. */
     if (event->kind == RAFT_ON_APPEND) {
         const struct raft_chain *chain = &raft_audit_node(audit, event->id)->chain;
         event->hash = raft_chain_hash(chain, chain->count, event->entry);
     }
+
     run_checks(audit, event);
+
+    /* The facts change last, so that each checker has seen those from before the event. */
     if (audit->failure[0] == '\0' && event->id != 0) {
         update(audit, event);
     }
@@ -93,12 +101,14 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
     if (audit->failure[0] != '\0') {
         return;
     }
+
     bool is_in_checker = audit->present != NULL;
     audit->broken = is_in_checker ? audit->present : &world;
     int used = snprintf(audit->failure, sizeof audit->failure, "[%9.3f] %s%s",
                         (double)*audit->now / 1000.0, is_in_checker ? audit->broken->name : "",
                         is_in_checker ? ": " : "");
     audit->finding = (size_t)used;
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(audit->failure + used, sizeof audit->failure - (size_t)used, format, arguments);
@@ -116,6 +126,7 @@ struct raft_audit_node *raft_audit_node(struct raft_audit *audit, raft_id id)
             audit->nodes_count = id;
         }
     }
+
     return audit->nodes[id - 1];
 }
 
@@ -151,6 +162,8 @@ const struct raft_check_config *raft_audit_config(const struct raft_audit *audit
 uint64_t raft_audit_name(const void *data, size_t bytes)
 {
     static const uint8_t zero_seq[8];
+
+    /* A command without a seq is not a client's. */
     if (bytes < NAME_BYTES || memcmp((const uint8_t *)data + NAME_BYTES - sizeof zero_seq, zero_seq,
                                      sizeof zero_seq) == 0) {
         return 0;
@@ -167,13 +180,16 @@ static void run_checks(struct raft_audit *audit, const struct raft_check_event *
         if (check->on[event->kind] == NULL || is_off) {
             continue;
         }
+
         if (audit->states[i] == NULL) {
             audit->states[i] = raft_calloc(1, check->bytes + 1); /* bytes may be 0 */
         }
+
         audit->state = audit->states[i];
         audit->present = check;
         check->on[event->kind](audit, event);
     }
+
     audit->present = NULL;
 }
 
@@ -245,6 +261,7 @@ static void update_start(struct raft_audit_node *node, raft_index snapshot)
     for (size_t i = 0; i < node->chain.count; i++) {
         node->chain.entries[i].data = NULL; /* The payload was freed. */
     }
+
     node->term = node->disk.term;
     node->commit = snapshot;
     node->applied = snapshot;
@@ -255,10 +272,12 @@ static void update_start(struct raft_audit_node *node, raft_index snapshot)
 static void update_append(struct raft_audit *audit, struct raft_chain *chain,
                           const struct raft_entry *entry, uint64_t hash)
 {
+    /* An entry has the configuration of the one before it, unless it is a new configuration. */
     uint32_t config = chain->count == 0 ? 0 : chain->entries[chain->count - 1].config;
     if (entry->type == RAFT_ENTRY_CONFIG) {
         config = config_number(audit, entry, hash);
     }
+
     raft_chain_push(chain, (struct raft_chain_entry){entry->term, hash, config, entry->data});
 }
 
@@ -284,6 +303,7 @@ static void update_promise(struct raft_audit_node *node, const struct raft_check
     if (is_same_term && event->index < node->promised.acked) {
         return;
     }
+
     node->promised.acked = event->index;
     node->promised.hash = 0;
     if (event->index > 0 && event->index <= node->disk.chain.count) {
@@ -299,18 +319,22 @@ static void update_durable(struct raft_audit *audit, struct raft_audit_node *nod
         update_install(audit, chain, write->install->index, write->keep_suffix);
         node->disk.commit = write->install->index;
     }
+
     if (write->truncate > 0) {
         raft_chain_truncate(chain, write->truncate);
     }
+
     for (uint32_t i = 0; i < write->count; i++) {
         uint64_t hash = hash_written(node, &write->entries[i]);
         update_append(audit, chain, &write->entries[i], hash);
     }
+
     node->disk.term = write->term;
     node->disk.vote = write->vote;
     if (write->commit > node->disk.commit) {
         node->disk.commit = write->commit;
     }
+
     if (!raft_last_is_older(raft_chain_last(chain), raft_chain_last(&node->lost.chain))) {
         node->lost.chain.count = 0; /* The disk has caught up with what it had lost. */
     }
@@ -324,10 +348,12 @@ static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, 
     if (!raft_last_is_older(raft_chain_last(chain), raft_chain_last(&node->lost.chain))) {
         raft_chain_copy(&node->lost.chain, chain, chain->count);
     }
+
     raft_chain_truncate(chain, first);
     if (node->disk.commit >= first) {
         node->disk.commit = first - 1;
     }
+
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         if (audit->nodes[i] != NULL && audit->nodes[i]->term > node->lost.term) {
             node->lost.term = audit->nodes[i]->term;
@@ -342,6 +368,7 @@ static void update_wipe(struct raft_audit *audit, struct raft_audit_node *node)
     if (raft_last_is_older(raft_chain_last(&node->wiped), raft_chain_last(&node->lost.chain))) {
         raft_chain_copy(&node->wiped, &node->lost.chain, node->lost.chain.count);
     }
+
     node->lost.chain.count = 0;
     node->disk.term = 0;
     node->disk.vote = 0;
@@ -363,6 +390,7 @@ static uint64_t hash_written(const struct raft_audit_node *node, const struct ra
         memory->entries[before].term == entry->term) {
         return memory->entries[before].hash;
     }
+
     return raft_chain_hash(disk, before, entry);
 }
 
@@ -381,15 +409,20 @@ static uint32_t config_number(struct raft_audit *audit, const struct raft_entry 
                               uint64_t hash)
 {
     struct raft_check_config config = {.index = entry->index, .hash = hash};
+
+    /* Each node appends the same entry again. The place 0 is the first configuration, which has no
+     * entry. */
     for (uint32_t i = audit->configs_count; i-- > 1;) {
         if (audit->configs[i].index == entry->index && audit->configs[i].hash == hash) {
             return i;
         }
     }
+
     if (!raft_check_config_decode(entry, &config) && !audit->forged) {
         raft_audit_fail(audit, "config: entry %llu holds no configuration",
                         (unsigned long long)entry->index);
     }
+
     return add_config(audit, config);
 }
 

@@ -55,6 +55,7 @@ bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set)
     const struct raft_check_config *config =
         raft_audit_config(audit, &audit->committed, UINT64_MAX);
     bool good = raft_check_config_can_go_on(config, set);
+
     for (uint32_t i = 0; good && i < audit->configs_count; i++) {
         config = &audit->configs[i];
         bool is_decided = config->index <= audit->committed.count; /* committed or overwritten */
@@ -74,12 +75,14 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
         if (candidate == NULL || (candidates >> c & 1) == 0 || has_lost_entries) {
             continue;
         }
+
         const struct raft_chain *log = &candidate->disk.chain;
         for (uint32_t v = 0; v < audit->nodes_count; v++) {
             bool votes = audit->nodes[v] != NULL && (voters >> v & 1) != 0 &&
                          would_vote(audit->nodes[v], raft_chain_last(log));
             granted |= (uint64_t)votes << v;
         }
+
         const struct raft_check_config *config = raft_audit_config(audit, log, UINT64_MAX);
         bool is_voter = ((config->voters | config->old) >> c & 1) != 0;
         if (is_voter && raft_check_config_is_quorum(config, granted)) {
@@ -107,6 +110,7 @@ bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_
     if (entry->bytes < 1 || entry->bytes < 1 + (uint32_t)bytes[0] * MEMBER_BYTES) {
         return false;
     }
+
     for (uint32_t i = 0; i < bytes[0]; i++) {
         const uint8_t *member = bytes + 1 + i * MEMBER_BYTES;
         uint32_t id = (member[1] | member[2] | member[3]) == 0 ? member[0] : 0; /* 0 = too large */
@@ -115,6 +119,7 @@ bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_
             (flags & ~(VOTER | OLD_VOTER | LEARNER | JOINING)) != 0) {
             return false;
         }
+
         uint64_t bit = UINT64_C(1) << (id - 1);
         if ((flags & VOTER) != 0) {
             config->voters |= bit;
@@ -139,6 +144,7 @@ uint64_t raft_audit_newcomers(const struct raft_audit *audit, const struct raft_
         !raft_check_config_decode(append->entry, &after)) {
         return 0;
     }
+
     const struct raft_check_config *before =
         raft_audit_config(audit, &audit->nodes[append->id - 1]->chain, UINT64_MAX);
     return members_of(&after) & ~members_of(before);
@@ -168,6 +174,7 @@ static bool halves_intersect(uint64_t a, uint64_t b)
     uint32_t only_b = count_members(b & ~a);
     uint32_t shared_needed_a = majority(a) > only_a ? majority(a) - only_a : 0;
     uint32_t shared_needed_b = majority(b) > only_b ? majority(b) - only_b : 0;
+
     return shared_needed_a + shared_needed_b > count_members(a & b);
 }
 
@@ -175,6 +182,7 @@ struct raft_check_names raft_check_names(uint64_t set)
 {
     struct raft_check_names names = {.text = "none"};
     size_t used = 0;
+
     for (; set != 0; set &= set - 1) {
         used += (size_t)snprintf(names.text + used, sizeof names.text - used, "%sn%d",
                                  used > 0 ? " " : "", __builtin_ctzll(set) + 1);

@@ -78,9 +78,11 @@ bool raft_chain_agree(const struct raft_chain *a, const struct raft_chain *b, ra
     if (index == 0) {
         return true;
     }
+
     if (a->count < index || b->count < index) {
         return false;
     }
+
     return a->entries[index - 1].hash == b->entries[index - 1].hash;
 }
 
@@ -115,9 +117,11 @@ bool raft_check_map_find(const struct raft_check_map *map, uint64_t a, uint64_t 
     } else if (map->capacity > 0) {
         slot = find_hashed_slot(map, a, b);
     }
+
     if (slot == NULL || slot->a == 0) {
         return false;
     }
+
     *value = slot->value;
     return true;
 }
@@ -129,6 +133,7 @@ static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t 
     ASSERT(a != 0);
     struct raft_check_slot *slot = find_direct_slot(map, a, b);
     if (slot == NULL) {
+        /* The table stays at most half full, so a search always finds a free slot. */
         if (2 * (map->count + 1) > map->capacity) {
             grow(map);
         }
@@ -137,6 +142,7 @@ static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t 
             map->count++;
         }
     }
+
     *is_new = slot->a == 0;
     if (*is_new) {
         *slot = (struct raft_check_slot){.a = a, .b = b};
@@ -150,6 +156,7 @@ static struct raft_check_slot *find_direct_slot(struct raft_check_map *map, uint
     if (a >= DIRECT_SLOTS_MAX) {
         return NULL;
     }
+
     map->places =
         raft_array_reserve(map->places, &map->places_count, (size_t)a + 1, sizeof *map->places);
     struct raft_check_slot *place = &map->places[a];
@@ -173,6 +180,7 @@ static void grow(struct raft_check_map *map)
     struct raft_check_map old = *map;
     map->capacity = old.capacity == 0 ? SLOTS_AT_FIRST : 2 * old.capacity;
     map->table = raft_calloc(map->capacity, sizeof *map->table);
+
     for (size_t i = 0; i < old.capacity; i++) {
         if (old.table[i].a != 0) {
             *find_hashed_slot(map, old.table[i].a, old.table[i].b) = old.table[i];

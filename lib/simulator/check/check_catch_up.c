@@ -21,10 +21,12 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
     if (s->set != 0 && event->set != 0) { /* The members may have changed since the healing. */
         s->set = event->set;
     }
+
     for (raft_id id = 1; id <= RAFT_AUDIT_NODES_MAX; id++) {
         if ((s->set >> (id - 1) & 1) == 0) {
             continue;
         }
+
         const struct raft_audit_node *node = raft_audit_node(audit, id);
         if (!node->up) {
             raft_audit_fail(audit, "n%u was healed and is down", id);

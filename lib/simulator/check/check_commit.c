@@ -28,6 +28,7 @@ static bool is_commit_quorum(const struct raft_audit *audit, const struct raft_a
     if (raft_check_config_is_quorum(config, holders)) {
         return true;
     }
+
     if (config->index <= commit) {
         return false;
     }
@@ -42,10 +43,12 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
 {
     uint64_t holders = raft_audit_holders(audit, &node->chain, commit);
     const struct raft_check_config *config = raft_audit_config(audit, &node->chain, NEWEST);
+
     if (!is_commit_quorum(audit, node, commit, holders)) {
         raft_audit_fail(audit, "n%u commits %llu, which only these have on disk: %s", node->id,
                         (ull)commit, raft_check_names(holders).text);
     }
+
     for (;;) {
         if (!raft_check_config_is_met(config, holders)) {
             raft_audit_fail(audit,
@@ -54,6 +57,7 @@ static void judge_quorums(struct raft_audit *audit, const struct raft_audit_node
                             node->id, (ull)commit, raft_check_names(holders).text,
                             (ull)config->index);
         }
+
         if (config->index <= node->commit) {
             return;
         }
@@ -66,18 +70,23 @@ static void on_commit(struct raft_audit *audit, const struct raft_check_event *e
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     raft_index commit = event->index;
     raft_index compared_up_to = audit->committed.count < commit ? audit->committed.count : commit;
+
     if (commit <= node->commit) {
         return;
     }
+
     if (commit > node->chain.count) {
         raft_audit_fail(audit, "n%u commits %llu and has %llu", event->id, (ull)commit,
                         (ull)node->chain.count);
         return;
     }
+
     if (!raft_chain_agree(&node->chain, &audit->committed, compared_up_to)) {
         raft_audit_fail(audit, "n%u commits another entry %llu", event->id, (ull)compared_up_to);
     }
+
     judge_own_term(audit, node, commit);
+
     /* Quorums are checked only when the first node commits an entry. A commit index that is already
      * on the node's disk was checked earlier, or comes from a start state. */
     if (commit > compared_up_to && commit > node->disk.commit) {

@@ -12,10 +12,12 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     if (event->role != RAFT_ROLE_LEADER) {
         return;
     }
+
     /* Finds the last entry that was committed in a term before this leader's. */
     while (last > 0 && audit->committed_in[last - 1] >= event->term) {
         last--;
     }
+
     if (!raft_chain_agree(chain, &audit->committed, last)) {
         raft_audit_fail(audit, "n%u leads term %llu without committed entry %llu", event->id,
                         (ull)event->term, (ull)last);

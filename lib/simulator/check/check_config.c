@@ -43,10 +43,13 @@ static void judge_leader(struct raft_audit *audit, const struct raft_audit_node 
                          const struct raft_check_config *previous, const struct raft_entry *entry)
 {
     raft_index start = find_term_start(&node->chain, node->term);
+
+    /* One change at a time (Raft thesis 4.1). */
     if (!is_committed(audit, &node->chain, previous->index)) {
         raft_audit_fail(audit, "leader n%u appends configuration %llu before %llu is committed",
                         node->id, (ull)entry->index, (ull)previous->index);
     }
+
     if (start > node->chain.count || !is_committed(audit, &node->chain, start)) {
         raft_audit_fail(audit,
                         "leader n%u appends configuration %llu before an entry of its term is "
@@ -60,31 +63,37 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
     const struct raft_check_config *previous = raft_audit_config(audit, &node->chain, UINT64_MAX);
     struct raft_check_config config = {.index = event->entry->index};
+
     if (event->entry->type != RAFT_ENTRY_CONFIG) {
         return;
     }
+
     if (!raft_check_config_decode(event->entry, &config) || config.voters == 0) {
         raft_audit_fail(audit, "entry %llu on n%u holds no configuration", (ull)event->entry->index,
                         event->id);
         return;
     }
+
     bool has_same_members = config.voters == previous->voters && config.old == previous->old &&
                             config.learners == previous->learners;
     bool is_first_of_term = raft_chain_last(&node->chain).term < event->entry->term;
     if (has_same_members && is_first_of_term) {
         return; /* It only registers the data folders. */
     }
+
     /* A node that joins knows no configuration before its first one. */
     if (previous->voters != 0 && !raft_check_config_intersect(previous, &config)) {
         raft_audit_fail(audit, "configurations %llu and %llu have quorums that do not meet",
                         (ull)previous->index, (ull)config.index);
     }
+
     bool is_after_joint = previous->old != 0;
     bool is_its_new_half = config.old == 0 && config.voters == previous->voters;
     if (is_after_joint && !is_its_new_half) {
         raft_audit_fail(audit, "joint configuration %llu is left for another one at %llu",
                         (ull)previous->index, (ull)config.index);
     }
+
     if (node->role == RAFT_ROLE_LEADER) {
         judge_leader(audit, node, previous, event->entry);
     }
@@ -113,10 +122,12 @@ static void judge_reported(struct raft_audit *audit, const struct raft_check_eve
     const struct raft_check_config *newest = raft_audit_config(audit, &node->chain, UINT64_MAX);
     raft_index index = state->nodes[event->id - 1].index;
     uint64_t voters = state->nodes[event->id - 1].voters;
+
     if (!state->nodes[event->id - 1].has_reported ||
         (event->kind == RAFT_ON_ROLE && event->role == RAFT_ROLE_FOLLOWER)) {
         return;
     }
+
     if (index != newest->index || (index != 0 && voters != newest->voters)) {
         raft_audit_fail(audit,
                         "n%u goes by configuration %llu with voters %s, the newest in its "

@@ -23,19 +23,24 @@ static void judge_vote(struct raft_audit *audit, const struct raft_check_event *
 static void on_promise(struct raft_audit *audit, const struct raft_check_event *event)
 {
     const struct raft_audit_node *node = raft_audit_node(audit, event->id);
+
     /* Memory is compared only in the promise's term: a later leader may have changed the log. */
     bool disk_matches_memory = event->term != node->term ||
                                raft_chain_agree(&node->disk.chain, &node->chain, event->index);
+
     if (node->disk.term < event->term) {
         raft_audit_fail(audit, "n%u promises in term %llu, its disk has %llu", event->id,
                         (ull)event->term, (ull)node->disk.term);
     }
+
     if (event->peer != 0) {
         judge_vote(audit, event);
     }
+
     if (audit->forged) {
         return;
     }
+
     if (node->disk.chain.count < event->index || !disk_matches_memory) {
         raft_audit_fail(audit, "n%u acknowledges %llu, its disk has %llu", event->id,
                         (ull)event->index, (ull)node->disk.chain.count);
@@ -68,23 +73,28 @@ static void on_start(struct raft_audit *audit, const struct raft_check_event *ev
     const struct raft_chain *chain = &node->disk.chain;
     raft_index acked = node->promised.acked;
     bool same_term = node->disk.term == node->promised.term;
+
     if (node->disk.term < node->promised.term) {
         raft_audit_fail(audit, "n%u comes back and has forgotten term %llu", event->id,
                         (ull)node->promised.term);
     }
+
     if (same_term && node->promised.vote != 0 && node->disk.vote != node->promised.vote) {
         raft_audit_fail(audit, "n%u comes back and has forgotten its vote for n%u in term %llu",
                         event->id, node->promised.vote, (ull)node->disk.term);
     }
+
     if (audit->forged) {
         return;
     }
+
     /* lost.chain is the log before a damage of the disk. Such a loss is not the node's fault. */
     if (same_term && acked > 0 && !has_promised(node, chain) &&
         !has_promised(node, &node->lost.chain)) {
         raft_audit_fail(audit, "n%u comes back and has forgotten acknowledged entry %llu",
                         event->id, (ull)acked);
     }
+
     if (audit->committed.count >= node->disk.commit &&
         !raft_chain_agree(chain, &audit->committed, node->disk.commit)) {
         raft_audit_fail(audit, "n%u stored a commit index of %llu that is not committed", event->id,

@@ -56,21 +56,28 @@ static void on_role(struct raft_audit *audit, const struct raft_check_event *eve
     if (event->role == RAFT_ROLE_CANDIDATE && !is_asked && !may_campaign(audit, node)) {
         raft_audit_fail(audit, "n%u stands for election and is no voter", event->id);
     }
+
     if (event->role != RAFT_ROLE_LEADER) {
         return;
     }
+
     bool is_only_leader = raft_check_map_note(&s->leaders, event->term, 0, event->id);
     if (!is_only_leader && raft_check_map_find(&s->leaders, event->term, 0, &other)) {
         raft_audit_fail(audit, "n%u and n%u both lead term %llu", (raft_id)other, event->id,
                         (ull)event->term);
     }
+
     if (node->given == event->term) { /* A start state has made it the leader of this term. */
         return;
     }
+
     uint64_t *voters = raft_check_map_at(&s->voters, event->term, event->id);
+
+    /* Its own vote counts only if it is on its disk. */
     if (node->disk.term == event->term && node->disk.vote == event->id) {
         *voters |= UINT64_C(1) << (event->id - 1);
     }
+
     if (!raft_check_config_is_quorum(raft_audit_config(audit, &node->chain, UINT64_MAX), *voters)) {
         raft_audit_fail(audit, "n%u leads term %llu by the votes of %s, no quorum", event->id,
                         (ull)event->term, raft_check_names(*voters).text);

@@ -84,6 +84,7 @@ static void finish(void *state)
     for (size_t i = 0; i < s->keys_count; i++) {
         free(s->keys[i].versions);
     }
+
     free(s->keys);
     free(s->outcomes);
     raft_check_map_finish(&s->runs);
@@ -98,12 +99,17 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     struct linear_state *s = audit->state;
     const struct raft_entry *entry = event->entry;
     struct outcome outcome = {0};
+
+    /* Another node has applied this entry before. */
     if (entry->index <= s->applied) {
         return;
     }
+
+    /* The model has missed entries, so its state is unknown from here on. */
     if (entry->index > s->applied + 1) {
         s->has_gap = true;
     }
+
     s->applied = entry->index;
     if (event->ran) {
         uint64_t name = raft_audit_name(entry->data, entry->bytes);
@@ -112,6 +118,7 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
             (void)raft_check_map_note(&s->runs, name, 0, entry->index); /* The first run counts. */
         }
     }
+
     s->outcomes = raft_array_reserve(s->outcomes, &s->outcomes_capacity, (size_t)entry->index,
                                      sizeof *s->outcomes);
     s->outcomes[entry->index - 1] = outcome;
@@ -131,9 +138,11 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
     if (!raft_kv_decode(event->call->command, &command)) {
         return;
     }
+
     if (s->history == NULL) {
         s->history = raft_history_create(&raft_history_register);
     }
+
     bool writes = command.op == RAFT_KV_PUT || command.op == RAFT_KV_CAS;
     struct checked_op operation = {.key = find_key(s, command.key),
                                    .answered_index = s->answered_index};
@@ -147,6 +156,7 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
         .argument = writes ? hash_value(command.value) : 0,
         .expected = command.op == RAFT_KV_CAS ? hash_value(command.expected) : 0,
     };
+
     uint32_t number = raft_history_add(s->history, &asked);
     s->operations = raft_array_reserve(s->operations, &s->operations_capacity, (size_t)number + 1,
                                        sizeof *s->operations);
@@ -160,14 +170,18 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     const struct raft_check_call *call = event->call;
     uint64_t found = 0;
     raft_index index = 0;
+
+    /* An operation with an unknown outcome may have any effect, so only answers are judged. */
     if (call->outcome != RAFT_CHECK_DONE || s->has_gap ||
         !raft_check_map_find(&s->asked, call->name, 0, &found)) {
         return;
     }
+
     uint32_t number = (uint32_t)(found - 1);
     const struct checked_op *operation = &s->operations[number];
     struct raft_history_operation *asked = raft_history_at(s->history, number);
     struct outcome got = decode_outcome(call->result, asked->action);
+
     asked->done = ++s->moment;
     asked->status = RAFT_HISTORY_OK;
     if (got.status == RAFT_KV_NOT_FOUND) {
@@ -176,13 +190,16 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
         asked->status = RAFT_HISTORY_MISMATCH;
     }
     asked->result = got.value;
+
     if (!find_effect_index(s, call, &index)) {
         report(s, audit, call, number, "has an answer that no entry explains");
         return;
     }
     asked->order = index;
+
     struct outcome want =
         call->read ? read_key(&s->keys[operation->key], index) : s->outcomes[index - 1];
+
     /* A read may have the index of an earlier operation; a command needs a later one. */
     bool is_too_early =
         call->read ? index < operation->answered_index : index <= operation->answered_index;
@@ -191,6 +208,7 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     } else if (got.status != want.status || got.value != want.value) {
         report(s, audit, call, number, "has another result than a key-value map would give");
     }
+
     if (index > s->answered_index) {
         s->answered_index = index;
     }
@@ -208,8 +226,10 @@ static void report(struct linear_state *s, struct raft_audit *audit,
     char text[TEXT_BYTES];
     char line[TEXT_BYTES / 4];
     size_t used = 0;
+
     raft_history_search(s->history, raft_history_at(s->history, number)->object, audit->states_max,
                         &report);
+
     text[0] = '\0';
     uint32_t i = 0;
     for (; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
@@ -219,6 +239,7 @@ static void report(struct linear_state *s, struct raft_audit *audit,
         }
         used += (size_t)snprintf(text + used, sizeof text - used, "; %s", line);
     }
+
     char more[24] = "";
     raft_text_append_more(more, sizeof more, "; ", report.conflict_count - i);
     raft_audit_fail(audit, "client %u: command %llu at %llu %s%s%s%s", call->client, (ull)call->seq,
@@ -231,6 +252,7 @@ static struct outcome run_command(struct linear_state *s, raft_index index, stru
     if (!raft_kv_decode(bytes, &command)) {
         return (struct outcome){.ran = true, .status = RAFT_KV_BAD};
     }
+
     size_t number = find_key(s, command.key);
     struct key *key = &s->keys[number];
     uint64_t value = value_at(key, index);
@@ -256,9 +278,11 @@ static struct outcome run_cas(raft_index index, struct key *key,
     if (value == 0) {
         return (struct outcome){.ran = true, .status = RAFT_KV_NOT_FOUND};
     }
+
     if (value != hash_value(command->expected)) {
         return (struct outcome){true, RAFT_KV_MISMATCH, value};
     }
+
     set_value(key, index, hash_value(command->value));
     return (struct outcome){.ran = true, .status = RAFT_KV_OK};
 }
@@ -272,6 +296,7 @@ static size_t find_key(struct linear_state *s, struct raft_span name)
             return i;
         }
     }
+
     s->keys = raft_array_reserve(s->keys, &s->keys_capacity, s->keys_count + 1, sizeof *s->keys);
     s->keys[s->keys_count] = (struct key){.name = hash};
     return s->keys_count++;
@@ -314,6 +339,7 @@ static struct outcome decode_outcome(struct raft_span result, enum raft_history_
     if (result.bytes == 0) {
         return outcome;
     }
+
     outcome.status = bytes[0];
     bool has_value =
         (action == RAFT_HISTORY_GET && bytes[0] == RAFT_KV_OK) || bytes[0] == RAFT_KV_MISMATCH;
@@ -335,9 +361,11 @@ static bool find_effect_index(const struct linear_state *s, const struct raft_ch
                               raft_index *index)
 {
     *index = call->index;
+
     if (call->index == 0 || call->index > s->applied) {
         return false;
     }
+
     if (call->read || s->outcomes[call->index - 1].ran) {
         return true;
     }

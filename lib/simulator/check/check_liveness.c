@@ -30,11 +30,13 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
         if (node == NULL || !node->up || (set >> i & 1) == 0) {
             continue;
         }
+
         newest = MAX(newest, node->term);
         if (node->role == RAFT_ROLE_LEADER && node->term > leader_term) {
             leader_term = node->term;
         }
     }
+
     return leader_term > 0 && leader_term == newest;
 }
 
@@ -46,6 +48,7 @@ static void judge_members(struct raft_audit *audit, uint64_t set)
         if (node == NULL || !node->up || node->role != RAFT_ROLE_LEADER || (set >> i & 1) == 0) {
             continue;
         }
+
         const struct raft_check_config *config = raft_audit_config(audit, &node->chain, UINT64_MAX);
         uint64_t members = config->voters | config->old | config->learners;
         bool are_all_healed = (members & ~set) == 0;
@@ -67,16 +70,20 @@ static void on_due(struct raft_audit *audit, const struct raft_check_event *even
     if (s->set == 0) {
         return;
     }
+
     if (event->set != 0) {
         s->set = event->set; /* The members may have changed. */
     }
+
     if (!has_leader(audit, s->set)) {
         raft_audit_fail(audit, "healed, and without a leader: %s", raft_check_names(s->set).text);
     }
+
     if (audit->committed.count <= s->committed) {
         raft_audit_fail(audit, "healed, and committing nothing after %llu: %s", (ull)s->committed,
                         raft_check_names(s->set).text);
     }
+
     judge_members(audit, s->set);
 }
 

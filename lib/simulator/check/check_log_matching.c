@@ -16,14 +16,17 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
     const struct raft_entry *entry = event->entry;
     const struct raft_chain *chain = &raft_audit_node(audit, event->id)->chain;
     raft_term before = chain->count == 0 ? 0 : chain->entries[chain->count - 1].term;
+
     if (entry->index != chain->count + 1) {
         raft_audit_fail(audit, "n%u appends entry %llu after %llu", event->id, (ull)entry->index,
                         (ull)chain->count);
     }
+
     if (entry->term < before) {
         raft_audit_fail(audit, "n%u appends entry %llu of term %llu after term %llu", event->id,
                         (ull)entry->index, (ull)entry->term, (ull)before);
     }
+
     if (!raft_check_map_note(&s->hashes, entry->index, entry->term, event->hash)) {
         raft_audit_fail(audit, "entry %llu of term %llu on n%u differs from another node's",
                         (ull)entry->index, (ull)entry->term, event->id);

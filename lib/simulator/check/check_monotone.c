@@ -49,6 +49,7 @@ static void on_append(struct raft_audit *audit, const struct raft_check_event *e
         !raft_check_config_decode(event->entry, &config)) {
         return;
     }
+
     for (raft_id peer = 1; peer <= audit->nodes_count; peer++) {
         if (!is_member(&config, peer)) {
             *find_match(audit, event->id, peer) = 0;
@@ -66,10 +67,12 @@ static void on_match(struct raft_audit *audit, const struct raft_check_event *ev
         raft_audit_is_outdated(node, raft_audit_node(audit, event->peer))) {
         return;
     }
+
     if (event->index < *match) {
         raft_audit_fail(audit, "the match index of n%u at leader n%u goes back from %llu to %llu",
                         event->peer, event->id, (ull)*match, (ull)event->index);
     }
+
     *match = event->index;
 }
 

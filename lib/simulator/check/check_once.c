@@ -19,14 +19,19 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     if (entry->type != RAFT_ENTRY_COMMAND) {
         return;
     }
+
     uint64_t name = raft_audit_name(entry->data, entry->bytes);
     if (name == 0) {
         return;
     }
+
     *raft_check_map_at(&s->names, entry->index, 0) = name;
+
+    /* Every node runs the command, but all must do so at the same index. */
     if (!event->ran || raft_check_map_note(&s->runs, name, 0, entry->index)) {
         return;
     }
+
     (void)raft_check_map_find(&s->runs, name, 0, &first);
     raft_audit_fail(audit, "n%u runs the command of entry %llu again at %llu", event->id,
                     (ull)first, (ull)entry->index);
@@ -37,9 +42,12 @@ static void on_return(struct raft_audit *audit, const struct raft_check_event *e
     struct once_state *s = audit->state;
     const struct raft_check_call *call = event->call;
     uint64_t value = 0;
+
+    /* A read by read index has no entry. */
     if (call->outcome != RAFT_CHECK_DONE || call->read) {
         return;
     }
+
     if (call->index == 0 || !raft_check_map_find(&s->names, call->index, 0, &value) ||
         value != call->name) {
         raft_audit_fail(audit, "client %u: entry %llu is not its command %llu", call->client,

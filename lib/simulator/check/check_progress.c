@@ -25,6 +25,7 @@ static uint64_t find_holders(const struct progress_state *state, const struct ra
                    !raft_audit_is_outdated(leader, audit->nodes[i]);
         set |= (uint64_t)has << i;
     }
+
     if (raft_chain_agree(&leader->chain, &leader->disk.chain, index)) {
         set |= UINT64_C(1) << (leader->id - 1);
     }
@@ -43,6 +44,7 @@ static void judge(const struct progress_state *state, struct raft_audit *audit,
         if (!is_uncommitted || chain->entries[index - 1].term != leader->term) {
             continue;
         }
+
         uint64_t holders = find_holders(state, audit, leader, index);
         if (raft_check_config_is_quorum(newest, holders)) {
             raft_audit_fail(audit, "leader n%u knows that %s have %llu, and commits only %llu",
@@ -61,6 +63,8 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
         event->term != leader->term) {
         return;
     }
+
+    /* The judgement comes first: the leader has not processed this reply yet. */
     judge(state, audit, leader);
     if (event->ok && event->index > *acked) {
         *acked = event->index;

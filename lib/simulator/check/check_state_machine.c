@@ -22,19 +22,23 @@ static void on_apply(struct raft_audit *audit, const struct raft_check_event *ev
     raft_index index = event->entry->index;
     uint64_t result_hash =
         event->ran ? raft_hash_words(1, event->result.data, event->result.bytes) : 0;
+
     if (index != node->applied + 1 || index > node->chain.count) {
         raft_audit_fail(audit, "n%u applies %llu after %llu", event->id, (ull)index,
                         (ull)node->applied);
         return;
     }
+
     if (raft_chain_hash(&node->chain, (size_t)(index - 1), event->entry) !=
         node->chain.entries[index - 1].hash) {
         raft_audit_fail(audit, "n%u applies other bytes than entry %llu has", event->id,
                         (ull)index);
     }
+
     if (event->digest != 0 && !raft_check_map_note(&s->digests, index, 0, event->digest)) {
         raft_audit_fail(audit, "n%u has another state at %llu", event->id, (ull)index);
     }
+
     if (!raft_check_map_note(&s->results, index, 0, result_hash)) {
         raft_audit_fail(audit, "n%u ran entry %llu otherwise than another node", event->id,
                         (ull)index);
@@ -50,6 +54,7 @@ static void on_snapshot(struct raft_audit *audit, const struct raft_check_event 
         raft_audit_fail(audit, "n%u installs a snapshot up to %llu, which is not committed",
                         event->id, (ull)event->index);
     }
+
     if (event->index > 0 && event->digest != 0 &&
         raft_check_map_find(&s->digests, event->index, 0, &known) && known != event->digest) {
         raft_audit_fail(audit, "n%u has another state at %llu, by a snapshot", event->id,

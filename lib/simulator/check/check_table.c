@@ -44,16 +44,19 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
         (void)snprintf(name, sizeof name, "%.*s", length, text);
         name_to_word(strcmp(name, "promises") == 0 ? "durable promises" : name, word);
         uint32_t found = find_mask(word);
+
         if (strcmp(word, "self-checks") == 0) {
             (void)snprintf(message, message_bytes,
                            "self-checks are the assertions of a node, and always run");
             return false;
         }
+
         if (found == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
                            "no checker is called %s (raftctl help sim lists them)", name);
             return false;
         }
+
         *mask |= found;
         text += length + (text[length] == ',');
     }

@@ -42,10 +42,12 @@ static void count_repeat(struct link *link, struct raft_audit *audit,
         link->may_repeat = false;
         return;
     }
+
     if (*audit->now - link->repeats_since >= audit->heartbeat) {
         link->repeats_since = *audit->now;
         link->repeats = 0;
     }
+
     if (++link->repeats > REPEATS_MAX) {
         raft_audit_fail(audit,
                         "n%u sends n%u entries from %llu on again, %u times within a "
@@ -58,14 +60,17 @@ static void count_repeat(struct link *link, struct raft_audit *audit,
 static void count_retry(struct link *link, struct raft_audit *audit,
                         const struct raft_check_event *event)
 {
+    /* The leader has gone back, or the peer has that entry by now. */
     if (event->index < link->refused || link->acked >= link->refused) {
         link->refused = 0;
         return;
     }
+
     if (*audit->now - link->retries_since >= audit->heartbeat) {
         link->retries_since = *audit->now;
         link->retries = 0;
     }
+
     if (++link->retries > RETRIES_MAX) {
         raft_audit_fail(audit,
                         "n%u asks n%u for %llu, which it refuses, %u times within a heartbeat",
@@ -85,12 +90,15 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
     struct thrift_state *s = audit->state;
     struct link *link = &s->links[event->id - 1][event->peer - 1];
     raft_index highest_sent = link->sent_max > link->acked ? link->sent_max : link->acked;
+
     if (event->term != s->term[event->id - 1] || is_peer_outdated(audit, event)) {
         return;
     }
+
     if (link->refused != 0) {
         count_retry(link, audit, event);
     }
+
     if (event->count == 0) {
         /* Rule 3. After a wipe of the peer's disk, the leader starts at its log's end again. */
         if (link->acked > 0 && event->index > highest_sent &&
@@ -100,10 +108,12 @@ static void on_sent(struct raft_audit *audit, const struct raft_check_event *eve
         }
         return;
     }
+
     bool repeats_entries = event->index < link->newest_last;
     if (repeats_entries) {
         count_repeat(link, audit, event);
     }
+
     link->newest_prev = event->index;
     link->newest_last = event->index + event->count;
     link->sent_max = MAX(link->sent_max, link->newest_last);
@@ -116,6 +126,7 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
     if (event->term != s->term[event->id - 1] || is_peer_outdated(audit, event)) {
         return;
     }
+
     if (!event->ok) {
         if (event->index > link->acked) { /* Else the refusal is stale. */
             link->may_repeat = true;
@@ -123,6 +134,7 @@ static void on_answered(struct raft_audit *audit, const struct raft_check_event 
         }
         return;
     }
+
     if (event->index > link->acked) {
         link->acked = event->index;
         bool has_stored_part = link->newest_prev < link->acked && link->acked < link->newest_last;

@@ -18,6 +18,7 @@ static void on_vote(struct raft_audit *audit, const struct raft_check_event *eve
         raft_check_map_note(&s->votes, event->term, voter, event->peer)) {
         return;
     }
+
     (void)raft_check_map_find(&s->votes, event->term, voter, &other);
     raft_audit_fail(audit, "n%u votes for n%u and n%u in term %llu", event->id, (raft_id)other,
                     event->peer, (ull)event->term);

@@ -44,6 +44,8 @@ struct raft_acked_write *raft_acked_next(struct raft_acked *acked)
 void raft_acked_note(const struct raft_acked *acked, struct raft_acked_write *write,
                      uint64_t node_bit, uint64_t value)
 {
+    /* A stale read may miss a write, so one node that has it is enough, and only a miss on all
+     * nodes is a loss. With linearizable reads one miss is a loss, and it stays one. */
     if (value == write->value) {
         if (write->state != RAFT_ACKED_LOST || acked->stale_nodes != 0) {
             write->state = RAFT_ACKED_KEPT;
@@ -73,11 +75,13 @@ void raft_acked_describe(const struct raft_acked *acked, char *text, size_t byte
     size_t lost = raft_acked_count(acked, RAFT_ACKED_LOST);
     (void)snprintf(text, bytes, "%zu of %zu acknowledged writes %s lost", lost, acked->count,
                    lost == 1 ? "is" : "are");
+
     for (size_t i = 0, listed = 0; i < acked->count && listed < LISTED_MAX; i++) {
         const struct raft_acked_write *write = &acked->writes[i];
         if (write->state != RAFT_ACKED_LOST) {
             continue;
         }
+
         size_t used = strlen(text);
         (void)snprintf(text + used, bytes - used,
                        "\n%.3f s  put %" PRIu64 " %" PRIu64 " at n%u: ok; at the end %s%s",

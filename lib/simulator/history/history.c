@@ -63,10 +63,13 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
     const struct raft_history_operation *operations = history->operations;
     uint32_t *sorted = raft_calloc((size_t)history->count + 1, sizeof *sorted);
     struct raft_history_part part = raft_history_part_create(history->model, history->count);
+
+    /* Each object is judged alone, so the operations are sorted by their objects. */
     for (uint32_t i = 0; i < history->count; i++) {
         sorted[i] = i;
     }
     qsort_r(sorted, history->count, sizeof *sorted, compare_by_object, (void *)(uintptr_t)history);
+
     *report = (struct raft_history_report){.verdict = RAFT_HISTORY_LINEARIZABLE};
     for (uint32_t i = 0; i < history->count && report->verdict != RAFT_HISTORY_ILLEGAL; i++) {
         raft_history_part_add(&part, &operations[sorted[i]], sorted[i]);
@@ -75,7 +78,10 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
         if (has_more_of_object) {
             continue;
         }
+
         report->objects++;
+
+        /* The given order is quick to check. The search may be exponential, so it comes second. */
         if (raft_history_witness(&part)) {
             report->witnessed++;
         } else {
@@ -83,6 +89,7 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
         }
         part.count = 0;
     }
+
     raft_history_part_finish(&part);
     free(sorted);
 }
@@ -97,6 +104,7 @@ void raft_history_search(const struct raft_history *history, uint64_t object, ui
             raft_history_part_add(&part, &history->operations[i], i);
         }
     }
+
     search_part(&part, states_max, report);
     raft_history_part_finish(&part);
 }
@@ -111,12 +119,14 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     bool is_known = operation->done != RAFT_HISTORY_NEVER;
     (void)snprintf(text, bytes, "client %" PRIu64 ": %s", operation->client,
                    raft_history_action_name(operation->action));
+
     if (operation->action == RAFT_HISTORY_CAS) {
         raft_text_append(text, bytes, " %" PRIx64 " by %" PRIx64, operation->expected,
                          operation->argument);
     } else if (operation->argument != 0) {
         raft_text_append(text, bytes, " %" PRIx64, operation->argument);
     }
+
     const char *word = NULL;
     if (!is_known) {
         word = "unknown";
@@ -129,6 +139,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
     } else if (operation->result == 0) {
         word = "ok";
     }
+
     if (word != NULL) {
         raft_text_append(text, bytes, " -> %s", word);
     } else {
@@ -136,6 +147,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
                          operation->status == RAFT_HISTORY_MISMATCH ? "found " : "",
                          operation->result);
     }
+
     raft_text_append(text, bytes, is_known ? " [%" PRIu64 ", %" PRIu64 "]" : " [%" PRIu64 ", ..]",
                      operation->call, operation->done);
 }
@@ -191,15 +203,19 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
     uint64_t max = states_max == 0 ? STATES_MAX_DEFAULT : states_max;
     uint64_t states_before = report->states;
     enum raft_history_verdict verdict = raft_history_wing_gong(part, max, &report->states);
+
     if (verdict == RAFT_HISTORY_LINEARIZABLE) {
         return; /* Keeps the report's verdict: an earlier object may be undecided. */
     }
+
     report->verdict = verdict;
     report->object = part->operations[0].object;
+
     /* There are too many operations if the search did not begin for lack of memory, or if a single
      * order (one state per operation) uses more than half of the allowed states. */
     report->is_too_long = report->verdict == RAFT_HISTORY_UNDECIDED &&
                           (report->states == states_before || part->count > max / 2);
+
     if (report->verdict == RAFT_HISTORY_ILLEGAL) {
         raft_history_shrink(part, report);
     }
@@ -210,6 +226,7 @@ bool raft_history_read_value(const char *text, uint64_t *value)
     char *end = NULL;
     double number = strtod(text, &end);
     bool is_number = end != text && *end == 0;
+
     *value = RAFT_HISTORY_FOREIGN;
     if (is_number && number >= 1 && number < 1e18) {
         *value = (uint64_t)number;

@@ -23,6 +23,7 @@ static bool change_balance(int64_t *balance, enum raft_history_action action, in
     if (amount <= 0 || amount > (is_credit ? INT64_MAX - *balance : *balance)) {
         return false;
     }
+
     *balance += is_credit ? amount : -amount;
     return true;
 }
@@ -35,6 +36,7 @@ static int64_t find_balance_before(const struct raft_history_operation *operatio
         operation->status != RAFT_HISTORY_OK) {
         return balance;
     }
+
     enum raft_history_action inverse =
         operation->action == RAFT_HISTORY_CREDIT ? RAFT_HISTORY_DEBIT : RAFT_HISTORY_CREDIT;
     (void)change_balance(&balance, inverse,
@@ -48,19 +50,24 @@ static bool step(void *state, const struct raft_history_operation *operation)
     struct account *account = state;
     bool has_answer = operation->done != RAFT_HISTORY_NEVER;
     bool is_query = operation->action == RAFT_HISTORY_QUERY;
+
     if (!is_query && operation->action != RAFT_HISTORY_CREDIT &&
         operation->action != RAFT_HISTORY_DEBIT) {
         return false;
     }
+
+    /* The first answer tells what the balance was. */
     if (!account->is_known) {
         if (!has_answer) {
             return true;
         }
         *account = (struct account){.balance = find_balance_before(operation), .is_known = true};
     }
+
     if (account->balance < 0) {
         return false;
     }
+
     bool is_done = is_query || change_balance(&account->balance, operation->action,
                                               (int64_t)operation->argument);
     return !has_answer || (is_done == (operation->status == RAFT_HISTORY_OK) &&

@@ -15,16 +15,20 @@ static bool step(void *state, const struct raft_history_operation *operation)
 {
     struct model_queue *queue = state;
     bool has_answer = operation->done != RAFT_HISTORY_NEVER;
+
     if (operation->action == RAFT_HISTORY_PUSH) {
         queue->items[queue->end++] = operation->argument;
         return !has_answer || operation->status == RAFT_HISTORY_OK;
     }
+
     if (operation->action != RAFT_HISTORY_POP) {
         return false;
     }
+
     if (queue->first == queue->end) {
         return !has_answer || operation->status == RAFT_HISTORY_ABSENT;
     }
+
     uint64_t item = queue->items[queue->first++];
     return !has_answer || (operation->status == RAFT_HISTORY_OK && operation->result == item);
 }

@@ -23,17 +23,21 @@ static bool step_cas(uint64_t *value, const struct raft_history_operation *opera
     if (raft_history_hides_value(operation)) { /* Some servers say MISMATCH for no key too. */
         return *value != operation->expected;
     }
+
     if (*value == 0) {
         status = RAFT_HISTORY_ABSENT;
     } else if (*value != operation->expected) {
         status = RAFT_HISTORY_MISMATCH;
     }
+
     if (has_answer(operation) && operation->status != status) {
         return false;
     }
+
     if (status == RAFT_HISTORY_OK) {
         *value = operation->argument;
     }
+
     bool shows_value = has_answer(operation) && status == RAFT_HISTORY_MISMATCH;
     return !shows_value || operation->result == *value;
 }
@@ -76,9 +80,11 @@ static bool uses_value(const struct raft_history_operation *operation, uint64_t 
     if (operation->action == RAFT_HISTORY_CAS && operation->expected == value) {
         return true;
     }
+
     if (!has_answer(operation)) {
         return false;
     }
+
     return operation->result == value || raft_history_hides_value(operation) ||
            (operation->action == RAFT_HISTORY_DEL && operation->status == RAFT_HISTORY_OK);
 }
@@ -87,9 +93,11 @@ static bool uses_value(const struct raft_history_operation *operation, uint64_t 
 static bool matters(const struct raft_history_operation *unknown,
                     const struct raft_history_operation *operations, uint32_t count)
 {
+    /* A read changes nothing, so no other operation can have observed it. */
     if (unknown->action == RAFT_HISTORY_GET) {
         return false;
     }
+
     for (uint32_t i = 0; i < count; i++) {
         bool may_have_observed =
             unknown->action == RAFT_HISTORY_DEL

@@ -69,16 +69,20 @@ enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part 
     if (!begin_search(&search, part)) {
         return RAFT_HISTORY_UNDECIDED;
     }
+
     uint32_t at = search.nodes[0].after;
     while (search.answers_left > 0) {
+        /* A search that gives up says so. It never guesses a verdict. */
         if (search.cache.count > states_max) {
             verdict = RAFT_HISTORY_UNDECIDED;
             break;
         }
+
         if (search.nodes[at].answer != 0) { /* a call */
             at = try_call(&search, at) ? search.nodes[0].after : search.nodes[at].after;
             continue;
         }
+
         /* This is an answer whose operation has not taken place: undoes the newest try. */
         if (search.depth == 0) {
             verdict = RAFT_HISTORY_ILLEGAL;
@@ -88,6 +92,7 @@ enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part 
         put_back(&search, at);
         at = search.nodes[at].after;
     }
+
     *states += search.cache.count;
     finish_search(&search);
     return verdict;
@@ -102,6 +107,7 @@ static bool begin_search(struct order_search *search, const struct raft_history_
     if (search->state_bytes * (part->count + 1) > stack_bytes_max) {
         return false;
     }
+
     search->states = raft_calloc(part->count + 1, search->state_bytes);
     search->tries = raft_calloc(part->count + 1, sizeof *search->tries);
     search->nodes = raft_calloc(2 * (size_t)part->count + 1, sizeof *search->nodes);
@@ -123,6 +129,7 @@ static void link_nodes(struct order_search *search)
     const struct raft_history_part *part = search->part;
     uint32_t *calls = raft_calloc(part->count + 1, sizeof *calls);
     uint32_t count = 1;
+
     for (uint32_t i = 0; i < part->count; i++) {
         const struct raft_history_operation *operation = &part->operations[i];
         bool is_answered = operation->done != RAFT_HISTORY_NEVER;
@@ -136,7 +143,10 @@ static void link_nodes(struct order_search *search)
             search->answers_left++;
         }
     }
+
     qsort(search->nodes + 1, count - 1, sizeof *search->nodes, compare_nodes);
+
+    /* A call is sorted before its answer, so `calls` has its place when the answer comes. */
     for (uint32_t i = 1; i < count; i++) {
         struct node *node = &search->nodes[i];
         node->before = i - 1;
@@ -147,6 +157,7 @@ static void link_nodes(struct order_search *search)
             search->nodes[calls[node->operation]].answer = i;
         }
     }
+
     search->nodes[0].after = count > 1 ? 1 : 0;
     search->nodes[0].before = count - 1;
     free(calls);
@@ -172,14 +183,18 @@ static bool try_call(struct order_search *search, uint32_t at)
     uint32_t number = search->nodes[at].operation;
     uint8_t *state = search->states + search->depth * search->state_bytes;
     uint8_t *next = state + search->state_bytes;
+
+    /* The model works on a copy, so undoing a try only lowers the depth. */
     memcpy(next, state, search->state_bytes);
     if (!search->part->model->step(next, &search->part->operations[number])) {
         return false;
     }
+
     uint64_t set = search->set ^ raft_hash_word(RAFT_HASH_SEED, number);
     if (!remember(&search->cache, set, search->part->model->hash(next))) {
         return false;
     }
+
     search->tries[search->depth++] = at;
     remove_call(search, at);
     return true;
@@ -192,9 +207,11 @@ static void remove_call(struct order_search *search, uint32_t at)
     search->set ^= raft_hash_word(RAFT_HASH_SEED, nodes[at].operation);
     nodes[nodes[at].before].after = nodes[at].after;
     nodes[nodes[at].after].before = nodes[at].before;
+
     if (answer == NO_ANSWER) {
         return;
     }
+
     nodes[nodes[answer].before].after = nodes[answer].after;
     nodes[nodes[answer].after].before = nodes[answer].before;
     search->answers_left--;
@@ -204,11 +221,15 @@ static void put_back(struct order_search *search, uint32_t at)
 {
     struct node *nodes = search->nodes;
     uint32_t answer = nodes[at].answer;
+
+    /* The nodes have kept their own links, so they go back in the reverse order of their
+     * removal. */
     if (answer != NO_ANSWER) {
         nodes[nodes[answer].before].after = answer;
         nodes[nodes[answer].after].before = answer;
         search->answers_left++;
     }
+
     nodes[nodes[at].before].after = at;
     nodes[nodes[at].after].before = at;
     search->set ^= raft_hash_word(RAFT_HASH_SEED, nodes[at].operation);
@@ -218,6 +239,8 @@ static void put_back(struct order_search *search, uint32_t at)
 static bool remember(struct cache *cache, uint64_t set, uint64_t state)
 {
     const struct cache old = *cache;
+
+    /* The table stays at most half full, so a search always finds a free place. */
     if (2 * (old.count + 1) > old.capacity) {
         *cache = (struct cache){.capacity = old.capacity == 0 ? 1024 : 2 * old.capacity};
         cache->table = raft_calloc(cache->capacity, sizeof *cache->table);
@@ -228,6 +251,7 @@ static bool remember(struct cache *cache, uint64_t set, uint64_t state)
         }
         free(old.table);
     }
+
     return insert(cache, (struct visit){set, raft_hash_word(state, set) | 1});
 }
 
@@ -239,6 +263,7 @@ static bool insert(struct cache *cache, struct visit visit)
             return false;
         }
     }
+
     cache->table[at] = visit;
     cache->count++;
     return true;

@@ -23,6 +23,7 @@ void raft_history_shrink(const struct raft_history_part *part, struct raft_histo
 {
     struct raft_history_part reduced = raft_history_part_create(part->model, part->count);
     copy_until(&reduced, part, find_first_illegal_time(part));
+
     /* Tries to forget large ranges first, then ranges of half the size, down to single ones. */
     for (uint32_t step = reduced.count; step > 0; step /= 2) {
         for (uint32_t first = 0; first < reduced.count; first += step) {
@@ -30,6 +31,7 @@ void raft_history_shrink(const struct raft_history_part *part, struct raft_histo
                          first + step < reduced.count ? first + step : reduced.count);
         }
     }
+
     report->conflict_count = 0;
     for (uint32_t i = 0; i < reduced.count; i++) {
         if (reduced.operations[i].done == RAFT_HISTORY_NEVER) {
@@ -40,6 +42,7 @@ void raft_history_shrink(const struct raft_history_part *part, struct raft_histo
         }
         report->conflict_count++;
     }
+
     raft_history_part_finish(&reduced);
 }
 
@@ -56,6 +59,7 @@ static uint64_t find_first_illegal_time(const struct raft_history_part *part)
         }
     }
     qsort(moments, count, sizeof *moments, compare_moments);
+
     uint32_t low = 0;
     uint32_t high = count > 0 ? count - 1 : 0;
     while (low < high) {
@@ -67,6 +71,7 @@ static uint64_t find_first_illegal_time(const struct raft_history_part *part)
             low = middle + 1;
         }
     }
+
     uint64_t end = moments[low];
     free(moments);
     raft_history_part_finish(&cut);
@@ -113,10 +118,12 @@ static void forget_range(struct raft_history_part *part, uint32_t first, uint32_
         changed |= part->operations[i].done != RAFT_HISTORY_NEVER;
         part->operations[i].done = RAFT_HISTORY_NEVER;
     }
+
     if (changed && !is_illegal(part)) {
         for (uint32_t i = first; i < end; i++) {
             part->operations[i].done = former[i - first];
         }
     }
+
     free(former);
 }

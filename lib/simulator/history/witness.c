@@ -28,9 +28,11 @@ bool raft_history_witness(const struct raft_history_part *part)
                 answered_have_order && part->operations[i].done == RAFT_HISTORY_NEVER;
         }
     }
+
     qsort(sorted, count, sizeof *sorted, compare_orders);
     bool is_ok = answered_have_order && respects_time(sorted, count) &&
                  has_same_results(part, sorted, count);
+
     free(sorted);
     return is_ok;
 }
@@ -58,9 +60,11 @@ static bool respects_time(const struct raft_history_operation *const *sorted, ui
         if (i > 0 && sorted[i]->order == sorted[i - 1]->order && !sorted[i]->reads) {
             return false;
         }
+
         if (sorted[i]->done < newest_call) {
             return false;
         }
+
         if (sorted[i]->call > newest_call) {
             newest_call = sorted[i]->call;
         }

@@ -49,18 +49,21 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     struct raft_story *first_play = &player->story;
     player->scripts_count = 1;
     message[0] = '\0';
+
     raft_story_init(first_play);
     first_play->options.topics = 0;
     first_play->guest = guest;
     first_play->player = player;
     first_play->command = record_command;
     bool good = raft_story_play_lines(first_play, story);
+
     /* A story that fails an expectation or a checker is still opened, unlike a malformed one. */
     bool has_failed =
         first_play->is_unmet || (first_play->sim != NULL && raft_sim_failure(first_play->sim));
     if (!good) {
         raft_text_format(message, message_bytes, "%u: %s", first_play->line, first_play->why);
     }
+
     if (has_failed) {
         const struct raft_sim *sim = raft_story_world(first_play);
         const char *failure = raft_sim_failure(sim);
@@ -72,16 +75,19 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
         (void)snprintf(player->checker, sizeof player->checker, "%s",
                        failure != NULL ? raft_sim_failure_check(sim) : "story");
     }
+
     raft_text_format(player->unchecked, sizeof player->unchecked, "%s", first_play->unchecked);
     player->left_out |= first_play->options.without;
     player->scripts[0].end = first_play->events + player->scripts[0].count;
     player->ends_in_trial = first_play->play != NULL;
     raft_story_finish(first_play);
+
     if (guest != NULL) {
         player->guest = *guest;
         player->guest.printed = raft_player_table_print;
         player->guest.printed_context = player;
     }
+
     begin(player);
     if (!good && !has_failed) {
         raft_player_close(&player);
@@ -94,11 +100,13 @@ void raft_player_close(struct raft_player **player)
     if (*player == NULL) {
         return;
     }
+
     raft_story_finish(&(*player)->story);
     raft_shm_close(&(*player)->shm);
     for (uint32_t i = 0; i < (*player)->scripts_count; i++) {
         raft_player_script_finish(&(*player)->scripts[i]);
     }
+
     free((*player)->verdict);
     free(*player);
     *player = NULL;
@@ -240,6 +248,7 @@ raft_time raft_player_next_time(struct raft_player *player)
     if (next_command(player) != NULL) {
         return raft_player_script(player)->commands[player->next].time;
     }
+
     struct raft_sim *sim = raft_story_world(story);
     raft_time due = story->play != NULL ? raft_sim_play_due(story->play) : raft_sim_due(sim);
     return due == UINT64_MAX ? due : due - sim->options.start;
@@ -247,9 +256,11 @@ raft_time raft_player_next_time(struct raft_player *player)
 
 bool raft_player_go(struct raft_player *player, uint64_t position)
 {
+    /* A world cannot run backwards, so an earlier position is reached from the beginning. */
     if (position < player->position) {
         begin_again(player);
     }
+
     uint64_t end = raft_player_end(player);
     raft_time until = UINT64_MAX;
     while (player->position < position) {
@@ -257,11 +268,13 @@ bool raft_player_go(struct raft_player *player, uint64_t position)
         if (player->position == end && !raft_player_is_trial(player)) {
             until = raft_player_time(player) + SEARCH_US; /* Most worlds never end. */
         }
+
         if ((until != UINT64_MAX && raft_player_next_time(player) > until) ||
             !raft_player_next(player)) {
             break;
         }
     }
+
     player->is_quiet = false;
     return player->position == position;
 }
@@ -271,6 +284,7 @@ void raft_player_go_time(struct raft_player *player, raft_time time)
     if (raft_player_time(player) > time) {
         begin_again(player);
     }
+
     while (raft_player_next_time(player) <= time && raft_player_next(player)) {
     }
 }
@@ -302,11 +316,13 @@ bool raft_player_find(struct raft_player *player, raft_player_test is_found, voi
     struct raft_player_script *script = raft_player_script(player);
     uint64_t end = script->end;
     size_t places_count = script->places_count;
+
     while (raft_player_next_time(player) <= until && raft_player_next(player)) {
         if (is_found(context) || (player->marks & RAFT_PLAYER_BREAK) != 0) {
             return true;
         }
     }
+
     (void)raft_player_go(player, start); /* This position was reached before. */
     /* Forgets the steps of the search: a command that is added here would lead to other steps. */
     script->end = end;
@@ -321,6 +337,7 @@ static bool seek_comment(struct raft_player *player, bool forward)
     const struct raft_player_script *script = raft_player_script(player);
     uint64_t after = script->end; /* position of the next comment */
     uint64_t before = 0;          /* position of the previous one */
+
     for (size_t i = script->count; i > 0; i--) {
         const struct raft_player_command *command = &script->commands[i - 1];
         bool is_comment = command->text[0] == '#';
@@ -331,6 +348,7 @@ static bool seek_comment(struct raft_player *player, bool forward)
             before = command->at;
         }
     }
+
     uint64_t target = forward ? after : before;
     return (forward ? target > player->position : target > 0) && raft_player_go(player, target);
 }
@@ -350,6 +368,7 @@ const char *raft_player_comment(const struct raft_player *player)
 bool raft_player_do(struct raft_player *player, const char *command, char *message,
                     size_t message_bytes)
 {
+    /* These commands run events or begin another world. The player does both itself. */
     static const char refused[] = "run for end seed nodes replay stepwise until elect verify";
     struct raft_story *story = &player->story;
     uint64_t position = player->position;
@@ -361,20 +380,25 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
                            : "there are too many branches: save one as a story and open it");
         return false;
     }
+
     if (command[strspn(command, " \t")] == '\0' || raft_story_begins(command, refused) ||
         strlen(command) >= RAFT_STORY_LINE_MAX) {
         (void)snprintf(message, message_bytes, "not a command that changes the world: %.60s",
                        command);
         return false;
     }
+
     story->warning[0] = '\0';
     bool good = raft_story_play_line(story, command, strlen(command));
     raft_text_format(message, message_bytes, "%s", good ? story->warning : story->why);
+
+    /* A command that makes a checker fail is kept, so that the user can look at the failure. */
     if (!good && raft_player_failure(player) == NULL) {
         begin_again(player); /* A part of it may have been done. */
         (void)raft_player_go(player, position);
         return false;
     }
+
     branch_here(player);
     raft_player_script_push(raft_player_script(player), position, now, command);
     player->next++;
@@ -389,6 +413,7 @@ static void branch_here(struct raft_player *player)
     if (player->position == script->end && player->next == script->count) {
         return;
     }
+
     raft_player_script_copy(&player->scripts[player->scripts_count], script, player->position,
                             player->next);
     player->present = player->scripts_count++;
@@ -404,9 +429,11 @@ static void record_command(void *context, const char *line)
     const struct raft_sim *sim = player->story.sim;
     uint64_t at = player->story.events + script->count;
     player->left_out |= player->story.options.without; /* The command may begin another cluster. */
+
     if (raft_story_begins(line, skipped)) {
         return;
     }
+
     struct raft_player_command *last =
         script->count > 0 ? &script->commands[script->count - 1] : NULL;
     if (line[0] == '#' && last != NULL && last->at + 1 == at && last->text[0] == '#') {
@@ -417,6 +444,7 @@ static void record_command(void *context, const char *line)
         last->text = text;
         return;
     }
+
     raft_player_script_push(script, at, sim != NULL ? sim->elapsed : 0, line);
 }
 
@@ -428,11 +456,13 @@ static void begin(struct raft_player *player)
     player->story.steps_left = UINT64_MAX;
     player->story.guest = player->guest.maker.kind != NULL ? &player->guest : NULL;
     player->story.is_paced = true;
+
     player->position = 0;
     player->next = 0;
     player->elections = 0;
     player->committed = 0;
     player->has_hit = false;
+
     raft_player_table_begin(player);
 }
 
@@ -449,11 +479,13 @@ bool raft_player_next(struct raft_player *player)
     if (player->story.why[0] != '\0') {
         return false;
     }
+
     if (text != NULL) {
         run_command(player, &script->commands[player->next++]);
     } else if (!raft_story_next(&player->story)) {
         return false;
     }
+
     end_step(player, text);
     return true;
 }
@@ -486,6 +518,7 @@ static void run_command(struct raft_player *player, struct raft_player_command *
         ASSERT(!has_event);
         command->waits = true;
     }
+
     bool good = raft_story_play_line(story, command->text, strlen(command->text));
     ASSERT(good || raft_player_failure(player) != NULL); /* It has succeeded before. */
 }
@@ -501,14 +534,17 @@ static void end_step(struct raft_player *player, const char *command)
     if (committed > player->committed) {
         marks |= (uint32_t)RAFT_PLAYER_COMMIT;
     }
+
     bool has_hit = raft_player_hit(player) != NULL;
     if (has_hit && !player->has_hit) {
         marks |= (uint32_t)RAFT_PLAYER_BREAK;
     }
+
     player->elections = elections;
     player->committed = committed;
     player->has_hit = has_hit;
     player->marks = marks;
+
     player->position++;
     script->end = MAX(script->end, player->position);
     raft_player_script_mark(script, player->position, marks);

@@ -53,6 +53,7 @@ void raft_player_script_mark(struct raft_player_script *script, uint64_t at, uin
     if (marks == 0 || (count > 0 && script->places[count - 1].at >= at)) {
         return;
     }
+
     script->places = raft_array_reserve(script->places, &script->places_capacity, count + 1,
                                         sizeof *script->places);
     script->places[script->places_count++] = (struct raft_player_place){at, marks};
@@ -107,6 +108,7 @@ static uint64_t find_fork(const struct raft_player_script *one,
            strcmp(one->commands[i].text, other->commands[i].text) == 0) {
         i++;
     }
+
     *command = i;
     if (i < one->count && one->commands[i].at < at) {
         at = one->commands[i].at;
@@ -126,6 +128,8 @@ bool raft_player_save(const struct raft_player *player, FILE *out)
     const struct raft_player_script *script = &player->scripts[player->present];
     uint64_t at = 0;
     bool is_written = fprintf(out, "stepwise\n") > 0;
+
+    /* The events between two commands are written as their number, which `stepwise` makes exact. */
     for (size_t i = 0; i < player->next && is_written; i++) {
         const struct raft_player_command *command = &script->commands[i];
         is_written = write_events(out, command->at - at);
@@ -135,7 +139,10 @@ bool raft_player_save(const struct raft_player *player, FILE *out)
         is_written = is_written && fprintf(out, "%s\n", command->text) > 0;
         at = command->at + 1;
     }
+
     is_written = is_written && write_events(out, player->position - at);
+
+    /* The hash lets the saved story check that it has reached the same state. */
     if (player->story.sim != NULL && is_written) {
         is_written =
             fprintf(out, "expect hash=%016" PRIx64 "\n", raft_sim_hash(player->story.sim)) > 0;

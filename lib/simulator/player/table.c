@@ -49,9 +49,11 @@ void raft_player_table_begin(struct raft_player *player)
     raft_shm_close(&player->shm);
     memset(player->nodes, 0, sizeof player->nodes);
     memset(player->faults, 0, sizeof player->faults);
+
     player->shm = raft_shm_private(1); /* the cluster's id, as in write_cluster() */
     player->slots = 0;
     player->life++; /* counts the tables; it is not the life of a node */
+
     char state;
     (void)raft_process_read_state(getpid(), &state, &player->start_ticks); /* our own pid */
 }
@@ -66,19 +68,23 @@ void raft_player_table_step(struct raft_player *player, const char *command)
         }
         return;
     }
+
     set_clock(player);
     if (command != NULL) {
         write_command(player, command);
     }
+
     if (sim != NULL) {
         write_process_changes(player);
         write_fault_changes(player);
         write_stalls(player);
         player->shown_world = player->story.worlds;
     }
+
     if ((player->marks & RAFT_PLAYER_BREAK) != 0) {
         add_event(player, raft_shm_event_of_hit(raft_player_hit(player)));
     }
+
     if (raft_player_failure(player) != NULL) {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         (void)snprintf(event.data.detail, sizeof event.data.detail, "%s: %s",
@@ -93,6 +99,7 @@ static void write_command(struct raft_player *player, const char *text)
     if (text[0] == '#') {
         text += 1 + strspn(text + 1, " ");
     }
+
     while (*text != '\0') {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_COMMAND};
         size_t bytes = raft_text_wrap(text, COMMAND_BYTES);
@@ -107,17 +114,21 @@ const struct raft_shm *raft_player_table(struct raft_player *player, uint64_t *l
 {
     struct raft_sim *sim = player->story.sim;
     *life = player->life;
+
     set_clock(player);
     write_cluster(player);
+
     for (uint32_t i = 0; sim != NULL && i < sim->options.nodes; i++) {
         write_service(player, &sim->processes[i]);
         write_node(player, &sim->processes[i]);
     }
+
     uint32_t slots = sim != NULL ? sim->options.nodes : 0;
     for (uint32_t i = slots; i < player->slots; i++) {
         raft_shm_slot_clear(player->shm, i); /* of a former cluster of the story */
     }
     player->slots = slots;
+
     if (sim != NULL) {
         raft_shm_faults_write(player->shm, &sim->faults);
         raft_shm_breaks_write(player->shm, &sim->breaks);
@@ -141,12 +152,14 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
     if (player->observer == NULL || player->observer->start == NULL) {
         return;
     }
+
     raft_node_status(process->node, &status);
     struct raft_player_start start = {.id = process->id,
                                       .term = status.core.term,
                                       .vote = status.core.vote,
                                       .commit = status.core.commit,
                                       .last = chain->count};
+
     /* `chain` is its log. Collects the newest runs of one term, going backwards; i is an index. */
     for (size_t i = chain->count; i > 0 && start.runs_count < RAFT_PLAYER_RUNS; i--) {
         if (i == 1 || chain->entries[i - 2].term != chain->entries[i - 1].term) {
@@ -155,6 +168,7 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
             start.runs_count++;
         }
     }
+
     player->observer->start(player->observer->context, &start);
     if (player->observer->config != NULL) {
         player->observer->config(player->observer->context, process->id, status.core.config_index,
@@ -180,9 +194,12 @@ static void note_contact(struct raft_player_node *shown, struct raft_sim_process
 static void write_process_changes(struct raft_player *player)
 {
     struct raft_sim *sim = player->story.sim;
+
+    /* The story has begun another cluster, so nothing that was shown is valid. */
     if (player->shown_world != player->story.worlds) {
         memset(player->nodes, 0, sizeof player->nodes);
     }
+
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
         struct raft_player_node *shown = &player->nodes[i];
@@ -202,11 +219,13 @@ static void write_process_changes(struct raft_player *player)
             (void)snprintf(event.text, sizeof event.text, "%s",
                            has_restarted ? "restarted"
                                          : raft_shm_process_name((uint32_t)event.process.state));
+
             if (has_started) {
                 report_start(player, process);
             }
             add_event(player, event);
         }
+
         if (has_started) {
             shown->player = player;
             shown->id = process->id;
@@ -217,10 +236,12 @@ static void write_process_changes(struct raft_player *player)
         } else if (!is_up && shown->is_up) {
             shown->ended = sim->elapsed * 1000 + 1;
         }
+
         shown->timer = is_up ? raft_node_deadline(process->node) : 0;
         if (is_up) {
             note_contact(shown, process);
         }
+
         shown->lives = is_up ? process->lives : 0;
         shown->is_up = is_up;
         shown->is_paused = process->paused;
@@ -270,6 +291,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     struct raft_shm_event event = raft_publish_role(from, to, term, knows_term);
     event.data.reports_stalls = to == RAFT_ROLE_LEADER;
     add_node_event(shown, event);
+
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
         add_node_event(shown, raft_publish_substate(RAFT_SUBSTATE_VOTING, to, term));
@@ -305,6 +327,7 @@ static void add_next_timer(struct raft_player *player, struct raft_shm_event *ti
             write_node(player, &sim->processes[i]);
         }
     }
+
     set_clock(player);
     raft_shm_add_next_timer(player->shm, timeout->node - 1, timeout);
 }
@@ -316,6 +339,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
     if (shown->player->is_quiet) {
         return;
     }
+
     struct raft_sim_process *process = &shown->player->story.sim->processes[shown->id - 1];
     raft_time now = raft_sim_process_time(process);
     /* A timeout before the node's timer was due comes from the command `campaign`. */
@@ -326,13 +350,16 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                                              .now = now,
                                              .has_led = shown->has_led,
                                              .is_commanded = shown->timer > now};
+
     struct raft_shm_event event = raft_publish_trace(&trace, process->node);
     event.node = shown->id;
+
     if (code == RAFT_TRACE_TIMEOUT && trace.is_commanded) {
         event.data.change = RAFT_SHM_CHANGE_CAMPAIGN;
     } else if (code == RAFT_TRACE_TIMEOUT) {
         add_next_timer(shown->player, &event);
     }
+
     add_event(shown->player, event);
 }
 
@@ -416,6 +443,7 @@ static void observe(struct raft_player_node *shown, struct raft_sim_process *pro
 {
     process->sim->dropped = note_drop;
     process->sim->dropped_context = shown->player;
+
     shown->observer = (struct raft_node_observer){.context = shown,
                                                   .role = note_role,
                                                   .substate = note_substate,
@@ -438,6 +466,7 @@ static void add_event(struct raft_player *player, struct raft_shm_event event)
             raft_shm_add_contact(&event, raft_shm_now(player->shm),
                                  player->nodes[event.node - 1].contact);
         }
+
         event.seq = raft_shm_event_write(
             player->shm, event.node == 0 ? RAFT_SHM_RING_SUPERVISOR : event.node - 1, &event);
         if (player->observer != NULL && player->observer->event != NULL) {
@@ -481,6 +510,7 @@ static void write_service(struct raft_player *player, const struct raft_sim_proc
     } else if (is_up) {
         state = RAFT_SHM_PROCESS_UP;
     }
+
     struct raft_shm_service record = {.id = process->id,
                                       .process = state,
                                       .desired_up = 1,
@@ -492,6 +522,7 @@ static void write_service(struct raft_player *player, const struct raft_sim_proc
                                       .exit_asked = 1, /* by a command or a fault */
                                       .restarts =
                                           process->lives > 1 ? (uint32_t)process->lives - 1 : 0};
+
     if (is_up) {
         record.pid = (uint32_t)getpid();
         record.start_ticks = player->start_ticks;
@@ -518,6 +549,7 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
         bool is_founder = i < sim->options.voters;
         ids[i] = is_founder || sim->processes[i].lives > 0 ? i + 1 : 0;
     }
+
     struct raft_shm_event event = raft_shm_event_of_fault(&sim->faults, sim->now, &fault, change);
     switch (raft_fault_scope_stored(fault.kind)) {
     case RAFT_FAULT_OF_DISKS:
@@ -527,12 +559,14 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
     case RAFT_FAULT_OF_LINKS:
         break;
     }
+
     fault.target[0] = '\0';
     raft_sides_of_fault(&fault, ids, &event.data.nodes);
     raft_fault_target(&fault, ids, event.data.detail, sizeof event.data.detail);
     if (event.data.detail[0] != '\0') { /* Else it has only links of spare nodes. */
         raft_fault_describe(&fault, ids, event.data.detail, sizeof event.data.detail);
     }
+
     const char *kind = "cut";
     if (raft_link_is_shaped(&fault.link)) {
         kind = "link";
@@ -556,6 +590,7 @@ static void write_fault_changes(struct raft_player *player)
                         is_new_world ? RAFT_SHM_CHANGE_NODE_LEFT : RAFT_SHM_CHANGE_HEALED);
             player->faults[i].id = 0;
         }
+
         if (player->faults[i].id != id) {
             write_fault(player, *fault, RAFT_SHM_CHANGE_MADE);
             player->faults[i] = *fault;

@@ -42,12 +42,15 @@ static void note_config(void *context, raft_index index, const struct raft_confi
     struct raft_sim_addresses *addresses = context;
     struct raft_peers *peers = &addresses->peers;
     (void)index;
+
+    /* The loop runs backwards, because it removes from the table. */
     for (uint32_t i = peers->count; i-- > 0;) {
         raft_id id = peers->nodes[i].id;
         if (id > addresses->listed && raft_peers_is_removed(config, committed, id)) {
             raft_peers_forget(peers, id);
         }
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         add_peer(peers, config->members[i].id);
     }
@@ -73,11 +76,14 @@ struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *pr
     const struct raft_sim_options *options = &process->sim->options;
     struct raft_sim_addresses *addresses = raft_calloc(1, sizeof *addresses);
     struct raft_peers *peers = &addresses->peers;
+
     peers->self = process->id;
     peers->nodes[peers->count++] =
         (struct raft_node_address){.id = process->id, .address = make_address(process->id)};
+
     addresses->listed = options->voters;
     add_listed_peers(addresses, process->listed);
+
     addresses->observer = (struct raft_node_observer){.context = addresses, .config = note_config};
     raft_node_observe(process->node, &addresses->observer);
     return addresses;
@@ -96,6 +102,7 @@ bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from)
     if (!is_client && !raft_peers_admits(peers, from, &source)) {
         return false;
     }
+
     const struct raft_datagram_header header = {.from = from};
     (void)raft_peers_follow(peers, &header, &source); /* Learns the sender's address. */
     return true;

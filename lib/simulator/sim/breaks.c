@@ -41,6 +41,7 @@ uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added
     uint64_t number = 0;
     const char *at = added->at != NULL ? added->at : "";
     const char *then = added->then != NULL ? added->then : "freeze";
+
     enum raft_error error = raft_break_read_point(&breakpoint, at, message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_break_read_action(&breakpoint, then, message, message_bytes);
@@ -54,9 +55,11 @@ uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added
     if (error == RAFT_OK) {
         error = raft_breaks_add(&sim->breaks, &breakpoint, &number, message, message_bytes);
     }
+
     if (error != RAFT_OK) {
         return 0;
     }
+
     sim->has_breaks = true;
     sim->looks[find_place(sim, number)] =
         (struct raft_sim_looker){.look = added->look, .context = added->context};
@@ -106,13 +109,17 @@ static void handle_hit(void *context, const struct raft_hit *hit)
     if (hit->moment.type == 0) { /* no message */
         (void)call_user(sim, hit, NULL);
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "b%llu %s: %s", (unsigned long long)hit->id,
                    raft_break_action_name(hit->action), hit->text);
+
+    /* The condition `break` must hold also after the breakpoint was removed, so the id is kept. */
     if (!raft_sim_has_acted(sim, hit->id)) {
         sim->acted = raft_array_reserve(sim->acted, &sim->acted_capacity, sim->acted_count + 1,
                                         sizeof *sim->acted);
         sim->acted[sim->acted_count++] = hit->id;
     }
+
     if (hit->action == RAFT_BREAK_FREEZE) {
         sim->hit = *hit;
         sim->has_hit = true;
@@ -140,6 +147,7 @@ static bool call_user(struct raft_sim *sim, const struct raft_hit *hit,
     if (looker->look == NULL) {
         return true;
     }
+
     sim->is_looking = true;
     bool passes = looker->look(looker->context, hit, message);
     sim->is_looking = false;

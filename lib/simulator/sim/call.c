@@ -28,23 +28,29 @@ static void free_calls(struct raft_sim *sim, bool open_too);
 struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct raft_span command)
 {
     raft_time until = sim->now + ELECTION_TIMEOUTS_MAX * sim->options.election_timeout;
+
+    /* The result of the last call was valid until now. */
     free_calls(sim, false);
     sim->must_stop = false; /* Goes on after an earlier breakpoint. */
+
     while (id == 0 && raft_sim_leader(sim) == 0 && raft_sim_step(sim, until)) {
     }
     if (id == 0) {
         id = raft_sim_leader(sim);
     }
+
     struct raft_node *node = id != 0 ? raft_sim_node_for_request(sim, id) : NULL;
     if (node == NULL) {
         return (struct raft_sim_answer){.status = RAFT_REPLY_NO_LEADER};
     }
+
     struct raft_sim_call *call = raft_calloc(1, sizeof *call);
     call->process = raft_sim_process(sim, id);
     call->life = call->process->lives;
     call->answer.status = RAFT_REPLY_UNKNOWN;
     call->next = sim->calls;
     sim->calls = call;
+
     raft_node_submit(node, command, store_answer, call);
     while (is_open(call) && raft_sim_step(sim, until)) {
     }
@@ -60,6 +66,8 @@ const struct raft_entry *raft_sim_entry(struct raft_sim *sim, raft_id id, raft_i
 {
     struct raft_log *log = raft_sim_process(sim, id)->disk.log;
     enum raft_error error = RAFT_TOO_LARGE;
+
+    /* The size of the entry is not known, so the buffer doubles until it fits. */
     for (size_t bytes = ENTRY_BYTES; error == RAFT_TOO_LARGE; bytes *= 2) {
         uint32_t count = 1;
         free(sim->found_data);
@@ -79,9 +87,13 @@ static void store_answer(void *context, enum raft_reply_status status, raft_inde
                          struct raft_span result)
 {
     struct raft_sim_call *call = context;
+
+    /* A process that has died runs to the end of the step, but no answer leaves it. */
     if (call->process->dead) {
         return;
     }
+
+    /* The result is only borrowed from the node. */
     void *copy = raft_malloc(result.bytes + 1); /* never 0 bytes */
     raft_bytes_put_span(copy, result);
     call->answered = true;
@@ -99,6 +111,7 @@ static void free_calls(struct raft_sim *sim, bool open_too)
     struct raft_sim_call **link = &sim->calls;
     while (*link != NULL) {
         struct raft_sim_call *call = *link;
+
         if (open_too || !is_open(call)) {
             *link = call->next;
             free((void *)call->answer.result.data);

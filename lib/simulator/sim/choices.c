@@ -57,12 +57,15 @@ void raft_sim_choices_record(struct raft_sim_choices *choices, struct raft_sim_r
 
 uint64_t raft_sim_choose(struct raft_sim_choices *choices, uint32_t stream, uint64_t n)
 {
+    /* There is no choice, so nothing is recorded. */
     if (n <= 1) {
         return 0;
     }
+
     ASSERT(stream < RAFT_SIM_STREAMS_MAX);
     uint64_t value =
         choices->replay != NULL ? replay(choices, stream, n) : draw(choices, stream, n);
+
     if (choices->record != NULL) {
         raft_sim_recording_push(choices->record, stream, value);
     }
@@ -74,10 +77,13 @@ uint64_t raft_sim_choose(struct raft_sim_choices *choices, uint32_t stream, uint
 static uint64_t draw(struct raft_sim_choices *choices, uint32_t stream, uint64_t n)
 {
     struct raft_random *random = &choices->randoms[stream];
+
+    /* Each stream has a generator of its own, so a choice in one does not shift the others. */
     if (!choices->seeded[stream]) {
         choices->seeded[stream] = true;
         raft_random_seed(random, raft_hash_u64(choices->seed, stream + 1));
     }
+
     if (n <= UINT32_MAX) {
         return ((raft_random_next(random) >> 32) * n) >> 32;
     }
@@ -88,9 +94,12 @@ static uint64_t draw(struct raft_sim_choices *choices, uint32_t stream, uint64_t
 static uint64_t replay(struct raft_sim_choices *choices, uint32_t stream, uint64_t n)
 {
     const struct raft_sim_track *track = &choices->replay->tracks[stream];
+
+    /* The recording may have been cut. 0 is the simplest choice. */
     if (choices->used[stream] >= track->count) {
         return 0;
     }
+
     return track->values[choices->used[stream]++] % n;
 }
 
@@ -131,6 +140,7 @@ void raft_sim_recording_copy(struct raft_sim_recording *to, const struct raft_si
 {
     raft_sim_recording_finish(to);
     *to = *from;
+
     for (uint32_t i = 0; i < RAFT_SIM_STREAMS_MAX; i++) {
         struct raft_sim_track *track = &to->tracks[i];
         track->capacity = 0;
@@ -155,6 +165,7 @@ bool raft_sim_recording_write(const struct raft_sim_recording *recording, FILE *
 {
     bool good = fprintf(out, "%s%d\nseed %" PRIu64 "\nnote %s\n", title, RAFT_SIM_CHOICES_VERSION,
                         recording->seed, recording->note) >= 0;
+
     for (uint32_t i = 0; i < RAFT_SIM_STREAMS_MAX && good; i++) {
         good = recording->tracks[i].count == 0 || write_track(&recording->tracks[i], i, out);
     }
@@ -167,17 +178,22 @@ bool raft_sim_recording_read(struct raft_sim_recording *recording, const char *t
     const char *part = text;
     const char *at = text;
     unsigned line = 1;
+
     raft_sim_recording_finish(recording);
     const char *why = read_title(recording, &at);
     while (why == NULL) {
         at += strspn(at, "\n");
+
+        /* Another version draws other things, so only the seed and the note are read. */
         bool is_other_version = recording->version != RAFT_SIM_CHOICES_VERSION;
         if (*at == '\0' || (is_other_version && strncmp(at, "track ", 6) == 0)) {
             return true;
         }
+
         part = at;
         why = read_part(recording, &at);
     }
+
     for (; text < part; text++) { /* finds the line of the wrong part */
         if (*text == '\n') {
             line++;
@@ -194,10 +210,13 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
                          stream % RAFT_SIM_STREAM_NUMBERS, track->count);
     for (size_t i = 0; i < track->count && status >= 0;) {
         const char *separator = words++ % WORDS_PER_LINE == 0 ? "\n" : " ";
+
+        /* A minimised recording is mostly zeros, so a run of them is written as "0*17". */
         size_t zeros = 0;
         while (i + zeros < track->count && track->values[i + zeros] == 0) {
             zeros++;
         }
+
         if (zeros > 1) {
             status = fprintf(out, "%s0*%zu", separator, zeros);
             i += zeros;
@@ -205,6 +224,7 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
             status = fprintf(out, "%s%" PRIu64, separator, track->values[i++]);
         }
     }
+
     return status >= 0 && fputc('\n', out) == '\n';
 }
 
@@ -215,6 +235,7 @@ static const char *read_title(struct raft_sim_recording *recording, const char *
     if (good) {
         *text += strlen(title);
     }
+
     good = good && raft_text_digits(text, &recording->version);
     good = good && (**text == '\n' || **text == '\0');
     return good ? NULL : "this is no choice log: it does not begin with raft-choices";
@@ -230,15 +251,18 @@ static const char *read_part(struct raft_sim_recording *recording, const char **
         bool good = raft_text_digits(text, &recording->seed) && *text == line + length;
         return good ? NULL : "seed wants a number";
     }
+
     if (strncmp(line, "note ", 5) == 0) {
         *text += length;
         (void)snprintf(recording->note, sizeof recording->note, "%.*s", length - 5, line + 5);
         return NULL;
     }
+
     if (strncmp(line, "track ", 6) == 0) {
         *text += 6;
         return read_track(recording, text);
     }
+
     return "a line begins with seed, note or track";
 }
 
@@ -250,13 +274,16 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
     if (!read_stream(text, &stream)) {
         return "no such track";
     }
+
     if (!raft_text_digits(text, &left) || (**text != '\n' && **text != '\0') ||
         left > CHOICES_MAX) {
         return "how many answers does the track have?";
     }
+
     if (recording->tracks[stream].count > 0) {
         return "the track is there twice";
     }
+
     while (left > 0) {
         if (!read_value(recording, stream, text, &left)) {
             return "a track ends early or has a wrong answer";
@@ -291,15 +318,18 @@ static bool read_value(struct raft_sim_recording *recording, uint32_t stream, co
     if (!raft_text_digits(text, &value)) {
         return false;
     }
+
     if (**text == '*') {
         ++*text;
         if (!raft_text_digits(text, &times)) {
             return false;
         }
     }
+
     if (strchr(" \n", **text) == NULL || times > *left) {
         return false;
     }
+
     *left -= times;
     while (times-- > 0) {
         raft_sim_recording_push(recording, stream, value);

@@ -70,6 +70,7 @@ void raft_sim_start_workload(struct raft_sim *sim, const struct raft_sim_workloa
         sim->clients[i].command = raft_malloc(RAFT_KV_COMMAND_BYTES_MAX);
         set_timer(sim, &sim->clients[i], raft_sim_draw(sim, stream_of(i), 0, 50 * 1000));
     }
+
     raft_sim_inject_begin(sim);
 }
 
@@ -96,11 +97,13 @@ void raft_sim_request(struct raft_sim *sim, raft_id to, uint32_t number,
         .op = RAFT_KV_PUT, .key = {"x", 1}, .value = {value, strlen(value)}};
     struct raft_packet packet = {.kind = RAFT_PACKET_REQUEST, .to = to, .id = 1};
     struct raft_address address = {.bytes = sizeof number};
+
     memcpy(packet.request.client, name->client, sizeof packet.request.client);
     packet.request.seq = name->seq;
     packet.request.known = name->known;
     packet.request.command.data = bytes;
     packet.request.command.bytes = raft_kv_encode(&command, bytes, sizeof bytes);
+
     memcpy(address.data, &number, sizeof number);
     raft_sim_network_post(sim, &packet, &address, 0);
 }
@@ -109,30 +112,37 @@ void raft_sim_request(struct raft_sim *sim, raft_id to, uint32_t number,
  * had when this timer was set. */
 void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t turn)
 {
+    /* Only the newest timer of a client counts. Older ones are still in the queue. */
     if (number >= sim->workload.clients || sim->clients[number].timer != turn) {
         return;
     }
+
     struct raft_sim_client *client = &sim->clients[number];
     if (!client->keeps_target) {
         client->target = pick_node(sim, number);
     }
     client->keeps_target = false;
+
     if (client->is_open && draw_misbehaviour(sim, client)) { /* It gives up. */
         sim->counts.unknown++;
         end_operation(sim, client, RAFT_CHECK_UNKNOWN, NULL);
     }
+
     if (!client->is_open && sim->clients_rest) { /* Checks again later. */
         raft_sim_schedule(sim, sim->now + PAUSE_US, RAFT_SIM_EVENT_CLIENT, number, client->timer);
         return;
     }
+
     if (!client->is_open && raft_sim_below(sim, stream_of(number), IDLE_ODDS) == 0) {
         set_timer(sim, client, IDLE_US);
         return;
     }
+
     if (!client->is_open) {
         start_operation(sim, client);
         maybe_change_target(sim, client);
     }
+
     send_command(sim, client);
 }
 
@@ -142,17 +152,22 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, from, "answers command %llu of c%u: %s, %llu",
                    (unsigned long long)reply->seq, number, raft_reply_status_name(reply->status),
                    (unsigned long long)reply->index);
+
+    /* An answer to an earlier operation, or a second answer to this one, ends nothing. */
     if (number >= sim->workload.clients || sim->clients[number].seq != reply->seq ||
         !sim->clients[number].is_open) {
         return;
     }
+
     struct raft_sim_client *client = &sim->clients[number];
     if (draw_misbehaviour(sim, client)) {
         return; /* It has missed the answer, and sends the command again. */
     }
+
     if (reply->index > client->heard) {
         client->heard = reply->index;
     }
+
     if (reply->status == RAFT_REPLY_OK) {
         sim->counts.answered++;
         client->keeps_target = true;
@@ -167,10 +182,13 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
             client->target = reply->leader;
         }
     }
+
     raft_time pause = sim->workload.client_pause > 0 ? sim->workload.client_pause : PAUSE_US;
     if (!client->is_open && draw_misbehaviour(sim, client)) {
         pause *= LONG_PAUSE_FACTOR;
     }
+
+    /* The draw is subtracted, so that choice 0 gives the longest pause. */
     raft_time most = pause > PAUSE_MIN_US ? pause - PAUSE_MIN_US : 0;
     set_timer(sim, client, pause - raft_sim_draw(sim, stream_of(number), 0, most));
 }
@@ -190,10 +208,12 @@ static void end_operation(struct raft_sim *sim, struct raft_sim_client *client,
     make_name(client, name);
     call.name = raft_audit_name(name, sizeof name);
     call.read = client->read;
+
     if (outcome == RAFT_CHECK_DONE) {
         call.index = reply->index;
         call.result = reply->result;
     }
+
     client->is_open = false;
     raft_audit_feed(sim->audit, &(struct raft_check_event){.kind = RAFT_ON_RETURN, .call = &call});
 }
@@ -216,8 +236,10 @@ static void start_operation(struct raft_sim *sim, struct raft_sim_client *client
     client->is_open = true;
     client->known = client->heard;
     client->command_bytes = make_command(sim, client);
+
     /* Two of three gets go by read index, the others through the log. */
     client->read = client->command[0] == RAFT_KV_GET && client->seq % 3 != 0;
+
     make_name(client, name);
     struct raft_check_call call = {
         .name = raft_audit_name(name, sizeof name),
@@ -251,14 +273,17 @@ static void send_command(struct raft_sim *sim, struct raft_sim_client *client)
                     .read = client->read ? RAFT_READ_INDEX : RAFT_READ_NOT,
                     .command = {client->command, client->command_bytes}},
     };
+
     memcpy(packet.request.client, name, sizeof packet.request.client);
     struct raft_address address = {.bytes = sizeof client->number};
     memcpy(address.data, &client->number, sizeof client->number);
     raft_sim_network_post(sim, &packet, &address, 0);
+
     if (draw_misbehaviour(sim, client)) {
         packet.to = pick_node(sim, client->number);
         raft_sim_network_post(sim, &packet, &address, 0);
     }
+
     raft_time timeout = sim->workload.client_timeout;
     set_timer(sim, client, timeout > 0 ? timeout : 2 * sim->options.election_timeout);
 }
@@ -272,19 +297,23 @@ static size_t make_command(struct raft_sim *sim, const struct raft_sim_client *c
     uint64_t kind = raft_sim_below(sim, stream, KINDS);
     struct raft_kv_command command = {.op = RAFT_KV_PUT, .key = {&key, 1}};
     size_t length = SMALL_VALUE_MAX;
+
     if (raft_sim_chance(sim, stream, sim->workload.reads_permille)) {
         kind = KINDS - 1; /* a get */
     }
     if (kind == LARGE_PUT) {
         length = LARGE_VALUE_MAX >> raft_sim_below(sim, stream, MAGNITUDES);
     }
+
     make_name(client, value);
     command.value.data = value;
     command.value.bytes = NAME_BYTES + (size_t)raft_sim_below(sim, stream, length - NAME_BYTES);
+
     if (kind >= DELETE) {
         command.op = kind == DELETE ? RAFT_KV_DEL : RAFT_KV_GET;
         command.value.bytes = 0;
     }
+
     return raft_kv_encode(&command, client->command, RAFT_KV_COMMAND_BYTES_MAX);
 }
 

@@ -13,13 +13,18 @@ raft_time raft_sim_clock_when(const struct raft_sim_clock *clock, raft_time loca
     if (clock->stopped || local == UINT64_MAX) {
         return UINT64_MAX;
     }
+
     if (local <= clock->local) {
         return now;
     }
+
     raft_time wait = local - clock->local;
+
+    /* The wait is rounded up, so the clock has reached `local` by then. */
     if (clock->rate_permille != 1000) {
         wait = (wait * 1000 + clock->rate_permille - 1) / clock->rate_permille;
     }
+
     return clock->world + wait > now ? clock->world + wait : now;
 }
 
@@ -46,11 +51,15 @@ void raft_sim_clock(struct raft_sim *sim, raft_id id, uint32_t rate_permille, in
     struct raft_sim_process *process = raft_sim_process(sim, id);
     raft_time local = raft_sim_process_time(process);
     ASSERT(rate_permille > 0);
+
     process->is_due_valid = false;
+
+    /* A jump back ends at 0, because times are unsigned. */
     process->clock.local = jump < 0 && local < (raft_time)-jump ? 0 : local + (raft_time)jump;
     process->clock.jumps += (int64_t)(process->clock.local - local);
     process->clock.world = sim->now;
     process->clock.rate_permille = rate_permille;
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a clock at %u permille that jumps by %lld us",
                    rate_permille, (long long)jump);
 }
@@ -62,10 +71,12 @@ void raft_sim_pause(struct raft_sim *sim, raft_id id, bool frozen)
     if (process->node == NULL || process->paused) {
         return;
     }
+
     process->paused = true;
     process->is_due_valid = false;
     raft_sim_hash_add(sim, id);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "%s", frozen ? "is frozen" : "is paused");
+
     process->suspended = frozen;
     raft_sim_apply_freeze(process); /* Stops the clock of a suspended process. */
 }
@@ -79,13 +90,16 @@ void raft_sim_resume(struct raft_sim *sim, raft_id id)
     if (!process->paused) {
         return;
     }
+
     process->paused = false;
     process->has_old_time = true;
     process->resumed_at = sim->now;
     process->is_due_valid = false;
     process->suspended = false;
+
     raft_sim_hash_add(sim, id);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "goes on");
+
     raft_sim_network_empty_inbox(process, true);
     raft_sim_disk_wake(&process->disk, 0);
     raft_sim_apply_freeze(process);

@@ -16,6 +16,7 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
     size_t bytes = serializer->ops->encode(serializer, packet, body, sizeof body);
     struct raft_sim_datagram *datagram = raft_malloc(sizeof *datagram + bytes);
     ASSERT(bytes > 0);
+
     *datagram = (struct raft_sim_datagram){
         .header = {.kind = packet->kind,
                    .from = packet->from,
@@ -25,6 +26,7 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
         .address = *address,
         .bytes = bytes,
     };
+
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         datagram->header.message = (struct raft_message){.type = packet->message.type,
                                                          .from = packet->from,
@@ -33,10 +35,13 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
                                                          .term = packet->message.term};
     } else if (packet->kind == RAFT_PACKET_LINE) {
         datagram->header.line.meaning = packet->line.meaning; /* It is not in the body. */
+
+        /* The entries are only borrowed, and the datagram outlives them. */
         if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
             datagram->header.line.meaning.append.entries = NULL;
         }
     }
+
     memcpy(datagram->body, body, bytes);
     return datagram;
 }
@@ -55,9 +60,12 @@ bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct r
     static struct raft_entry shared[RAFT_PACKET_ENTRIES_MAX];
     const struct raft_serializer *serializer = raft_serializer_msgpack();
     struct raft_span body = {datagram->body, datagram->bytes};
+
     *packet = datagram->header;
     enum raft_error error = serializer->ops->decode(
         serializer, body, packet, entries != NULL ? entries : shared, RAFT_PACKET_ENTRIES_MAX);
+
+    /* Decoding has overwritten the meaning, which is not in the body. */
     if (packet->kind == RAFT_PACKET_LINE) {
         packet->line.meaning = datagram->header.line.meaning;
     }

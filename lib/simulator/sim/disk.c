@@ -34,12 +34,14 @@ void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_i
     struct raft_log_identity identity = {.cluster = 1, .node = id};
     disk->port = (struct raft_operation_writer){.writer.ops = &raft_operation_writer_ops,
                                                 .request = enqueue};
+
     disk->sim = sim;
     disk->id = id;
     disk->log = raft_log_memory_open(&identity);
     ASSERT(disk->log != NULL);
     disk->latency_min = sim->options.disk_min;
     disk->latency_max = sim->options.disk_max;
+
     disk->outcomes = (struct raft_operation_sink){.context = disk,
                                                   .persisted = report_persisted,
                                                   .entries = report_entries,
@@ -61,6 +63,7 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
     if (operation == NULL || disk->held || process->paused) {
         return;
     }
+
     if (disk->broken && is_write(operation)) {
         /* The outcome of a failed write is unknown, so the process ends. */
         disk->broken = false;
@@ -94,12 +97,14 @@ void raft_sim_disk_crash(struct raft_sim_disk *disk, uint32_t finished)
 {
     struct raft_operation *operation;
     while ((operation = raft_operation_pop(&disk->operations)) != NULL) {
+        /* Writes become durable in order, so none follows one that has failed. */
         if (finished > 0 && is_write(operation)) {
             bool is_done = run_operation(disk, operation) && operation->error == RAFT_OK;
             finished = is_done ? finished - 1 : 0;
         }
         raft_operation_free(operation);
     }
+
     disk->busy_until = 0;
     disk->full_told = false;
 }
@@ -117,6 +122,7 @@ void raft_sim_disk_hold(struct raft_sim *sim, raft_id id, bool hold)
     bool released = disk->held && !hold;
     disk->held = hold;
     disk->held_until = UINT64_MAX;
+
     if (released) {
         raft_sim_disk_wake(disk, 0);
     }
@@ -124,6 +130,7 @@ void raft_sim_disk_hold(struct raft_sim *sim, raft_id id, bool hold)
 
 void raft_sim_disk_hold_until(struct raft_sim_disk *disk, raft_time until)
 {
+    /* A shorter hold must not end a longer one. */
     if (!disk->held || disk->held_until < until) {
         disk->held = true;
         disk->held_until = until;
@@ -138,6 +145,7 @@ void raft_sim_disk_one(struct raft_sim *sim, raft_id id)
     if (raft_sim_node(sim, id) == NULL) {
         return;
     }
+
     disk->held = false;
     raft_sim_disk_due(disk);
     disk->held = held;
@@ -161,14 +169,19 @@ static void enqueue(struct raft_operation_writer *port, struct raft_operation *o
         raft_operation_free(operation);
         return;
     }
+
     raft_operation_push(&disk->operations, operation);
+
+    /* The disk does one operation at a time, so this one begins when the last has finished. */
     raft_time start = disk->busy_until > sim->now ? disk->busy_until : sim->now;
     disk->busy_until = start + raft_sim_draw(sim, raft_sim_stream(RAFT_SIM_STREAM_DISK, disk->id),
                                              disk->latency_min, disk->latency_max);
+
     struct raft_disk_fault fault;
     if (is_write(operation) && raft_faults_disk(&sim->faults, sim->now, disk->id - 1, &fault)) {
         disk->busy_until += fault.delay_us;
     }
+
     raft_sim_schedule(sim, disk->busy_until, RAFT_SIM_EVENT_DISK, disk->id, process->lives);
 }
 
@@ -182,15 +195,20 @@ static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *ope
 {
     struct raft_disk_fault fault;
     const struct raft_sim *sim = disk->sim;
+
+    /* The node is told that its snapshot was not stored. A write of the log is tried again
+     * instead. */
     if (is_write(operation) && raft_faults_disk(&sim->faults, sim->now, disk->id - 1, &fault) &&
         fault.is_full) {
         bool is_store = operation->kind == RAFT_OPERATION_STORE;
         operation->error = is_store ? RAFT_FULL : RAFT_OK;
         return is_store;
     }
+
     if (operation->kind == RAFT_OPERATION_PERSIST) {
         return finish_write(disk, &operation->write) != RAFT_FULL;
     }
+
     if (operation->kind == RAFT_OPERATION_STORE) {
         operation->error = finish_store(disk, operation);
     } else {
@@ -203,6 +221,7 @@ static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *ope
 static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raft_log_write *write)
 {
     enum raft_error error = raft_log_write(disk->log, write, 1);
+
     if (error == RAFT_OK) {
         raft_sim_report(raft_sim_process(disk->sim, disk->id),
                         &(struct raft_check_event){.kind = RAFT_ON_DURABLE, .write = write});
@@ -223,9 +242,11 @@ static enum raft_error finish_store(struct raft_sim_disk *disk,
     if (operation->first == 0) { /* A snapshot from the leader: the next write stores it. */
         return disk->full ? RAFT_FULL : RAFT_OK;
     }
+
     enum raft_error error =
         raft_log_compact(disk->log, &operation->snapshot, operation->image, operation->first);
     raft_sim_hash_add(disk->sim, operation->snapshot.checksum);
+
     if (error == RAFT_OK) {
         disk->snapshot = operation->snapshot.index;
         disk->sim->counts.snapshots++;

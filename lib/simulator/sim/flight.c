@@ -35,6 +35,7 @@ bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_f
     if (raft_sim_failure(sim) != NULL || place == SIZE_MAX) {
         return false;
     }
+
     raft_sim_hash_add(sim, number);
     if (fate == RAFT_SIM_COPY) {
         event.datagram = raft_sim_datagram_copy(raft_sim_queue_at(&sim->queue, place)->datagram);
@@ -42,6 +43,7 @@ bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_f
     } else {
         raft_sim_queue_take(&sim->queue, place, &event);
     }
+
     if (fate == RAFT_SIM_LOSE) {
         struct raft_sim_flight lost;
         fill_flight(event.datagram, 0, &lost);
@@ -50,6 +52,7 @@ bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_f
     } else {
         raft_sim_deliver(sim, event.datagram);
     }
+
     return true;
 }
 
@@ -74,6 +77,7 @@ static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
                                        .from = datagram->header.from,
                                        .to = datagram->header.to,
                                        .at = at};
+
     if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
         flight->type = raft_sim_packet_message(&packet) != NULL ? raft_gate_type(&packet) : 0;
         if (packet.kind == RAFT_PACKET_MESSAGE || packet.kind == RAFT_PACKET_LINE) {
@@ -102,13 +106,17 @@ void raft_sim_due_text(struct raft_sim *sim, char *text, size_t bytes)
     raft_time due = raft_sim_due(sim);
     const struct raft_sim_event *event = raft_sim_queue_at(&sim->queue, 0);
     (void)snprintf(text, bytes, "nothing");
+
     if (due == UINT64_MAX) {
         return;
     }
+
+    /* An event of the queue comes before a timer of the same time, as in raft_sim_step(). */
     if (event != NULL && event->at <= due) {
         describe_event(event, text, bytes);
         return;
     }
+
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         if (sim->processes[i].due <= due) {
             (void)snprintf(text, bytes, "n%u: its timer fires", i + 1);
@@ -157,12 +165,14 @@ static void describe_arrival(const struct raft_sim_datagram *datagram, char *tex
     struct raft_packet packet;
     char content[160] = "a damaged packet";
     char receiver[16] = "a client";
+
     if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
         raft_gate_describe(&packet, false, content, sizeof content);
     }
     if (datagram->header.to != 0) {
         (void)snprintf(receiver, sizeof receiver, "n%u", datagram->header.to);
     }
+
     (void)snprintf(text, bytes, "%s gets m%llu: %s", receiver, (unsigned long long)datagram->number,
                    content);
 }

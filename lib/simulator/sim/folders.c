@@ -44,31 +44,39 @@ void raft_sim_folders_fill(struct raft_sim_process *process, struct raft_node_op
     enum raft_sim_founding founding = sim->options.founding;
     bool is_founder_on_first_disk =
         process->id <= sim->options.voters && process->facts->wipes == 0;
+
     /* In an upgrade, a node runs a version without disk ids until it restarts with entries. */
     bool runs_old_version = founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim) &&
                             read_label(process).folder == 0 &&
                             (process->lives == 1 || process->facts->disk.chain.count == 0);
+
     if (process->id <= sim->options.voters) {
         raft_config_voters(&options->config, sim->options.voters);
     }
+
     /* A node uses disk ids only if it exchanges its state with its peers. */
     options->compares = options->compares || founding != RAFT_SIM_FOUNDING_NONE;
     if (founding == RAFT_SIM_FOUNDING_NONE || runs_old_version) {
         return;
     }
+
     /* The id for a disk that has none yet. It differs in each life and is never 0. */
     options->folder = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, process->id), process->lives) | 1;
+
     /* After the founding, the node may ask all nodes of its cluster file for the leader. */
     for (raft_id id = 1; id <= process->listed && read_label(process).founding != 0; id++) {
         (void)raft_config_set(&options->others, id, RAFT_MEMBER_LEARNER); /* cannot be full */
     }
+
     options->fresh = options->fresh && process->lives == 1;
+
     options->founding = RAFT_FOUNDING_MAJORITY;
     if (founding == RAFT_SIM_FOUNDING_ALL) {
         options->founding = RAFT_FOUNDING_ALL;
     } else if (founding == RAFT_SIM_FOUNDING_GIVEN) {
         options->founding = RAFT_FOUNDING_NEVER;
     }
+
     options->founded =
         founding == RAFT_SIM_FOUNDING_GIVEN && is_founder_on_first_disk ? GIVEN_FOUNDING : 0;
 }
@@ -79,11 +87,13 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
     if (entry->type != RAFT_ENTRY_CONFIG || entry->index <= sim->folders_index) {
         return;
     }
+
     raft_metadata_read_folders(raft_config_notes((struct raft_span){entry->data, entry->bytes}),
                                &folders);
     if (folders.founding != 0) {
         sim->folders_index = entry->index;
     }
+
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders, id);
         raft_sim_process(sim, id)->voter_folder = voter != NULL ? voter->folder : 0;
@@ -110,17 +120,22 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
         leader == 0) {
         return false;
     }
+
     raft_node_status(raft_sim_node(sim, leader), &status);
     if (status.core.config.count == 1) { /* The upgrade needs heartbeats; a lone node sends none. */
         return false;
     }
+
     for (uint32_t i = 0; i < status.core.config.count; i++) {
         const struct raft_member *member = &status.core.config.members[i];
         const struct raft_sim_process *process = raft_sim_process(sim, member->id);
         bool is_voter = (member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
+
+        /* A learner that is down does not hold the upgrade back. */
         if (!is_voter && process->node == NULL) {
             continue;
         }
+
         if ((set >> (member->id - 1) & 1) == 0 || read_label(process).folder == 0) {
             return false;
         }
@@ -139,6 +154,7 @@ uint64_t raft_sim_unregistered(const struct raft_sim *sim)
         (founding == RAFT_SIM_FOUNDING_UPGRADE && !raft_sim_is_founded(sim))) {
         return 0;
     }
+
     for (raft_id id = 1; id <= sim->started_max; id++) {
         const struct raft_sim_process *process = &sim->processes[id - 1];
         const struct raft_log_label label = read_label(process);
@@ -175,11 +191,13 @@ bool raft_sim_could_found_again(const struct raft_sim *sim, raft_id id)
     if (id > founders || sim->options.founding == RAFT_SIM_FOUNDING_GIVEN) {
         return false;
     }
+
     for (raft_id other = 1; other <= founders; other++) {
         if (other == id || read_label(&sim->processes[other - 1]).founding == 0) {
             empty++;
         }
     }
+
     return sim->options.founding == RAFT_SIM_FOUNDING_ALL ? empty == founders
                                                           : 2 * empty > founders;
 }
@@ -190,14 +208,17 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     raft_sim_crash(sim, id, 0);
+
     raft_sim_disk_finish(&process->disk);
     process->disk = (struct raft_sim_disk){.log = NULL};
     raft_sim_disk_init(&process->disk, sim, id);
     process->unknown = 0;
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     if (sim->options.founding == RAFT_SIM_FOUNDING_NONE) {
         sim->audit->without = RAFT_SIM_UNCHECKED;
         sim->has_forgotten = true;
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "loses its store");
 }

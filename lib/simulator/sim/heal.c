@@ -29,13 +29,16 @@ static uint64_t find_started(const struct raft_sim *sim)
 void raft_sim_heal(struct raft_sim *sim, uint64_t set)
 {
     raft_sim_remove_dead(sim);
+
     sim->healed = true;
     sim->healed_at = sim->now;
     memset(sim->workload.periods, 0, sizeof sim->workload.periods);
     sim->workload.short_leaders_permille = 0;
     sim->workload.splits_permille = 0;
+
     end_network_faults(sim);
     cut_off_others(sim, set);
+
     set &= find_started(sim);
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "healed: %s", raft_check_names(set).text);
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
@@ -43,6 +46,7 @@ void raft_sim_heal(struct raft_sim *sim, uint64_t set)
             heal_node(sim, id);
         }
     }
+
     raft_audit_feed(sim->audit, &(struct raft_check_event){.kind = RAFT_ON_HEALED, .set = set});
 }
 
@@ -50,6 +54,7 @@ void raft_sim_heal(struct raft_sim *sim, uint64_t set)
 void raft_sim_hang(struct raft_sim *sim, uint64_t set)
 {
     (void)raft_faults_heal(&sim->faults, 0, 0); /* removes all faults of links */
+
     set &= find_started(sim);
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "disks that hang from now on: %s",
                    raft_check_names(set).text);
@@ -66,10 +71,12 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
     due.set = set & find_started(sim);
     sim->has_demanded = true;
     raft_audit_feed(sim->audit, &due);
+
     if (!raft_sim_is_settled(sim, due.set)) {
         raft_sim_fail(sim, &raft_check_liveness, "healed, but their data is not the same: %s",
                       raft_check_names(due.set).text);
     }
+
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         struct raft_node *node = (due.set >> (id - 1) & 1) != 0 ? raft_sim_node(sim, id) : NULL;
         if (node != NULL && raft_node_wait(node).kind == RAFT_WAIT_VOTE) {
@@ -77,6 +84,8 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
                           id);
         }
     }
+
+    /* An upgrade needs time, so it is demanded only some election timeouts after the healing. */
     if (sim->now - sim->healed_at >= UPGRADE_TIMEOUTS * sim->options.election_timeout &&
         raft_sim_can_end_upgrade(sim, due.set)) {
         raft_sim_fail(sim, &raft_check_liveness,
@@ -96,6 +105,7 @@ static void end_network_faults(struct raft_sim *sim)
     sim->options.stale_permille = 0;
     sim->options.mtu_permille = 0;
     sim->options.false_hint_permille = 0;
+
     for (raft_id from = 0; from <= sim->options.nodes; from++) {
         for (raft_id to = 0; to <= sim->options.nodes; to++) {
             raft_sim_link_clog(sim, from, to, 0); /* ends a clog; id 0 stands for the clients */
@@ -107,11 +117,13 @@ static void heal_node(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     process->crash_in = 0; /* Cancels a planned crash, which resuming could trigger. */
+
     raft_sim_inject_repair_disk(sim, id);
     raft_sim_resume(sim, id);
     if (process->clock.rate_permille != 1000) { /* 1000 is the normal speed */
         raft_sim_clock(sim, id, 1000, 0);
     }
+
     raft_sim_stop_old_version(sim, id);
     raft_sim_start(sim, id);
 }
@@ -124,11 +136,14 @@ static void cut_off_others(struct raft_sim *sim, uint64_t set)
     bool may_be_deaf = sim->options.pre_vote && sim->options.check_quorum;
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_PARTITION);
     uint64_t kind = raft_sim_below(sim, stream, may_be_deaf ? 3 : 2);
+
     struct raft_fault fault = {.kind = "rest", .target = "the others"};
     uint64_t id;
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
+
     bool has_cut_links = kind != CUT_MUTE && raft_fault_add_links(&fault, all & set, all & ~set);
     has_cut_links |= kind != CUT_DEAF && raft_fault_add_links(&fault, all & ~set, all & set);
+
     (void)raft_faults_heal(&sim->faults, 0, 0); /* removes all faults of links */
     enum raft_error error =
         has_cut_links ? raft_faults_add(&sim->faults, &fault, true, &id) : RAFT_OK;

@@ -16,10 +16,13 @@ void raft_sim_hints_note_packet(struct raft_sim *sim, const struct raft_packet *
 {
     bool is_between_nodes =
         packet->to != 0 && packet->from != 0 && packet->from <= sim->options.nodes;
+
+    /* A machine without power sends nothing, not even a refusal. */
     if (!sim->options.fast_failover || !is_between_nodes ||
         raft_sim_process(sim, packet->to)->lacks_power) {
         return;
     }
+
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_NETWORK, packet->to);
     if (raft_sim_process(sim, packet->to)->node == NULL ||
         raft_sim_chance(sim, stream, sim->options.false_hint_permille)) {
@@ -33,6 +36,7 @@ void raft_sim_hints_note_crash(struct raft_sim *sim, raft_id id)
         raft_sim_process(sim, id)->lacks_power) {
         return;
     }
+
     for (raft_id other = 1; other <= sim->options.nodes; other++) {
         if (raft_sim_process(sim, other)->node != NULL) {
             schedule_hint(sim, RAFT_SIM_EVENT_DISCONNECT, other, id);

@@ -106,9 +106,11 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
     if (!is_injected(sim, fault)) {
         return;
     }
+
     if (epoch == 0) { /* a periodic one */
         plan_next(sim, fault);
     }
+
     if (sim->is_frozen) { /* A fault in progress continues later. */
         if (epoch != 0) {
             raft_sim_schedule(sim, sim->now + sim->options.election_timeout, RAFT_SIM_EVENT_FAULT,
@@ -116,18 +118,22 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
         }
         return;
     }
+
     if (raft_sim_below(sim, raft_sim_inject_stream(fault), SKIP_ODDS) == 0) {
         return;
     }
+
     if (epoch > RAFT_SIM_SINGLE_FAULT) {
         kinds[fault].step(sim, epoch);
         return;
     }
+
     if (kinds[fault].act != NULL) {
         kinds[fault].act(sim);
     } else {
         kinds[fault].hit(sim, raft_sim_inject_target(sim, fault));
     }
+
     raft_sim_inject_follow_up(sim);
 }
 
@@ -139,11 +145,15 @@ void raft_sim_inject_follow_up(struct raft_sim *sim)
     if (sim->healed || !raft_sim_chance(sim, stream, sim->workload.bursts_permille)) {
         return;
     }
+
     uint64_t fault = raft_sim_below(sim, stream, RAFT_SIM_FAULT_COUNT);
     raft_time most = sim->options.delay_max << raft_sim_below(sim, stream, 6);
+
+    /* If the drawn kind is not injected in this world, the next one that is takes its place. */
     for (uint32_t tries = 0; tries < RAFT_SIM_FAULT_COUNT && !is_injected(sim, fault); tries++) {
         fault = (fault + 1) % RAFT_SIM_FAULT_COUNT;
     }
+
     raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, stream, 0, most), RAFT_SIM_EVENT_FAULT,
                       (uint32_t)fault, RAFT_SIM_SINGLE_FAULT);
 }
@@ -157,6 +167,7 @@ void raft_sim_inject_elected(struct raft_sim *sim, raft_id id)
         plan_end(sim, RAFT_SIM_FAULT_LEADERS, id,
                  raft_sim_draw(sim, stream, 1, 3 * sim->options.delay_max));
     }
+
     raft_sim_inject_split_elected(sim, id);
     raft_sim_inject_empty_elected(sim, id);
     raft_sim_inject_follow_up(sim);
@@ -167,20 +178,24 @@ void raft_sim_inject_crash(struct raft_sim *sim, raft_id id)
 {
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CRASH);
     raft_time downtime = raft_sim_inject_duration(sim, RAFT_SIM_FAULT_CRASH);
+
     /* The first 0 to 4 of the unfinished writes still reach the disk. The others are lost. */
     uint32_t durable_writes = (uint32_t)raft_sim_below(sim, stream, 5);
     raft_sim_crash(sim, id, durable_writes);
+
     if (raft_sim_chance(sim, stream, LONG_DOWN_PERMILLE)) {
         downtime +=
             raft_sim_draw(sim, stream, 0, LONG_DOWN_TIMEOUTS * sim->options.election_timeout);
     } else if (raft_sim_chance(sim, stream, FAST_RESTART_PERMILLE)) {
         downtime = raft_sim_draw(sim, stream, 1, sim->options.election_timeout / 8);
     }
+
     plan_end(sim, RAFT_SIM_FAULT_CRASH, id, downtime);
 }
 
 void raft_sim_inject_end(struct raft_sim *sim, raft_id id, enum raft_sim_fault fault)
 {
+    /* Healing has ended the fault already, or has left it in force on purpose. */
     if (!sim->healed) {
         kinds[fault].end(sim, id);
     }
@@ -215,6 +230,8 @@ void raft_sim_inject_repair_disk(struct raft_sim *sim, raft_id id)
     raft_sim_disk_full(sim, id, false);
     raft_sim_disk_hold(sim, id, false);
     process->disk.broken = false;
+
+    /* Operations that wait for the slow disk need not wait any longer. */
     if (process->disk.busy_until > sim->now) {
         process->disk.busy_until = sim->now;
         raft_sim_disk_wake(&process->disk, sim->options.disk_min);
@@ -234,6 +251,7 @@ static void act_crash(struct raft_sim *sim)
         crash_if_up(sim, raft_sim_inject_target(sim, RAFT_SIM_FAULT_CRASH));
         return;
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "power cut");
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         crash_if_up(sim, id);
@@ -272,6 +290,7 @@ void raft_sim_inject_pause(struct raft_sim *sim, enum raft_sim_fault fault, raft
     if (raft_sim_awake(sim, id) == NULL) {
         return;
     }
+
     raft_sim_pause(sim, id, fault == RAFT_SIM_FAULT_FREEZE);
     plan_end(sim, fault, id, duration);
 }
@@ -282,18 +301,21 @@ static void hit_clock(struct raft_sim *sim, raft_id id)
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_CLOCK);
     uint32_t rate = rates[raft_sim_below(sim, stream, sizeof rates / sizeof rates[0])];
     int64_t jump = 0;
+
     if (sim->options.lease_reads) { /* Clocks drift no more than raft.h allows, and none jumps. */
         uint32_t most = sim->options.clock_drift_permille / 2;
         rate = 1000 - most + (uint32_t)raft_sim_below(sim, stream, 2 * most + 1);
         raft_sim_clock(sim, id, rate, 0);
         return;
     }
+
     if (raft_sim_chance(sim, stream, JUMP_PERMILLE)) {
         jump = (int64_t)raft_sim_draw(sim, stream, 1, 4 * sim->options.election_timeout);
     }
     if (raft_sim_chance(sim, stream, BACKWARDS_PERMILLE)) {
         jump = -jump;
     }
+
     raft_sim_clock(sim, id, rate, jump);
 }
 
@@ -324,6 +346,7 @@ static void hit_rot(struct raft_sim *sim, raft_id id)
     if (!raft_sim_inject_may_lose(sim, id)) {
         return;
     }
+
     raft_sim_process(sim, id)->disk.rotten = true;
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a rotten disk");
 }
@@ -352,14 +375,17 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
     uint32_t stream = raft_sim_inject_stream(RAFT_SIM_FAULT_DECAY);
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     uint64_t count = 1 + raft_sim_below(sim, stream, UINT64_C(2) << raft_sim_below(sim, stream, 8));
+
     /* The nodes (bit id - 1) whose disks are not lost (gone) and have a vote (registered). */
     uint64_t usable = ~(raft_sim_gone(sim) | raft_sim_unregistered(sim));
     if ((usable >> (id - 1) & 1) == 0) {
         return;
     }
+
     if (process->node != NULL) {
         raft_sim_inject_crash(sim, id);
     }
+
     raft_index last = process->facts->disk.chain.count; /* the last index on its disk */
     /* The candidates are the other usable nodes. The voters are all usable nodes. */
     if (last > process->disk.snapshot &&

@@ -42,11 +42,13 @@ void raft_sim_copy_put_back(struct raft_sim_process *process, const struct raft_
         raft_sim_process(process->sim, id)->listed = process->sim->started_max;
         raft_sim_addresses_reload(raft_sim_process(process->sim, id));
     }
+
     raft_log_close(&process->disk.log);
     uint64_t folder_seed = ((process->facts->wipes + 1) << 20) ^ random; /* for a new folder id */
     process->disk.log = raft_log_memory_copy(copy->log, folder_seed);
     raft_log_memory_fail(process->disk.log, process->disk.full ? RAFT_FULL : RAFT_OK);
     process->disk.snapshot = copy->snapshot;
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_WIPE});
     facts->term = copy->facts.term;
     facts->vote = copy->facts.vote;
@@ -63,13 +65,16 @@ static void move_folders(struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->started_max; id++) {
         emptied_disks &= ~((uint64_t)raft_sim_is_copy(sim, id) << (id - 1));
     }
+
     if ((raft_sim_gone(sim) | raft_sim_repairing(sim)) != 0 ||
         !raft_audit_can_go_on(sim->audit, ~emptied_disks)) {
         return;
     }
+
     /* A leader that has not noticed an emptied disk yet could take the vote from a copy. */
     bool skips_leader =
         emptied_disks == 0 && raft_sim_chance(sim, copy_stream(), SKIP_LEADER_PERMILLE);
+
     for (raft_id id = 1; id <= sim->started_max; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
         bool leads = process->facts->role == RAFT_ROLE_LEADER;
@@ -93,6 +98,7 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
     if (!raft_sim_is_founded(sim)) {
         return;
     }
+
     if (process->copy.log == NULL) {
         raft_sim_copy_take(process, &process->copy);
     } else if (raft_sim_inject_may_lose(sim, id)) {
@@ -102,6 +108,7 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "gets an older copy of its disk");
         move_permille = 2 * MOVE_PERMILLE; /* to test an election with an old copy */
     }
+
     if (raft_sim_chance(sim, copy_stream(), move_permille)) {
         move_folders(sim);
     }

@@ -78,9 +78,11 @@ static void clog_empty_nodes(struct raft_sim *sim)
     if ((founders & ~empty) == 0) {
         return;
     }
+
     raft_time timeout = sim->options.election_timeout;
     raft_time early = sim->now + raft_sim_draw(sim, wipe_stream(), 0, 6 * timeout);
     raft_time late = early + raft_sim_draw(sim, wipe_stream(), 0, timeout);
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "the links of the empty nodes are clogged");
     for (raft_id from = 1; from <= sim->options.nodes; from++) {
         for (raft_id to = 1; to <= sim->options.nodes; to++) {
@@ -99,10 +101,12 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
     bool has_partition = draw_partition(sim);
     bool has_skipped = false;
     bool risks_second_cluster = false;
+
     /* A clog tests that a majority of empty founders still waits for a founder with data. That
      * is done only with FOUNDING_MAJORITY; with FOUNDING_ALL a majority creates no cluster. */
     bool may_clog =
         sim->options.founding == RAFT_SIM_FOUNDING_MAJORITY && !has_running_empty_founder(sim);
+
     uint32_t extra_count = (uint32_t)raft_sim_below(sim, wipe_stream(), EXTRA_WIPES_MAX + 1);
     for (uint32_t i = 0; i <= extra_count; i++) {
         raft_id id = i == 0 ? first : extra_count + 1 - i; /* The extra ids count down to 1. */
@@ -110,6 +114,7 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
             has_skipped = true;
             continue;
         }
+
         raft_sim_wipe(sim, id);
         risks_second_cluster |= raft_sim_could_found_again(sim, id);
         if (has_partition || risks_second_cluster) {
@@ -118,11 +123,13 @@ void raft_sim_inject_empty(struct raft_sim *sim, raft_id first)
             raft_sim_inject_crash(sim, id); /* It is down already; this schedules its restart. */
         }
     }
+
     if (has_partition) {
         raft_sim_partition(sim, raft_sim_without_founding(sim));
     } else if (risks_second_cluster && may_clog) {
         clog_empty_nodes(sim);
     }
+
     if (has_skipped && sim->workload.periods[RAFT_SIM_FAULT_MEMBER] > 0) {
         raft_sim_inject_add_member(sim);
     }
@@ -138,10 +145,12 @@ void raft_sim_inject_empty_elected(struct raft_sim *sim, raft_id leader)
         !draw_partition(sim)) {
         return;
     }
+
     for (uint32_t i = 0; i < (sim->started_max - 1) / 2; i++) {
         side |= UINT64_C(1) << ((leader + i) % sim->started_max); /* the ids after the leader */
     }
     raft_sim_partition(sim, side);
+
     raft_sim_schedule(sim, sim->now + sim->options.election_timeout, RAFT_SIM_EVENT_FAULT,
                       RAFT_SIM_FAULT_WIPE, RAFT_SIM_SINGLE_FAULT);
 }

@@ -29,17 +29,21 @@ void raft_sim_inject_partition(struct raft_sim *sim)
     struct raft_partition_spec spec = {.groups_count = 0};
     struct raft_random shuffle;
     uint64_t id;
+
     raft_random_seed(&shuffle, raft_sim_below(sim, partition_stream(), 1000));
     spec.random = &shuffle;
     draw_slots(sim, &spec);
     draw_shape(sim, &spec);
+
     (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
     if (raft_partition_rows(&spec, fault.row, NULL, 0) != RAFT_OK) {
         return; /* The cluster is too small for this shape. */
     }
+
     if (raft_sim_chance(sim, partition_stream(), ONE_WAY_PERMILLE)) {
         uncut_some_senders(sim, &fault);
     }
+
     fault.until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_PARTITION);
     bool replace = !raft_sim_chance(sim, partition_stream(), KEEP_OLD_CUTS_PERMILLE);
     if (raft_faults_add(&sim->faults, &fault, replace, &id) == RAFT_OK) {
@@ -56,6 +60,7 @@ static raft_id draw_links(struct raft_sim *sim, enum raft_sim_fault kind, struct
     uint64_t others = ((UINT64_C(1) << sim->options.nodes) - 1) & ~self;
     uint64_t one_node = UINT64_C(1) << raft_sim_below(sim, stream, sim->options.nodes);
     uint64_t shape = raft_sim_below(sim, stream, LINK_SHAPES);
+
     if (shape == ALL_INCOMING) {
         (void)raft_fault_add_links(fault, others, self);
     } else {
@@ -69,6 +74,7 @@ void raft_sim_inject_clog(struct raft_sim *sim)
     struct raft_fault fault = {.id = 0};
     raft_time until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_CLOG);
     raft_id id = draw_links(sim, RAFT_SIM_FAULT_CLOG, &fault);
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has clogged links");
     for (raft_id from = 1; from <= sim->options.nodes; from++) {
         for (raft_id to = 1; to <= sim->options.nodes; to++) {
@@ -87,8 +93,10 @@ void raft_sim_inject_tail(struct raft_sim *sim)
     raft_id id = draw_links(sim, RAFT_SIM_FAULT_TAIL, &fault);
     raft_time jitter_max = sim->options.delay_max << raft_sim_below(sim, stream, JITTER_DOUBLINGS);
     uint64_t fault_id;
+
     fault.until = sim->now + raft_sim_inject_duration(sim, RAFT_SIM_FAULT_TAIL);
     fault.link.quality[RAFT_LINK_JITTER] = (uint32_t)raft_sim_draw(sim, stream, 1, jitter_max);
+
     (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
     if (raft_faults_add(&sim->faults, &fault, false, &fault_id) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has slow links");
@@ -101,6 +109,7 @@ static void draw_shape(struct raft_sim *sim, struct raft_partition_spec *spec)
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
     uint64_t one_node = UINT64_C(1) << (raft_sim_inject_target(sim, RAFT_SIM_FAULT_PARTITION) - 1);
     spec->kind = (enum raft_partition)raft_sim_below(sim, partition_stream(), RAFT_PARTITION_COUNT);
+
     if (spec->kind == RAFT_PARTITION_GROUPS || spec->kind == RAFT_PARTITION_CUT ||
         spec->kind == RAFT_PARTITION_ONE_WAY) {
         spec->groups[0] = draw_side(sim);
@@ -123,6 +132,7 @@ static void draw_slots(struct raft_sim *sim, struct raft_partition_spec *spec)
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         spec->slots[i] = i;
     }
+
     for (uint32_t i = 0; i + 1 < spec->slots_count; i++) {
         uint32_t other =
             i + (uint32_t)raft_sim_below(sim, partition_stream(), spec->slots_count - i);
@@ -135,6 +145,7 @@ static void draw_slots(struct raft_sim *sim, struct raft_partition_spec *spec)
 /* Draws a set of nodes that is neither empty nor all of them. */
 static uint64_t draw_side(struct raft_sim *sim)
 {
+    /* The masks 0 and "all" are left out, so the draw is from 1 to 2^nodes - 2. */
     uint64_t sides = (UINT64_C(1) << sim->options.nodes) - 2;
     return 1 + raft_sim_below(sim, partition_stream(), sides);
 }
@@ -147,8 +158,10 @@ void raft_sim_inject_cut_off(struct raft_sim *sim, raft_id id, raft_time duratio
     uint64_t kind = raft_sim_below(sim, partition_stream(), CUT_KINDS);
     uint64_t fault_id;
     uint64_t self = UINT64_C(1) << (id - 1);
+
     (void)raft_fault_add_links(&fault, kind != MUTE ? all : 0, self);
     (void)raft_fault_add_links(&fault, self, kind != DEAF ? all : 0);
+
     (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
     if (raft_faults_add(&sim->faults, &fault, false, &fault_id) == RAFT_OK) {
         static const char *const names[CUT_KINDS] = {
@@ -163,6 +176,7 @@ void raft_sim_inject_divide(struct raft_sim *sim, uint64_t set, raft_time durati
         .kind = "injected", .target = "some", .made = sim->now, .until = sim->now + duration};
     uint64_t all = (UINT64_C(1) << sim->options.nodes) - 1;
     uint64_t fault_id;
+
     (void)raft_fault_add_links(&fault, set, all & ~set);
     (void)raft_fault_add_links(&fault, all & ~set, set);
     if (raft_faults_add(&sim->faults, &fault, true, &fault_id) == RAFT_OK) {

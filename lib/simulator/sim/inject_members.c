@@ -33,12 +33,14 @@ static void request_change(struct raft_sim *sim, enum act act)
     if (leader == 0 || raft_sim_awake(sim, leader) == NULL) {
         return;
     }
+
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config target = status.core.config;
     for (uint32_t i = 0; i < status.core.config.count; i++) { /* A target has no old voters. */
         const struct raft_member *member = &status.core.config.members[i];
         set_flags(&target, member->id, member->flags & ~(uint32_t)RAFT_MEMBER_OLD_VOTER);
     }
+
     edit_config(sim, act, &target);
     if (!raft_config_equals(&target, &status.core.config)) {
         raft_sim_inject_change(sim, leader, &target);
@@ -66,9 +68,11 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
     struct raft_node_status status;
     struct raft_node *node = raft_sim_node(sim, leader);
     uint64_t unheard = 0;
+
     if (!raft_config_is_valid(target)) {
         return;
     }
+
     raft_node_status(node, &status);
     for (uint32_t i = 0; i < target->count; i++) {
         raft_id id = target->members[i].id;
@@ -80,18 +84,21 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
         if ((target->members[i].flags & RAFT_MEMBER_JOINING) != 0) {
             config.joining |= bit;
         }
+
         /* The leader knows the features of a node only if it has heard from it. */
         bool is_unheard = is_new && raft_node_features(node, id) == 0;
         if (is_unheard) {
             unheard |= bit;
         }
     }
+
     uint64_t unable_to_vote =
         raft_sim_gone(sim) | raft_sim_repairing(sim) | raft_sim_unregistered(sim);
     struct raft_check_config without_unheard = config;
     if ((config.voters & unable_to_vote) != 0) {
         without_unheard.voters &= ~unheard;
     }
+
     if (raft_check_config_can_go_on(&config, ~unable_to_vote) &&
         raft_check_config_can_go_on(&without_unheard, ~unable_to_vote)) {
         raft_sim_change(sim, leader, target);
@@ -100,13 +107,16 @@ void raft_sim_inject_change(struct raft_sim *sim, raft_id leader, const struct r
 
 static void edit_config(struct raft_sim *sim, enum act act, struct raft_config *target)
 {
+    /* Both are drawn for every act, although some acts use neither. */
     raft_id voter = draw_voter(sim, act, target);
     raft_id learner = draw_member(sim, target, RAFT_MEMBER_LEARNER);
     bool adds_node = act == ADD_JOINING || act == ADD_LEARNER || act == REPLACE;
     raft_id added = adds_node ? start_spare_node(sim) : 0;
+
     if (raft_config_count(target, RAFT_MEMBER_VOTER) <= 1 || (act == REPLACE && added == 0)) {
         voter = 0; /* The last voter stays, and so does one without a replacement. */
     }
+
     switch (act) {
     case ADD_JOINING:
         set_flags(target, added, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
@@ -147,9 +157,12 @@ static raft_id draw_voter(struct raft_sim *sim, enum act act, const struct raft_
 {
     uint64_t gone = raft_sim_gone(sim);
     raft_id any = draw_member(sim, config, RAFT_MEMBER_VOTER);
+
+    /* A voter whose disk is lost never returns, so it is the one that an operator would remove. */
     if (gone == 0 || act == DEMOTE || raft_sim_below(sim, member_stream(), ANY_VOTER_ODDS) == 0) {
         return any;
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         raft_id id = config->members[i].id;
         if ((config->members[i].flags & RAFT_MEMBER_VOTER) != 0 && (gone >> (id - 1) & 1) != 0) {
@@ -178,6 +191,7 @@ static raft_id start_spare_node(struct raft_sim *sim)
     if (sim->started_max >= sim->options.nodes) {
         return 0;
     }
+
     raft_sim_start(sim, sim->started_max + 1);
     return sim->started_max;
 }
@@ -203,6 +217,7 @@ uint64_t raft_sim_members(struct raft_sim *sim)
     if (leader == 0) {
         return 0;
     }
+
     raft_node_status(raft_sim_node(sim, leader), &status);
     for (uint32_t i = 0; i < status.core.config.count; i++) {
         members |= UINT64_C(1) << (status.core.config.members[i].id - 1);
@@ -236,10 +251,12 @@ static void cut_off_leader(struct raft_sim *sim, raft_id leader)
     uint64_t density = raft_sim_below(sim, split_stream(), DENSITIES);
     uint64_t requests = 1 + raft_sim_below(sim, split_stream(), REQUESTS_MAX);
     raft_time within = sim->options.delay_max << raft_sim_below(sim, split_stream(), 4);
+
     uint64_t side = UINT64_C(1) << (leader - 1);
     for (uint32_t i = 0; i < sim->started_max; i++) {
         side |= (uint64_t)(raft_sim_below(sim, split_stream(), DENSITIES) < density) << i;
     }
+
     raft_sim_inject_divide(sim, side, raft_sim_draw(sim, split_stream(), timeout, 8 * timeout));
     while (requests-- > 0) {
         raft_sim_schedule(sim, sim->now + raft_sim_draw(sim, split_stream(), 0, within),
@@ -271,11 +288,14 @@ void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
     if (raft_sim_awake(sim, leader) == NULL) {
         return;
     }
+
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config target = status.core.config;
+
     /* A voter is demoted and not removed, so that a later request can make it a voter again. */
     bool adds_voter = raft_sim_below(sim, split_stream(), 2) == 1 ||
                       raft_config_count(&target, RAFT_MEMBER_VOTER) <= VOTERS_MIN;
+
     raft_id id = draw_running(sim, &target, !adds_voter);
     if (id != 0) {
         set_flags(&target, id, adds_voter ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER);
@@ -294,5 +314,6 @@ static raft_id draw_running(struct raft_sim *sim, const struct raft_config *conf
             ids[count++] = id;
         }
     }
+
     return count == 0 ? 0 : ids[raft_sim_below(sim, split_stream(), count)];
 }

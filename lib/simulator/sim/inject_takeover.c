@@ -47,13 +47,16 @@ void raft_sim_inject_takeover(struct raft_sim *sim)
     raft_id leader = raft_sim_leader(sim);
     raft_time within = sim->options.delay_max << raft_sim_below(sim, takeover_stream(), 6);
     uint64_t extra_steps = 1 + raft_sim_below(sim, takeover_stream(), EXTRA_STEPS_MAX);
+
     if (leader == 0) {
         return;
     }
+
     if (sim->options.lease_reads && raft_sim_below(sim, stall_stream(), STALL_ODDS) > 0) {
         stall_followers(sim, leader);
         return;
     }
+
     plan_within(sim, leader, CUT, within);
     if (raft_sim_below(sim, takeover_stream(), 3) == 2) {
         plan_within(sim, leader, DELAY_EACH_SENDER, within);
@@ -61,6 +64,7 @@ void raft_sim_inject_takeover(struct raft_sim *sim)
     if (raft_sim_below(sim, takeover_stream(), 2) == 1) {
         plan_within(sim, leader, PAUSE, within);
     }
+
     while (extra_steps-- > 0) { /* Each is RESTART, CAMPAIGN or TRANSFER. */
         plan_within(sim, leader, RESTART + (enum step)raft_sim_below(sim, takeover_stream(), 3),
                     within);
@@ -123,6 +127,7 @@ static void delay_each_sender(struct raft_sim *sim, raft_id leader)
         raft_time late = raft_sim_draw(sim, takeover_stream(), 0, 4 * timeout);
         raft_sim_link_clog(sim, id, leader, sim->now + late);
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, leader, "hears others late");
 }
 
@@ -135,6 +140,7 @@ static void restart_other(struct raft_sim *sim, raft_id leader)
     if (id == leader || raft_sim_node(sim, id) == NULL) {
         return;
     }
+
     raft_sim_crash(sim, id, UINT32_MAX); /* The disk keeps all unfinished writes. */
     raft_sim_schedule(sim, sim->now + downtime, RAFT_SIM_EVENT_FAULT_END, id, RAFT_SIM_FAULT_CRASH);
 }
@@ -147,13 +153,16 @@ static void stall_followers(struct raft_sim *sim, raft_id leader)
     raft_time timeout = sim->options.election_timeout;
     raft_time pause = raft_sim_draw(sim, stall_stream(), timeout * 3 / 4, timeout * 7 / 8);
     raft_time mute_after = pause - raft_sim_draw(sim, stall_stream(), 0, timeout / 8);
+
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         if (id != leader) {
             raft_sim_inject_pause(sim, RAFT_SIM_FAULT_PAUSE, id, pause);
         }
     }
+
     plan_after(sim, leader, DELAY_OUTGOING, mute_after);
     plan_after(sim, leader, DELAY_INCOMING, pause + 2 * sim->options.delay_max);
+
     for (uint32_t i = 0; i < STALL_CAMPAIGNS; i++) {
         plan_after(sim, leader, CAMPAIGN_NEXT,
                    pause + raft_sim_draw(sim, stall_stream(), timeout / 8, timeout / 2));
@@ -167,6 +176,7 @@ static void delay_links(struct raft_sim *sim, raft_id leader, bool is_outgoing)
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         raft_sim_link_clog(sim, is_outgoing ? leader : id, is_outgoing ? id : leader, until);
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, leader,
                    is_outgoing ? "is heard late" : "hears others late");
 }

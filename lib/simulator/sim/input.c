@@ -20,8 +20,10 @@ bool raft_sim_await_input(struct raft_sim *sim, raft_id id)
 {
     struct raft_gate_message input;
     raft_time until = sim->now + sim->options.election_timeout;
+
     sim->must_stop = false; /* An earlier breakpoint hit must not end the steps below. */
     finish_writes(sim, until);
+
     while (find_next_input(sim, id, ~timers, &input) == 0) {
         /* After a failure no event runs any more. */
         if (raft_sim_queue_next(&sim->queue) > until || raft_sim_failure(sim) != NULL) {
@@ -36,27 +38,34 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
 {
     char line[RAFT_HIT_TEXT + 40];
     struct raft_gate_message input;
+
     if (!sim->is_frozen || raft_sim_failure(sim) != NULL) {
         return 0;
     }
+
+    /* A timer fires only if no other input waits or is on its way. */
     uint32_t kinds = raft_sim_await_input(sim, id) ? ~timers : timers;
     raft_id chosen = find_next_input(sim, id, kinds, &input);
     if (chosen == 0) {
         return 0;
     }
+
     describe(chosen, &input, line, sizeof line);
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "step: %s", line);
     if (text != NULL) {
         (void)snprintf(text, text_bytes, "%s", line);
     }
+
     sim->has_hit = false;
     raft_sim_hash_add(sim, chosen);
     if (input.kind == RAFT_GATE_TIMER) {
         set_clocks_forward(sim, input.due);
     }
+
     if (raft_sim_node(sim, chosen) != NULL) { /* It may have crashed meanwhile. */
         (void)raft_gate_pass(raft_sim_process(sim, chosen)->gate, input.id, RAFT_GATE_DELIVER);
     }
+
     raft_sim_end_inputs(sim);
     sim->must_stop = false; /* A hit during this input must not end the caller's next step. */
     return chosen;
@@ -96,10 +105,12 @@ static raft_id find_next_input(struct raft_sim *sim, raft_id id, uint32_t kinds,
             !raft_gate_next(process->gate, kinds, &next)) {
             continue;
         }
+
         if (next.kind == RAFT_GATE_TIMER) {
             raft_time now = raft_sim_process_time(process);
             next.due = next.due > now ? next.due - now : 0;
         }
+
         if (chosen == 0 || raft_gate_is_before(&next, first)) {
             chosen = i;
             *first = next;
@@ -114,6 +125,7 @@ static void set_clocks_forward(struct raft_sim *sim, raft_time wait)
     raft_time until = sim->now + wait;
     while (raft_sim_step(sim, until)) {
     }
+
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
         raft_sim_process(sim, i)->clock.local += wait;
     }

@@ -19,6 +19,7 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
     struct raft_span command = {bytes, raft_kv_encode(&get, bytes, sizeof bytes)};
     raft_id newest = raft_sim_leader(sim);
     ASSERT(command.bytes > 0);
+
     sim->has_new_commit = false;
     for (raft_id id = 1; newest != 0 && id <= sim->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
@@ -26,6 +27,7 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
             process->facts->term >= raft_sim_process(sim, newest)->facts->term) {
             continue;
         }
+
         sim->is_in_lease_read = true;
         raft_node_query(raft_sim_node(sim, id), command, judge_answer, raft_sim_process(sim, id));
         sim->is_in_lease_read = false;
@@ -43,6 +45,7 @@ static void judge_answer(void *context, enum raft_reply_status status, raft_inde
     if (!sim->is_in_lease_read || status != RAFT_REPLY_OK || index >= sim->audit->committed.count) {
         return;
     }
+
     raft_sim_fail(sim, &raft_check_linear,
                   "n%u reads by its lease as of entry %llu, and %llu is committed", process->id,
                   (unsigned long long)index, (unsigned long long)sim->audit->committed.count);

@@ -58,23 +58,29 @@ void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_r
 {
     struct raft_sim_recording other = {0};
     bool searches_twice = minimise->fails == NULL;
+
     struct work first = {.minimise = minimise, .best = recording, .size = UINT64_MAX};
     first.runs_max = searches_twice ? minimise->runs_max / 2 : minimise->runs_max;
     first.stop = minimise->trial.stop;
+
     struct work second = first;
     second.best = &other;
     second.runs_max = minimise->runs_max;
     second.accepts_larger = true;
+
     minimise->answers_before = count_nonzero_choices(recording);
     minimise->runs = 0;
     raft_sim_recording_copy(&other, recording);
+
     search(&first);
     if (searches_twice) {
         search(&second);
     }
+
     if (second.size < first.size) {
         raft_sim_recording_copy(recording, &other);
     }
+
     raft_sim_recording_finish(&other);
     minimise->answers_after = count_nonzero_choices(recording);
 }
@@ -83,16 +89,20 @@ static void search(struct work *work)
 {
     uint64_t before;
     zero_tracks(work);
+
     /* The stream SWARM chooses the kind of world. Tries each of its choices at 0. */
     edit_track(work, raft_sim_stream(RAFT_SIM_STREAM_SWARM, 0), EDIT_ZERO, 1);
     work->accepts_larger = false;
+
     do {
         before = count_nonzero_choices(work->best);
         edit_spans(work, SPAN_COARSE);
         edit_spans(work, 1);
         cut_short_spans(work);
     } while (!is_out_of_runs(work) && count_nonzero_choices(work->best) < before);
+
     lower_choices(work);
+
     raft_sim_recording_finish(&work->candidate);
     raft_sim_recording_finish(&work->used);
 }
@@ -103,6 +113,7 @@ static bool run_candidate(struct work *work)
 {
     struct raft_sim_minimise *minimise = work->minimise;
     minimise->runs++;
+
     if (minimise->fails != NULL) {
         if (!minimise->fails(minimise->context, &work->candidate)) {
             return false;
@@ -110,6 +121,7 @@ static bool run_candidate(struct work *work)
         raft_sim_recording_copy(work->best, &work->candidate);
         return true;
     }
+
     struct raft_sim_trial trial = minimise->trial;
     struct raft_sim_result result;
     uint64_t lines = 0;
@@ -119,13 +131,16 @@ static bool run_candidate(struct work *work)
     trial.topics = RAFT_SIM_MINIMISE_TOPICS;
     trial.line = count_line;
     trial.line_context = &lines;
+
     raft_sim_trial_run(&trial, &result);
     uint64_t size = (count_nonzero_choices(&work->used) + FEW_CHOICES) * (lines + 1) *
                     (result.counts.steps + 1);
+
     if (strcmp(result.checker, minimise->checker) != 0 ||
         (size > work->size && !work->accepts_larger)) {
         return false;
     }
+
     raft_sim_recording_copy(work->best, &work->used);
     work->size = size;
     if (work->stop > 2 * result.at) {
@@ -151,6 +166,7 @@ static void zero_tracks(struct work *work)
                 &work->candidate.tracks[raft_sim_stream((enum raft_sim_stream_kind)kind, number)];
             has_changed = apply_edit(work, track, EDIT_ZERO, 0, track->count) || has_changed;
         }
+
         if (has_changed) {
             (void)run_candidate(work); /* Either way the next kind is tried. */
         }
@@ -219,6 +235,7 @@ static bool apply_edit(const struct work *work, struct raft_sim_track *track, en
     if (count == 0) {
         return false;
     }
+
     uint64_t *values = track->values + first;
     switch (edit) {
     case EDIT_ZERO:
@@ -274,6 +291,7 @@ static void lower_choice(struct work *work, uint32_t stream, size_t place)
         if (enough <= too_low + 1) {
             return;
         }
+
         work->lower = too_low + (enough - too_low) / 2;
         if (!try_edit(work, stream, EDIT_LOWER, place, 1)) {
             too_low = work->lower;

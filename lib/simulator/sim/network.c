@@ -44,6 +44,7 @@ static bool can_send(struct raft_sim_process *process, const struct raft_packet 
     if (!raft_sim_process_count_effect(process)) {
         return false;
     }
+
     bool is_known = packet->to == 0 || raft_sim_addresses_has(process, packet->to);
     if (!is_known && packet->kind == RAFT_PACKET_MESSAGE) {
         raft_sim_trace_message(process->sim, process->id, "has no address for", false,
@@ -81,21 +82,25 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
                            const struct raft_address *address, raft_time extra_delay)
 {
     struct raft_sim_datagram *datagram = raft_sim_datagram_pack(packet, address);
+
     sim->counts.packets++;
     sim->counts.bytes += datagram->bytes;
     if (packet->kind == RAFT_PACKET_CHUNK) {
         sim->counts.chunks += datagram->bytes;
     }
     raft_sim_hash_add(sim, hash_head(datagram));
+
     if (use_planned_loss(sim, datagram)) {
         free(datagram);
         return;
     }
+
     if (is_held(sim, datagram)) {
         trace_datagram(sim, datagram->header.from, "held", datagram);
         push_datagram(sim, datagram, RAFT_SIM_NEVER);
         return;
     }
+
     transmit(sim, datagram, extra_delay);
 }
 
@@ -106,6 +111,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
     bool good = raft_sim_datagram_unpack(datagram, &packet, entries);
     raft_sim_hash_add(sim, datagram->header.id);
     raft_sim_hints_note_packet(sim, &datagram->header);
+
     if (!good && sim->options.forged) {
         raft_sim_hash_add(sim, 0); /* A forged packet that cannot be decoded is dropped. */
     } else if (!good) {
@@ -116,6 +122,9 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
         raft_sim_client_reply(sim, client, packet.from, &packet.reply);
     } else if (raft_sim_process(sim, packet.to)->paused) {
         struct raft_sim_process *process = raft_sim_process(sim, packet.to);
+
+        /* As in a real socket, packets wait for a paused process, and are lost if its buffer is
+         * full. */
         if (process->inbox_count < RAFT_SIM_INBOX) {
             process->inbox[process->inbox_count++] = datagram;
             return;
@@ -125,6 +134,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
         raft_comms_memory_deliver(raft_sim_process(sim, packet.to)->wire, &packet,
                                   &datagram->address);
     }
+
     free(datagram);
 }
 
@@ -171,11 +181,13 @@ bool raft_sim_link_nth(struct raft_sim *sim, raft_id from, raft_id to, uint32_t 
     if (place == SIZE_MAX) {
         return false;
     }
+
     if (fate == RAFT_SIM_COPY) {
         const struct raft_sim_event *held = raft_sim_queue_at(&sim->queue, place);
         push_datagram(sim, raft_sim_datagram_copy(held->datagram), sim->now);
         return true;
     }
+
     raft_sim_queue_take(&sim->queue, place, &event);
     if (fate == RAFT_SIM_DELIVER) {
         push_datagram(sim, event.datagram, sim->now);
@@ -243,9 +255,11 @@ static bool use_planned_loss(struct raft_sim *sim, const struct raft_sim_datagra
     struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
     uint32_t *rule =
         link->lose[type_of(datagram)] > 0 ? &link->lose[type_of(datagram)] : &link->lose[0];
+
     if (*rule == 0) {
         return false;
     }
+
     --*rule;
     trace_datagram(sim, datagram->header.from, "lost", datagram);
     return true;
@@ -275,15 +289,18 @@ static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
     const struct raft_sim_options *options = &sim->options;
     bool large = options->mtu_bytes > 0 && datagram->bytes > options->mtu_bytes;
     raft_time queued = 0;
+
     if ((large && raft_sim_chance(sim, stream_of(datagram), options->mtu_permille)) ||
         !wait_for_link(sim, datagram, &queued)) {
         trace_datagram(sim, datagram->header.from, "lost", datagram);
         free(datagram);
         return;
     }
+
     if (raft_sim_chance(sim, stream_of(datagram), options->stale_permille)) {
         replay_old(sim, datagram);
     }
+
     push_datagram(sim, datagram, sim->now + extra_delay + queued + draw_delay(sim, datagram));
 }
 
@@ -295,10 +312,12 @@ static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *
     if (sim->options.rate == 0 || datagram->header.from == 0 || datagram->header.to == 0) {
         return true;
     }
+
     raft_time begin = link->busy > sim->now ? link->busy : sim->now;
     if (begin - sim->now > QUEUE_US_MAX) {
         return false;
     }
+
     link->busy = begin + (datagram->bytes + OVERHEAD_BYTES) * 1000 / sim->options.rate;
     *wait = link->busy - sim->now;
     return true;
@@ -312,16 +331,20 @@ static void damage(struct raft_sim *sim, const struct raft_packet *packet, uint6
     const struct raft_serializer *serializer = raft_serializer_msgpack();
     struct raft_datagram_header header;
     struct raft_packet damaged;
+
     size_t bytes = raft_datagram_encode(serializer, 1, packet, wire, sizeof wire);
     struct raft_span span = {wire, bytes};
     ASSERT(bytes > 0);
+
     uint64_t first_bit = (damage_seed >> 8) % (8 * bytes);
     uint64_t flips = 1 + (damage_seed & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
     raft_datagram_damage(wire, bytes, first_bit, flips);
+
     if (raft_datagram_open(span, &header) == RAFT_DROP_NONE &&
         raft_datagram_decode(serializer, span, &header, &damaged, entries) == RAFT_DROP_NONE) {
         raft_audit_fail(sim->audit, "wire: damage of a packet is not found out");
     }
+
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         raft_sim_trace_message(sim, packet->from, "damaged", false, &packet->message);
     }
@@ -349,6 +372,7 @@ static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram
         delay =
             raft_sim_draw(sim, stream_of(datagram), sim->options.delay_min, sim->options.delay_max);
     }
+
     if (link->clog > sim->now + delay) {
         delay = link->clog - sim->now;
     }
@@ -357,9 +381,11 @@ static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram
 
 static void push_datagram(struct raft_sim *sim, struct raft_sim_datagram *datagram, raft_time at)
 {
+    /* A packet keeps its number when it is held and released, because a story names it by that. */
     if (datagram->number == 0) {
         datagram->number = ++sim->datagrams;
     }
+
     struct raft_sim_event event = {.at = at, .kind = RAFT_SIM_EVENT_DATAGRAM, .datagram = datagram};
     raft_sim_queue_push(&sim->queue, &event);
 }

@@ -22,15 +22,18 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
+
     bool lacks_term = term == 0 && process->sim->guest != NULL && process->sim->options.nodes == 1;
     raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id,
                    lacks_term ? "%s -> %s" : "%s -> %s (term %llu)%s", raft_role_name(from),
                    raft_role_name(to), (ull)term, process->sim->guest != NULL ? inferred : "");
+
     if (to == RAFT_ROLE_LEADER) {
         process->sim->counts.elections++;
     }
     raft_sim_report(process,
                     &(struct raft_check_event){.kind = RAFT_ON_ROLE, .role = to, .term = term});
+
     if (to == RAFT_ROLE_LEADER) {
         raft_sim_inject_elected(process->sim, process->id);
     }
@@ -50,6 +53,7 @@ static void on_leader(void *context, raft_id leader, raft_term term)
     if (term == 0 && leader == 0 && process->sim->guest != NULL) {
         return; /* The term of a restarted program is not known. */
     }
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TERM, .term = term});
     if (leader != 0 && leader != process->id) {
         raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "follows n%u (term %llu)", leader,
@@ -74,6 +78,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     struct raft_sim_process *process = context;
     raft_index before = process->facts->commit;
     bool leads = process->facts->role == RAFT_ROLE_LEADER;
+
     if (commit > before && process->sim->guest != NULL) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id, "commit %llu -> %llu%s",
                        (ull)before, (ull)commit, inferred);
@@ -81,9 +86,11 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id,
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
     }
+
     if (process->sim->options.lease_reads && leads) {
         process->sim->has_new_commit = true; /* The world tries reads by lease after this step. */
     }
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_COMMIT, .index = commit});
     if (commit != before && leads) {
         report_matches(process);
@@ -111,6 +118,7 @@ static void on_config(void *context, raft_index index, const struct raft_config 
             event.set |= UINT64_C(1) << (config->members[i].id - 1);
         }
     }
+
     raft_sim_report(context, &event);
 }
 
@@ -126,6 +134,7 @@ static void on_trace(void *context, enum raft_trace_code code, raft_id peer, uin
     struct raft_sim_process *process = context;
     char text[160];
     raft_sim_hash_add(process->sim, (uint64_t)code);
+
     if (raft_sim_traces(process->sim, RAFT_SIM_WHY)) {
         raft_node_trace_text(code, peer, a, b, text, sizeof text);
         bool is_inferred =
@@ -144,6 +153,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
                                      .peer = outgoing ? message->to : message->from};
     raft_sim_trace_message(process->sim, process->id, outgoing ? "sends" : "gets", !outgoing,
                            message);
+
     if (message->type == RAFT_MESSAGE_VOTE && !outgoing) {
         event.kind = RAFT_ON_ASKED;
     } else if (message->type == RAFT_MESSAGE_VOTE && !message->vote.pre) {
@@ -161,6 +171,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
     } else {
         return;
     }
+
     raft_sim_report(process, &event);
 }
 
@@ -175,6 +186,7 @@ static void on_appended(void *context, const struct raft_entry *entry)
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "appends %llu of term %llu (%s)",
                        (ull)entry->index, (ull)entry->term, raft_entry_type_name(entry->type));
     }
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_APPEND, .entry = entry});
     if (chain->count > 0) {
         raft_sim_hash_add(process->sim, chain->entries[chain->count - 1].hash);
@@ -188,6 +200,7 @@ static void on_truncated(void *context, raft_index first)
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu", (ull)first,
                        (ull)process->facts->chain.count);
     }
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_TRUNCATE, .index = first});
 }
 
@@ -199,12 +212,15 @@ static void on_installed(void *context, const struct raft_snapshot *snapshot, bo
                                      .index = snapshot->index,
                                      .keep = keep_suffix,
                                      .digest = raft_sim_process_digest(process, digest)};
+
     raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "installs a snapshot of %llu^%llu%s",
                    (ull)snapshot->index, (ull)snapshot->term,
                    keep_suffix ? ", what follows stays" : "");
+
     process->sim->counts.installs++;
     raft_sim_hash_add(process->sim, snapshot->index);
     raft_sim_report(process, &event);
+
     raft_sim_inject_follow_up(process->sim);
 }
 
@@ -218,6 +234,7 @@ static void on_applied(void *context, const struct raft_entry *entry, uint64_t d
         .ran = process->app.last_index == entry->index,
         .result = process->app.last_result,
     };
+
     raft_sim_report(process, &event);
     raft_sim_folders_applied(process->sim, entry);
 }
@@ -229,6 +246,7 @@ static void on_differs(void *context, const struct raft_node_difference *differe
     struct raft_sim *sim = ((struct raft_sim_process *)context)->sim;
     char text[RAFT_NODE_DIFFERENCE_TEXT];
     raft_node_difference_text(difference, text, sizeof text);
+
     if (difference->lost != 0 && raft_sim_process(sim, difference->node)->facts->wipes > 0) {
         raft_sim_trace(sim, RAFT_SIM_WHY, 0, "%s", text);
     } else if (!sim->options.forged) {
@@ -252,6 +270,7 @@ static void on_waits(void *context, const struct raft_node_wait *wait)
     char text[RAFT_NODE_WAIT_TEXT];
     raft_node_wait_text(wait, text, sizeof text);
     bool are_checks_on = process->sim->audit->without != RAFT_SIM_UNCHECKED;
+
     if (wait->kind == RAFT_WAIT_FOREIGN && are_checks_on) {
         raft_audit_fail(process->sim->audit, "n%u has found a second cluster: %s", process->id,
                         text);

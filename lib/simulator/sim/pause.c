@@ -39,6 +39,7 @@ raft_id raft_sim_elect(struct raft_sim *sim)
     raft_time until = sim->now + ELECTION_TIMEOUTS_MAX * sim->options.election_timeout;
     raft_id leader = raft_sim_leader(sim);
     sim->must_stop = false; /* Goes on after an earlier breakpoint. */
+
     while (leader == 0 || !do_all_follow(sim, leader)) {
         if (!raft_sim_step(sim, until)) {
             return 0;
@@ -53,6 +54,7 @@ bool raft_sim_status(struct raft_sim *sim, raft_id id, struct raft_node_status *
     if (id == 0 || id > sim->options.nodes) {
         return false;
     }
+
     /* A program is not given the time: it would use it after a pause, so the run would change. */
     const struct raft_node *node =
         sim->guest != NULL ? raft_sim_process(sim, id)->node : raft_sim_node(sim, id);
@@ -71,6 +73,7 @@ void raft_sim_freeze(struct raft_sim *sim, raft_id id)
         sim->is_frozen = true;
         raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "time stops");
     }
+
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
         raft_sim_apply_freeze(raft_sim_process(sim, i));
     }
@@ -85,10 +88,12 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
     } else if (id != RAFT_SIM_ALL && raft_sim_process(sim, id)->is_frozen) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is thawed");
     }
+
     bool has_thawed = sim->is_frozen;
     sim->is_frozen = sim->is_frozen && id != RAFT_SIM_ALL; /* Only ALL thaws the cluster. */
     sim->must_stop = false;
     sim->has_hit = sim->has_hit && sim->is_frozen;
+
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
         struct raft_sim_process *process = raft_sim_process(sim, i);
         bool is_named = id == RAFT_SIM_ALL || id == i;
@@ -96,12 +101,15 @@ void raft_sim_thaw(struct raft_sim *sim, raft_id id)
         process->is_frozen &= !is_named;
         update_clock(process);
     }
+
+    /* The condition `break` is about the hits since the last thaw. */
     if (has_thawed && !sim->is_frozen) {
         sim->acted_count = 0;
     }
     for (raft_id i = 1; i <= sim->options.nodes && !sim->has_hit; i++) {
         update_gate(raft_sim_process(sim, i));
     }
+
     raft_sim_end_inputs(sim);
 }
 
@@ -117,18 +125,26 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     if (node == NULL) {
         return "the node is down";
     }
+
     bool is_harmless = !edit->has_vote && edit->truncate == 0 && edit->append_count == 0 &&
                        (edit->term == 0 || edit->term > process->facts->term);
     uint32_t disabled_before = sim->audit->without; /* mask of checkers that do not run */
+
+    /* Such an edit can take back what the node has promised, so the checkers would blame it
+     * wrongly. */
     if (!is_harmless) {
         sim->audit->without = RAFT_SIM_UNCHECKED;
     }
+
     raft_gate_allow(process->gate); /* Even a frozen node may send the edit's messages. */
     raft_sim_hash_add(sim, id);
     const char *refusal = raft_node_edit(node, edit);
+
+    /* A refused edit has changed nothing, so the checkers go on. */
     if (refusal != NULL) {
         sim->audit->without = disabled_before;
     }
+
     sim->has_forgotten |= !is_harmless && refusal == NULL;
     return refusal;
 }
@@ -170,12 +186,16 @@ static void update_gate(struct raft_sim_process *process)
     if (process->node == NULL || process->paused || closed == raft_gate_is_closed(process->gate)) {
         return;
     }
+
     raft_sim_hash_add(sim, process->id);
     process->is_due_valid = false;
+
     if (closed) {
         raft_gate_close(process->gate);
         return;
     }
+
+    /* The node gets the present time before the inputs that have waited. */
     raft_sim_process_give_time(process);
     raft_gate_open(process->gate);
 }
@@ -188,6 +208,8 @@ static void update_clock(struct raft_sim_process *process)
     if (stopped == clock->stopped) {
         return;
     }
+
+    /* The clock keeps what it shows now as its new setting. */
     process->is_due_valid = false;
     clock->local = raft_sim_process_time(process);
     clock->world = process->sim->now;
@@ -207,6 +229,7 @@ uint32_t raft_sim_timers(struct raft_sim *sim, raft_id id,
     if (node == NULL) {
         return 0;
     }
+
     raft_node_timers(node, &timers);
     raft_time now = raft_sim_process_time(raft_sim_process(sim, id));
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
@@ -240,9 +263,11 @@ static bool set_paused(struct raft_sim *sim, raft_id id, const char *name, bool 
         bool is_named = name == NULL || strcmp(name, raft_timer_name((enum raft_timer)i)) == 0;
         named |= (uint32_t)is_named << i;
     }
+
     if (node == NULL || named == 0) {
         return false;
     }
+
     raft_node_timers(node, &timers);
     raft_sim_hash_add(sim, id);
     raft_node_pause_timers(node, is_paused ? timers.paused | named : timers.paused & ~named);

@@ -30,10 +30,12 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
     if (process->node != NULL || process->gone) {
         return;
     }
+
     if (process->disk.rotten) { /* A damaged disk counts as lost. */
         raft_sim_lose_disk(sim, id);
         return;
     }
+
     process->lives++;
     process->lacks_power = false;
     sim->started_max = MAX(sim->started_max, id);
@@ -41,14 +43,20 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
     process->timeout_seed =
         raft_sim_below(sim, raft_sim_stream(RAFT_SIM_STREAM_LIFE, id), UINT32_MAX);
     process->entropy_until = 0;
+
     build_node(process);
+
+    /* The node has applied at least its snapshot. An app that keeps its own state may be
+     * further. */
     raft_index applied = process->disk.snapshot;
     if (!raft_app_applied(process->app.inner, &applied) || applied < process->disk.snapshot) {
         applied = process->disk.snapshot;
     }
+
     raft_sim_hash_add(sim, id);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "%s", process->lives > 1 ? "restarts" : "starts");
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_START, .index = applied});
+
     enum raft_error error = raft_node_start(process->node, raft_sim_process_time(process));
     if (error != RAFT_OK) {
         static const struct raft_check start = {.name = "start"};
@@ -56,6 +64,7 @@ void raft_sim_start(struct raft_sim *sim, raft_id id)
         raft_node_destroy(&process->node); /* No event may reach a node that has not started. */
         destroy_ports(process);
     }
+
     raft_sim_apply_freeze(process);
 }
 
@@ -81,6 +90,7 @@ uint64_t raft_sim_events(const struct raft_sim_process *process)
     if (process->node == NULL) {
         return 0;
     }
+
     raft_node_status(process->node, &status);
     return status.events;
 }
@@ -92,25 +102,32 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     if (process->node == NULL) {
         return;
     }
+
     char moment[360] = "";
     if (sim->guest != NULL && sim->guest->note_crash != NULL) {
         sim->guest->note_crash(sim->guest->maker.context, id, moment, sizeof moment);
     }
+
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "crashes%s%s", moment[0] != '\0' ? " " : "", moment);
     raft_sim_hash_add(sim, id);
     sim->counts.crashes++;
+
+    /* What a program has never shown stays unknown while it is down. */
     if (sim->guest != NULL) {
         struct raft_node_status status;
         raft_node_status(process->node, &status);
         process->unknown = status.unknown;
     }
+
     raft_sim_disk_crash(&process->disk, finished);
     sim->counts.events += raft_sim_events(process);
     raft_comms_stop(process->comms); /* A dead process sends nothing more. */
     raft_node_destroy(&process->node);
     destroy_ports(process);
     process->wire = NULL;
+
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_CRASH});
+
     process->is_due_valid = false;
     process->crash_in = 0;
     process->dead = false;
@@ -119,6 +136,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     process->has_old_time = false;
     process->suspended = false;
     process->is_frozen = false;
+
     raft_sim_apply_freeze(process);
     raft_sim_network_empty_inbox(process, false);
     raft_sim_hints_note_crash(sim, id);
@@ -136,9 +154,11 @@ bool raft_sim_process_count_effect(struct raft_sim_process *process)
     if (process->dead) {
         return false;
     }
+
     if (process->crash_in == 0 || --process->crash_in > 0) {
         return true;
     }
+
     raft_sim_process_die(process);
     return false;
 }
@@ -147,6 +167,9 @@ void raft_sim_process_die(struct raft_sim_process *process)
 {
     process->dead = true;
     process->sim->has_dead = true;
+
+    /* The node runs on to the end of the step. The checkers must not see what it does after its
+     * death. */
     raft_node_unobserve(process->node, &process->observer);
 }
 
@@ -201,6 +224,7 @@ struct raft_node *raft_sim_node_for_request(struct raft_sim *sim, raft_id id)
     if (node == NULL || process->paused) {
         return NULL;
     }
+
     raft_gate_allow(process->gate);
     return node;
 }
@@ -220,6 +244,7 @@ struct raft_node *raft_sim_node(struct raft_sim *sim, raft_id id)
     struct raft_sim_process *process = raft_sim_process(sim, id);
     process->is_due_valid = false; /* The caller may change its deadline. */
     bool keeps_time_of_pause = process->has_old_time && process->resumed_at == sim->now;
+
     if (!keeps_time_of_pause) {
         raft_sim_process_give_time(process);
     }
@@ -292,10 +317,12 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
+
         if (raft_sim_process_is_stopped(raft_sim_process(sim, id)) ||
             !raft_sim_status(sim, id, &status)) {
             return false;
         }
+
         status.digest = raft_sim_process_digest(raft_sim_process(sim, id), status.digest);
         if (first.core.leader == 0) {
             first = status;
@@ -303,10 +330,13 @@ bool raft_sim_is_settled(struct raft_sim *sim, uint64_t set)
         if (first.digest == 0) {
             first.digest = status.digest; /* 0 = unknown */
         }
+
         if (!is_settled_like(&status, &first)) {
             return false;
         }
     }
+
+    /* The leader must be in the set: another one may be down or cut off. */
     return first.core.leader != 0 && (set >> (first.core.leader - 1) & 1) != 0;
 }
 
@@ -342,6 +372,7 @@ enum raft_refusal raft_sim_transfer(struct raft_sim *sim, raft_id id, raft_id to
     if (node == NULL) {
         return RAFT_REFUSAL_NOT_LEADER;
     }
+
     enum raft_refusal refusal = raft_node_transfer(node, to, &chosen);
     if (refusal != RAFT_REFUSAL_NONE) {
         raft_sim_trace(sim, RAFT_SIM_ANSWERS, id, "transfer refused: %s",
@@ -371,6 +402,7 @@ enum raft_refusal raft_sim_request_change(struct raft_sim *sim, raft_id id,
     if (node == NULL) {
         return RAFT_REFUSAL_NOT_LEADER;
     }
+
     enum raft_refusal refusal = raft_node_request_change(node, request, NULL);
     if (refusal != RAFT_REFUSAL_NONE) {
         raft_sim_trace(sim, RAFT_SIM_ANSWERS, id, "change refused: %s", raft_refusal_text(refusal));
@@ -385,6 +417,7 @@ void raft_sim_propose(struct raft_sim *sim, raft_id id, const char *value)
         .op = RAFT_KV_PUT, .key = {"x", 1}, .value = {value, strlen(value)}};
     size_t count = raft_kv_encode(&command, bytes, sizeof bytes);
     ASSERT(count > 0);
+
     struct raft_node *node = raft_sim_node_for_request(sim, id);
     if (node != NULL) {
         raft_node_submit(node, (struct raft_span){bytes, count}, trace_answer,
@@ -427,6 +460,7 @@ static void build_node(struct raft_sim_process *process)
         .compares = from->compares || from->forwards,
         .forwards = from->forwards,
     };
+
     raft_sim_folders_fill(process, &options);
     process->wire = raft_comms_memory_create(process->id, raft_sim_network_send, process);
     const struct raft_comms_fault_options faults = {.self = process->id,
@@ -438,9 +472,11 @@ static void build_node(struct raft_sim_process *process)
                                                     .carry = raft_sim_network_carry,
                                                     .context = process};
     process->comms = raft_comms_fault_create(process->wire, &faults);
+
     struct raft_app *app =
         from->app != NULL ? from->app(from->app_context, process->id) : raft_app_kv_create();
     process->app = raft_watched_app(app, NULL, NULL);
+
     struct raft_node_ports ports = {
         .log = process->disk.log,
         .writer = &process->disk.port.writer,
@@ -448,8 +484,10 @@ static void build_node(struct raft_sim_process *process)
         .app = &process->app.base,
         .serializer = raft_serializer_msgpack(),
     };
+
     process->gate = raft_sim_gate_create(process);
     raft_gate_wrap(process->gate, &ports);
+
     process->node = raft_node_make(&process->maker, &options, &ports);
     process->addresses = raft_sim_addresses_create(process);
     raft_sim_observe(process);
@@ -469,9 +507,12 @@ static uint64_t get_entropy(void *context)
 {
     struct raft_sim_process *process = context;
     const struct raft_sim *sim = process->sim;
+
+    /* A story has fixed the timeout of this node. */
     if (process->timeout != 0) {
         return process->timeout - sim->options.election_timeout;
     }
+
     if (sim->now >= process->entropy_until) {
         uint64_t half_timeouts = 2 * sim->now / sim->options.election_timeout;
         uint64_t life = (process->timeout_seed << 6 | process->id) + (process->lives << 40);
@@ -486,9 +527,12 @@ static void trace_answer(void *context, enum raft_reply_status status, raft_inde
 {
     struct raft_sim_process *process = context;
     (void)result;
+
+    /* A process that has died runs to the end of the step, but no answer leaves it. */
     if (process->dead) {
         return;
     }
+
     if (status == RAFT_REPLY_OK && index != 0) { /* A program's answer has no index. */
         raft_sim_trace(process->sim, RAFT_SIM_ANSWERS, process->id, "answers: ok, entry %llu",
                        (unsigned long long)index);

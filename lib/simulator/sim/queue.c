@@ -22,9 +22,11 @@ void raft_sim_queue_push(struct raft_sim_queue *queue, const struct raft_sim_eve
     if (queue->count == queue->capacity) {
         grow(queue);
     }
+
     uint32_t place = queue->places[queue->count]; /* the first free one */
     queue->seq++;
     struct raft_sim_key added = {.at = event->at, .order = (queue->seq << PLACE_BITS) | place};
+
     size_t at = find_position(queue, &added);
     struct raft_sim_key *key = &queue->keys[at];
     memmove(key + 1, key, (queue->count - at) * sizeof *key);
@@ -38,6 +40,7 @@ bool raft_sim_queue_pop(struct raft_sim_queue *queue, raft_time until, struct ra
     if (raft_sim_queue_next(queue) > until || queue->count == 0) {
         return false;
     }
+
     raft_sim_queue_take(queue, 0, event);
     return true;
 }
@@ -52,6 +55,7 @@ const struct raft_sim_event *raft_sim_queue_at(const struct raft_sim_queue *queu
     if (after >= queue->count) {
         return NULL;
     }
+
     return &queue->events[place_of(&queue->keys[queue->count - 1 - after])];
 }
 
@@ -61,6 +65,7 @@ void raft_sim_queue_take(struct raft_sim_queue *queue, size_t after, struct raft
     struct raft_sim_key *key = &queue->keys[queue->count - 1 - after];
     uint32_t place = place_of(key);
     *event = queue->events[place];
+
     memmove(key, key + 1, after * sizeof *key);
     queue->places[--queue->count] = place;
 }
@@ -83,10 +88,12 @@ static void grow(struct raft_sim_queue *queue)
     size_t former = queue->capacity;
     queue->capacity = former == 0 ? 256 : 2 * former;
     ASSERT(queue->capacity <= (size_t)1 << PLACE_BITS);
+
     queue->keys = realloc(queue->keys, queue->capacity * sizeof *queue->keys);
     queue->events = realloc(queue->events, queue->capacity * sizeof *queue->events);
     queue->places = realloc(queue->places, queue->capacity * sizeof *queue->places);
     ASSERT(queue->keys != NULL && queue->events != NULL && queue->places != NULL);
+
     for (size_t i = former; i < queue->capacity; i++) {
         queue->places[i] = (uint32_t)i;
     }
@@ -103,6 +110,7 @@ static size_t find_position(const struct raft_sim_queue *queue, const struct raf
         }
         high--;
     }
+
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         if (is_before(added, &queue->keys[middle])) {

@@ -20,10 +20,12 @@ void raft_sim_past(struct raft_sim *sim, raft_id id, const struct raft_log_state
                                    .commit = state->commit,
                                    .entries = entries,
                                    .count = count};
+
     ASSERT(raft_sim_node(sim, id) == NULL && disk->operations.head == NULL);
     for (uint32_t i = 0; i < count; i++) {
         entries[i] = (struct raft_entry){.index = i + 1, .term = terms[i], .type = RAFT_ENTRY_NOOP};
     }
+
     disk->port.writer.ops->submit(&disk->port.writer, 0, &write);
     raft_sim_disk_crash(disk, UINT32_MAX); /* Makes all of it durable. */
     free(entries);
@@ -34,6 +36,7 @@ void raft_sim_force(struct raft_sim *sim, raft_id id, enum raft_role role,
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     ASSERT(process->lives == 0 && process->facts->disk.vote == id);
+
     process->given = role;
     process->given_peers_count = count;
     process->given_peers = realloc(process->given_peers, (count + 1) * sizeof *peers);
@@ -41,5 +44,6 @@ void raft_sim_force(struct raft_sim *sim, raft_id id, enum raft_role role,
     if (count > 0) {
         memcpy(process->given_peers, peers, count * sizeof *peers);
     }
+
     process->facts->given = role == RAFT_ROLE_LEADER ? process->facts->disk.term : 0;
 }

@@ -19,15 +19,20 @@ void raft_sim_draw_start_states(struct raft_sim *sim)
 {
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 2);
     uint32_t voters = sim->options.voters;
+
+    /* The nodes with a log are a minority: 1 to (voters - 1) / 2. */
     uint64_t with_log = 1 + raft_sim_below(sim, stream, (voters - 1) / 2);
     struct raft_start_state *states = raft_calloc(voters, sizeof *states);
+
     for (uint32_t i = 0; i < voters; i++) {
         states[i].id = i + 1;
         if (i < with_log) {
             draw_log(sim, &states[i]);
         }
     }
+
     raft_start_settle(states, voters);
+
     for (uint32_t i = 0; i < voters; i++) {
         give_state(sim, &states[i]);
         raft_start_finish(&states[i]);
@@ -46,6 +51,7 @@ static void draw_log(struct raft_sim *sim, struct raft_start_state *state)
         bool added = raft_start_append(state, terms[i], NULL, 0);
         ASSERT(added);
     }
+
     state->term = terms[count - 1];
 }
 
@@ -56,5 +62,6 @@ static void give_state(struct raft_sim *sim, const struct raft_start_state *stat
     for (size_t i = 0; i < state->entries_count; i++) {
         terms[i] = state->entries[i].term;
     }
+
     raft_sim_past(sim, state->id, &disk, terms, (uint32_t)state->entries_count);
 }

@@ -45,18 +45,22 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
     raft_sim_options_init(&swarm->options, nodes, 0);
     swarm->options.choices = choices;
     swarm->options.limits = &swarm->limits;
+
     swarm->faults = draw_faults(swarm) & faults;
     if (churn) {
         swarm->faults |= BIT(MEMBER);
     }
+
     draw_members(swarm, nodes);
     draw_times(swarm);
     draw_network(swarm);
     draw_limits(swarm);
     draw_workload(swarm);
+
     draw_extra_fault(swarm, RAFT_SIM_FAULT_DECAY, faults);
     draw_extra_fault(swarm, RAFT_SIM_FAULT_HANG, faults);
     draw_extra_fault(swarm, RAFT_SIM_FAULT_COPY, faults);
+
     draw_figure8(swarm);
     swarm->options.compares = choose(swarm, 2) == 1;
     draw_founding(swarm);
@@ -68,6 +72,7 @@ void raft_sim_swarm_add_hints(struct raft_sim_swarm *swarm)
     swarm->options.fast_failover = true;
     swarm->options.pre_vote = true;
     swarm->options.has_connections = choose(swarm, 2) == 1;
+
     if (swarm->faults != 0) {
         swarm->options.false_hint_permille = false_permille[choose(swarm, 4)];
     }
@@ -85,6 +90,7 @@ void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t 
         options->false_hint_permille > 0 ? ", false hints" : "",
         swarm->workload.bursts_permille > 0 ? ", bursts" : "",
         raft_sim_founding_name(options->founding));
+
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if ((swarm->faults >> fault & 1) != 0) {
             raft_text_append(text, bytes, " %s", raft_sim_fault_name((enum raft_sim_fault)fault));
@@ -136,6 +142,7 @@ static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes)
         swarm->faults &= ~BIT(SPLIT);
         return;
     }
+
     swarm->options.voters = nodes;
     swarm->options.nodes = nodes + SPARE_NODES;
 }
@@ -158,10 +165,12 @@ static void draw_times(struct raft_sim_swarm *swarm)
  * All other faults stay. */
 static void draw_lease(struct raft_sim_swarm *swarm)
 {
+    /* The drift is drawn also without leases, so the later draws stay the same. */
     uint32_t drift = UINT32_C(20) << choose(swarm, 4);
     if (choose(swarm, 2) == 0) {
         return;
     }
+
     swarm->options.lease_reads = true;
     swarm->options.clock_drift_permille = drift;
     swarm->options.check_quorum = true;
@@ -176,12 +185,15 @@ static raft_time draw_start(struct raft_sim_swarm *swarm)
                                          UINT64_C(4294967296), UINT64_C(2147483648),
                                          UINT64_C(1) << 53};
     uint64_t kind = choose(swarm, 8);
+
     if (kind == 0) {
         return 0;
     }
+
     if (kind <= sizeof overflows / sizeof overflows[0]) {
         return overflows[kind - 1] - choose(swarm, UINT64_C(60) * SECOND);
     }
+
     return choose(swarm, UINT64_C(1) << 44);
 }
 
@@ -197,6 +209,7 @@ static void draw_network(struct raft_sim_swarm *swarm)
     options->corrupt_permille = draw_permille(swarm, RAFT_SIM_FAULT_CORRUPT, 100);
     options->stale_permille = draw_permille(swarm, RAFT_SIM_FAULT_STALE, 150);
     options->mtu_permille = draw_permille(swarm, RAFT_SIM_FAULT_MTU, 1000);
+
     uint64_t mtu = draw_spread(swarm, 500, 6);
     options->mtu_bytes = options->mtu_permille > 0 ? (uint32_t)mtu : 0;
 }
@@ -215,9 +228,11 @@ static void draw_limits(struct raft_sim_swarm *swarm)
         swarm->options.snapshot_every = (uint32_t)draw_spread(swarm, 3, 7);
         swarm->options.snapshot_trailing = (uint32_t)choose(swarm, 20);
     }
+
     if (choose(swarm, 3) != 2) {
         return;
     }
+
     /* The term table (raft/terms.h) needs an item for each leader that dies before a commit. With
      * fewer than 64 it could fill up, and the node with the best log could never be a candidate. */
     swarm->limits.trail_runs_max = (uint32_t)draw_spread(swarm, 64, 3);
@@ -234,24 +249,30 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     workload->clients = (uint32_t)(1 + choose(swarm, 6));
     workload->client_timeout = swarm->options.election_timeout * (16 - choose(swarm, 16)) / 2;
     workload->client_pause = draw_spread_down(swarm, UINT64_C(4) * MS, 6);
+
     if (swarm->limits.batch_max < raft_limits_default().batch_max) {
         slow_down_clients(swarm);
     }
+
+    /* The period is drawn also for a fault that is left out, so the later draws stay the same. */
     for (uint32_t fault = FIRST_PERIODIC; fault < FIRST_EXTRA; fault++) {
         raft_time period = draw_spread_down(swarm, UINT64_C(300) * MS, 6);
         if (has_fault(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = period;
         }
     }
+
     swarm->workload.short_leaders_permille = draw_permille(swarm, RAFT_SIM_FAULT_LEADERS, 900);
     swarm->workload.splits_permille = draw_permille(swarm, RAFT_SIM_FAULT_SPLIT, 900);
     swarm->workload.unruly_permille = draw_permille(swarm, RAFT_SIM_FAULT_CLIENT, 300);
+
     if (choose(swarm, 2) == 1) {
         swarm->workload.reads_permille = (uint32_t)(100 + choose(swarm, 800));
     }
     if (choose(swarm, 2) == 1) {
         swarm->workload.bursts_permille = (uint32_t)(100 + choose(swarm, 500));
     }
+
     workload->roaming_permille = 300 * (uint32_t)choose(swarm, 3);
     workload->aim_permille = 200 + 300 * (uint32_t)choose(swarm, 3);
 }
@@ -266,6 +287,7 @@ static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault f
     uint32_t stream = raft_sim_stream(RAFT_SIM_STREAM_SWARM, 2 + number);
     bool is_drawn = raft_sim_choose(choices, stream, 3) == 1;
     uint64_t scale = raft_sim_choose(choices, stream, 6);
+
     if (is_drawn && (faults >> fault & 1) != 0) {
         swarm->faults |= UINT64_C(1) << fault;
         swarm->workload.periods[fault] = UINT64_C(12) * SECOND >> scale;
@@ -292,11 +314,13 @@ static void draw_figure8(struct raft_sim_swarm *swarm)
         choose(swarm, 4) != 3) {
         return;
     }
+
     limit_fault_mask(swarm, BIT(LEADERS) | BIT(PARTITION));
     swarm->options.pre_vote = false;
     swarm->options.check_quorum = false;
     swarm->options.lease_reads = false;
     swarm->workload.bursts_permille = 0;
+
     swarm->options.delay_max = draw_spread(swarm, UINT64_C(5) * MS, 2);
     swarm->limits.batch_max = 1;
     slow_down_clients(swarm);
@@ -312,6 +336,7 @@ static void draw_founding(struct raft_sim_swarm *swarm)
     options->founding = (enum raft_sim_founding)choose(swarm, RAFT_SIM_FOUNDING_COUNT);
     bool founds_by_asking = options->founding == RAFT_SIM_FOUNDING_MAJORITY ||
                             options->founding == RAFT_SIM_FOUNDING_ALL;
+
     if (choose(swarm, 3) == 2 && founds_by_asking && has_fault(swarm, RAFT_SIM_FAULT_WIPE) &&
         has_fault(swarm, RAFT_SIM_FAULT_MEMBER)) {
         limit_fault_mask(swarm, BIT(WIPE) | BIT(MEMBER) | BIT(REORDER) | BIT(DUPLICATE) |
@@ -325,6 +350,7 @@ static void draw_founding(struct raft_sim_swarm *swarm)
         swarm->workload.splits_permille = 0;
         swarm->workload.is_connected = true;
     }
+
     if (founds_by_asking) {
         swarm->faults &= ~BIT(START);
     }
@@ -346,6 +372,7 @@ static void limit_fault_mask(struct raft_sim_swarm *swarm, uint64_t faults)
 static uint32_t draw_permille(struct raft_sim_swarm *swarm, enum raft_sim_fault fault,
                               uint32_t most)
 {
+    /* The share is drawn in any case, so the later draws stay the same. */
     uint64_t share = 1 + choose(swarm, most);
     return has_fault(swarm, fault) ? (uint32_t)share : 0;
 }

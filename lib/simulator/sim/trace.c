@@ -26,10 +26,12 @@ void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id,
     if (!raft_sim_traces(sim, topic)) {
         return;
     }
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(what, sizeof what, format, arguments);
     va_end(arguments);
+
     double at = (double)sim->elapsed / 1000.0;
     if (id != 0) {
         (void)snprintf(line, sizeof line, "[%9.3f] n%u %s", at, id, what);
@@ -46,10 +48,12 @@ void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, 
     if (!raft_sim_traces(sim, RAFT_SIM_MESSAGES)) {
         return;
     }
+
     bool is_received = message->to == id && is_input;
     if (is_heartbeat(message) && (sim->options.topics & RAFT_SIM_BEATS) == 0) {
         return;
     }
+
     bool is_request_vote = sim->guest != NULL && message->type == RAFT_MESSAGE_VOTE;
     const char *type = is_request_vote ? "request_vote" : raft_message_type_name(message->type);
     raft_gate_message_text(message, text, sizeof text);
@@ -65,5 +69,6 @@ static bool is_heartbeat(const struct raft_message *message)
     if (message->type == RAFT_MESSAGE_APPEND) {
         return message->append.count == 0;
     }
+
     return message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
 }

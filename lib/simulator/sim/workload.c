@@ -38,6 +38,7 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
         (void)snprintf(text, bytes, "%s", (mask & all_faults) == 0 ? "none" : "all");
         return;
     }
+
     text[0] = '\0';
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if ((mask >> fault & 1) != 0) {
@@ -102,17 +103,20 @@ static struct raft_fault_set find_faults(const char *word, bool has_variants)
     struct raft_fault_set set = {0, 0};
     bool is_all = strcmp(word, "all") == 0;
     enum raft_fault_kind named = raft_fault_kind_named(word);
+
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         if ((is_all && !raft_fault_row(kind)->needs_naming) || kind == named ||
             (has_variants && (raft_fault_row(kind)->varies & set.kinds) != 0)) {
             set.kinds |= UINT64_C(1) << kind;
         }
     }
+
     for (enum raft_sim_fault fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if (is_all || strcmp(word, raft_sim_fault_name(fault)) == 0) {
             set.simulated |= UINT64_C(1) << fault;
         }
     }
+
     return is_all ? set : add_counterparts(set);
 }
 
@@ -133,23 +137,27 @@ bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *
         bool removes = *at == '-';
         const char *name = removes ? at + 1 : at;
         (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(name, ","), name);
+
         if (removes && at == text) {
             (void)snprintf(message, message_bytes,
                            "-%s leaves a fault out of a list: write all,-%s", word, word);
             return false;
         }
+
         struct raft_fault_set faults = find_faults(word, removes);
         if (faults.kinds == 0 && faults.simulated == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
                            "no fault is called \"%s\" (raftctl help sim lists them)", word);
             return false;
         }
+
         change_set(&list->chosen, faults, removes);
         if (strcmp(word, "all") == 0 && !removes) {
             list->has_all = true;
         } else {
             change_set(&list->named, faults, removes);
         }
+
         at += strcspn(at, ",");
     } while (*at++ == ',');
     return true;
@@ -160,6 +168,7 @@ const char *raft_fault_list_excess(const struct raft_fault_list *list,
 {
     struct raft_fault_set excess = list->named;
     change_set(&excess, add_counterparts(possible), true);
+
     if (excess.kinds != 0) {
         return raft_fault_row((enum raft_fault_kind)__builtin_ctzll(excess.kinds))->names[0];
     }
@@ -175,6 +184,7 @@ bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size
     bool is_list = raft_fault_list_read(text, &list, message, message_bytes);
     const char *excess = raft_fault_list_excess(&list, (struct raft_fault_set){0, all_faults});
     *mask = list.chosen.simulated;
+
     if (is_list && excess != NULL) {
         (void)snprintf(
             message, message_bytes,

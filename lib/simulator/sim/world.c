@@ -45,6 +45,7 @@ void raft_sim_options_init(struct raft_sim_options *options, uint32_t nodes, uin
 struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
 {
     ASSERT(options->nodes >= 1 && options->nodes <= RAFT_NODES_MAX);
+
     struct raft_sim *sim = raft_calloc(1, sizeof *sim);
     sim->options = *options;
     sim->limits = options->limits != NULL ? *options->limits : raft_limits_default();
@@ -52,18 +53,22 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
     sim->now = options->start;
     sim->choices =
         options->choices != NULL ? options->choices : raft_sim_choices_seed(options->seed);
+
     raft_faults_init(&sim->faults);
     init_link_quality(sim);
     raft_breaks_init(&sim->breaks);
+
     sim->options.voters = options->voters == 0 ? options->nodes : options->voters;
     /* The audit runs the safety checks. It gets the first voters as a mask, with bit id - 1. */
     sim->audit = raft_audit_create(UINT64_MAX >> (64 - sim->options.voters), &sim->elapsed);
     sim->audit->heartbeat = options->heartbeat_interval;
     sim->audit->forged = options->forged;
     sim->audit->without = options->without;
+
     size_t ends = options->nodes + 1; /* id 0 stands for the clients */
     sim->links = raft_calloc(ends * ends, sizeof *sim->links);
     sim->processes = raft_calloc(options->nodes, sizeof *sim->processes);
+
     for (uint32_t i = 0; i < options->nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
         process->sim = sim;
@@ -85,6 +90,7 @@ void raft_sim_host(struct raft_sim *sim, const struct raft_sim_guest *guest)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         sim->processes[i].maker = guest->maker;
     }
+
     guest->begin(guest->maker.context, sim);
 }
 
@@ -110,6 +116,7 @@ void raft_sim_destroy(struct raft_sim **sim)
     if (old == NULL) {
         return;
     }
+
     old->options.line = NULL; /* Destroying the world is not traced. */
     for (uint32_t i = 0; i < old->options.nodes; i++) {
         raft_sim_crash(old, i + 1, 0);
@@ -117,13 +124,18 @@ void raft_sim_destroy(struct raft_sim **sim)
         raft_sim_copy_finish(&old->processes[i].copy);
         free(old->processes[i].given_peers);
     }
+
     while (raft_sim_queue_pop(&old->queue, UINT64_MAX, &event)) {
         free(event.datagram);
     }
+
     for (unsigned i = 0; i < RAFT_SIM_ARCHIVE; i++) {
         free(old->archive[i]);
     }
+
     raft_audit_destroy(old->audit);
+
+    /* Choices from the options belong to the caller. */
     if (old->options.choices == NULL) {
         raft_sim_choices_destroy(&old->choices);
     }
@@ -139,15 +151,21 @@ void raft_sim_destroy(struct raft_sim **sim)
 void raft_sim_fail(struct raft_sim *sim, const struct raft_check *checker, const char *format, ...)
 {
     char text[sizeof sim->audit->failure];
+
+    /* The options may leave this checker out (--without). */
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
         if (raft_check_list[i] == checker && (sim->options.without >> i & 1) != 0) {
             return;
         }
     }
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+
+    /* The audit names the finding after its present checker, so this one takes that place for a
+     * moment. */
     const struct raft_check *running = sim->audit->present;
     sim->audit->present = checker;
     raft_audit_fail(sim->audit, "%s", text);
@@ -194,18 +212,22 @@ bool raft_sim_step(struct raft_sim *sim, raft_time until)
         sim->must_stop = false;
         return false;
     }
+
     raft_time timer_at;
     raft_id id = find_due_node(sim, &timer_at);
     raft_time event_at = raft_sim_queue_next(&sim->queue);
     raft_time at = event_at <= timer_at ? event_at : timer_at;
+
     if (at > until) {
         set_now(sim, until);
         return false;
     }
+
     set_now(sim, at);
     if (is_stuck(sim)) {
         return false;
     }
+
     struct raft_sim_event event;
     if (event_at <= timer_at && raft_sim_queue_pop(&sim->queue, until, &event)) {
         run_event(sim, &event);
@@ -214,6 +236,7 @@ bool raft_sim_step(struct raft_sim *sim, raft_time until)
         raft_sim_hash_add(sim, id);
         run_timer(raft_sim_process(sim, id));
     }
+
     end_event(sim);
     return true;
 }
@@ -223,6 +246,7 @@ raft_time raft_sim_due(struct raft_sim *sim)
     raft_time due;
     raft_time next = raft_sim_queue_next(&sim->queue);
     (void)find_due_node(sim, &due); /* Only the time matters. */
+
     if (raft_sim_failure(sim) != NULL) {
         return UINT64_MAX;
     }
@@ -254,6 +278,7 @@ void raft_sim_partition(struct raft_sim *sim, uint64_t side)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         fault.row[i] = (side >> i & 1) != 0 ? all & ~side : side & all; /* whom it cannot reach */
     }
+
     enum raft_error error = raft_faults_add(&sim->faults, &fault, true, &id);
     ASSERT(error == RAFT_OK); /* Only a test could fill the list of faults. */
 }
@@ -317,6 +342,7 @@ static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
         if (!process->is_due_valid) {
             update_due(process);
         }
+
         raft_time due = process->due > sim->now ? process->due : sim->now;
         if (due < *at) {
             *at = due;
@@ -348,6 +374,7 @@ static void run_timer(struct raft_sim_process *process)
     if (process->sim->has_breaks) {
         (void)raft_gate_run(process->gate);
     }
+
     raft_comms_fault_run(process->comms);
     raft_time deadline = raft_node_deadline(node);
     if (deadline <= raft_sim_process_time(process)) {
@@ -413,6 +440,7 @@ static void set_now(struct raft_sim *sim, raft_time now)
 /* Fails the run if a timer fires without end, or if packets cause more and more packets. */
 static bool is_stuck(struct raft_sim *sim)
 {
+    /* Steps are counted for each moment, and packets for each heartbeat interval. */
     if (sim->stuck_at != sim->now) {
         sim->stuck_at = sim->now;
         sim->stuck_steps = 0;
@@ -422,6 +450,7 @@ static bool is_stuck(struct raft_sim *sim)
         sim->storm_packets = sim->counts.packets;
     }
     sim->audit->present = &raft_check_liveness; /* Even if it is off: the run would never end. */
+
     if (++sim->stuck_steps > STUCK_STEPS_MAX) {
         raft_audit_fail(sim->audit, "%d steps without time going on", STUCK_STEPS_MAX);
     }
@@ -430,6 +459,7 @@ static bool is_stuck(struct raft_sim *sim)
         raft_audit_fail(sim->audit, "a storm: %d packets of each node within a heartbeat interval",
                         STORM_PACKETS_MAX);
     }
+
     sim->audit->present = NULL;
     return raft_sim_failure(sim) != NULL;
 }

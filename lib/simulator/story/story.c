@@ -29,6 +29,7 @@ bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, cha
     raft_story_init(&story);
     story.out = out;
     story.steps_left = steps_max;
+
     bool good = raft_story_play_lines(&story, text);
     if (story.why[0] != '\0') {
         raft_text_format(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
@@ -36,6 +37,7 @@ bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, cha
     } else {
         raft_text_format(message, message_bytes, "%s", story.unchecked);
     }
+
     raft_story_finish(&story);
     return good;
 }
@@ -53,6 +55,7 @@ bool raft_story_play_lines(struct raft_story *story, const char *text)
         story->line++;
         good = play_next_line(story, &text);
     }
+
     if (good && story->commands == 0) {
         good = raft_story_fail(story, "there is no command in it");
     }
@@ -70,6 +73,7 @@ bool raft_story_fail(struct raft_story *story, const char *format, ...)
     if (story->why[0] != '\0') {
         return false;
     }
+
     va_list arguments;
     va_start(arguments, format);
     raft_text_vformat(story->why, sizeof story->why, format, arguments);
@@ -83,6 +87,7 @@ void raft_story_warn(struct raft_story *story, const char *format, ...)
     va_start(arguments, format);
     raft_text_vformat(story->warning, sizeof story->warning, format, arguments);
     va_end(arguments);
+
     /* Silent without a copy or a player, and in `raftctl run`, which would read it as output. */
     if ((story->out != NULL || story->command != NULL) && getenv("RAFTCTL_IN_RUN") == NULL) {
         (void)fprintf(stderr, "warning: line %u: %s\n", story->line, story->warning);
@@ -94,11 +99,13 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     if (story->sim != NULL) {
         return story->sim;
     }
+
     story->sim = raft_sim_create(&story->options);
     if (story->guest != NULL) {
         story->sim->guest_options = story->guest_options;
         raft_sim_host(story->sim, story->guest);
     }
+
     /* Each node gets another election timeout, so that n1 times out first, then n2, and so on. */
     raft_time step = story->options.election_timeout / story->options.nodes;
     for (raft_id id = 1; id <= story->options.nodes; id++) {
@@ -116,6 +123,8 @@ void raft_story_note_leader(struct raft_story *story)
         story->leader_term = term;
         story->leader_since = raft_sim_now(story->sim);
     }
+
+    /* The time as leader begins again after a pause, because a paused node does not lead. */
     raft_time resumed_at = leader != 0 ? raft_sim_process(story->sim, leader)->resumed_at : 0;
     if (resumed_at > story->leader_since) { /* It did not lead during a pause. */
         story->leader_since = resumed_at;
@@ -128,10 +137,12 @@ bool raft_story_step(struct raft_story *story, raft_time until)
         return raft_story_fail(story, "too much happens: the story is too long");
     }
     story->steps_left--;
+
     struct raft_sim *sim = raft_story_world(story);
     raft_story_note_leader(story);
     bool ran =
         story->play != NULL ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
+
     if (ran) {
         story->events++;
     }
@@ -146,6 +157,7 @@ bool raft_story_next(struct raft_story *story)
         if (due == UINT64_MAX || story->why[0] != '\0') {
             return false;
         }
+
         if (raft_story_step(story, due)) {
             return true;
         }
@@ -161,6 +173,7 @@ void raft_story_run_due(struct raft_story *story)
 
 void raft_story_end_world(struct raft_story *story)
 {
+    /* A trial owns its world, and destroys it. */
     if (story->play != NULL) {
         raft_sim_play_destroy(&story->play);
         story->sim = NULL;
@@ -168,11 +181,13 @@ void raft_story_end_world(struct raft_story *story)
     raft_sim_destroy(&story->sim);
     raft_story_asks_finish(story);
     story->worlds++;
+
     if (story->choices != NULL) {
         raft_sim_recording_finish(story->choices);
         free(story->choices);
         story->choices = NULL;
     }
+
     reset_options(story);
 }
 
@@ -185,6 +200,8 @@ static void reset_options(struct raft_story *story)
     story->options.limits = &story->limits;
     story->options.line = write_line;
     story->options.line_context = story;
+
+    /* The topics that a story shows until a `trace` command changes them. */
     story->options.topics = RAFT_SIM_ROLES | RAFT_SIM_WHY | RAFT_SIM_LOGS | RAFT_SIM_COMMITS |
                             RAFT_SIM_ANSWERS | RAFT_SIM_WORLD;
     story->described = false;
@@ -200,9 +217,12 @@ static bool play_next_line(struct raft_story *story, const char **text)
     const char *line = *text;
     size_t bytes = strcspn(line, "\n");
     *text += bytes + (line[bytes] == '\n' ? 1 : 0);
+
+    /* The copy gets a new trace in place of the old one. */
     if (bytes > 0 && line[0] == '[') {
         return true;
     }
+
     raft_story_copy(story, line, bytes);
     if (raft_story_begins(line, "for")) {
         return raft_story_split(story, line, bytes) && raft_story_loop(story, text);
@@ -223,33 +243,42 @@ void raft_story_copy(const struct raft_story *story, const char *line, size_t by
 
 bool raft_story_play_line(struct raft_story *story, const char *line, size_t bytes)
 {
+    /* A player shows the comments too, so it gets the line before they are skipped. */
     if (bytes > 0 && story->command != NULL) {
         char text[RAFT_STORY_LINE_MAX];
         (void)snprintf(text, sizeof text, "%.*s", (int)bytes, line);
         story->command(story->player, text);
     }
+
     if (bytes == 0 || line[0] == '#') {
         return true;
     }
+
     if (!raft_story_split(story, line, bytes)) {
         return false;
     }
+
+    /* A breakpoint and the substates that were seen count for one command only. */
     if (story->sim != NULL) {
         story->sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     }
     for (uint32_t i = 0; story->sim != NULL && i < story->options.nodes; i++) {
         story->sim->processes[i].seen = 0; /* the substates since the last command */
     }
+
     if (story->words_count > 0) {
         story->commands++;
     }
+
     if (story->words_count > 0 && !raft_story_execute(story)) {
         return false;
     }
+
     /* A program runs during some commands, so it may have reached a planned crash. */
     while (story->guest != NULL && story->sim != NULL && story->sim->has_dead) {
         raft_sim_remove_dead(story->sim);
     }
+
     if (story->sim != NULL && raft_sim_failure(story->sim) != NULL) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }
@@ -264,8 +293,10 @@ bool raft_story_split(struct raft_story *story, const char *line, size_t bytes)
     if (bytes >= sizeof text) {
         return raft_story_fail(story, "the line is longer than %zu", sizeof text - 1);
     }
+
     memcpy(text, line, bytes);
     text[bytes] = '\0';
+
     raft_words_finish(&story->split);
     bool good = raft_words_split(text, &rules, &story->split, why, sizeof why);
     story->words = story->split.words;

@@ -42,6 +42,7 @@ static raft_id wait_for(struct raft_story *story, enum event event, raft_id who,
 
 raft_time raft_story_round_trip(const struct raft_story *story)
 {
+    /* The 1 keeps the time above 0 in a world without delays. */
     return 3 * (story->options.delay_max + story->options.disk_max) + 1;
 }
 
@@ -49,6 +50,7 @@ raft_time raft_story_round_trip(const struct raft_story *story)
 bool raft_story_until(struct raft_story *story)
 {
     raft_time within = UNTIL_TIMEOUTS * story->options.election_timeout;
+
     enum event event = CAMPAIGN;
     while (event < EVENTS && strcmp(story->words[1], event_names[event]) != 0) {
         event++;
@@ -60,9 +62,11 @@ bool raft_story_until(struct raft_story *story)
             "a condition write run until",
             story->words[1]);
     }
+
     if (!raft_story_duration_option(story, "within", &within)) {
         return false;
     }
+
     /* `sender` stores the node, so that later commands can name it. */
     raft_id sender = wait_for(story, event, 0, within);
     return story->why[0] == '\0' && (sender == 0 || raft_story_do(story, "sender n%u", sender));
@@ -82,10 +86,12 @@ bool raft_story_clock(struct raft_story *story)
     if (story->words[2][0] != '+') {
         return raft_story_fail(story, "a clock jumps forwards: clock n1 +150ms");
     }
+
     if (!raft_story_nodes(story, story->words[1], &set) ||
         !raft_story_duration(story, story->words[2] + 1, &jump)) {
         return false;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) != 0) {
             raft_sim_clock(sim, id, raft_sim_process(sim, id)->clock.rate_permille, (int64_t)jump);
@@ -103,10 +109,12 @@ bool raft_story_elect(struct raft_story *story)
     char group[RAFT_STORY_LINE_MAX] = "";
     raft_story_set voters;
     raft_id id;
+
     if (!raft_story_node(story, story->words[1], &id) ||
         !raft_story_nodes(story, word != NULL ? word : "all", &voters)) {
         return false;
     }
+
     /* No election is needed if it leads already, and no voter has a higher term. */
     bool leads = raft_sim_leader(sim) == id;
     for (raft_id voter = 1; voter <= story->options.nodes; voter++) {
@@ -116,6 +124,8 @@ bool raft_story_elect(struct raft_story *story)
                 raft_sim_process(sim, voter)->facts->term <= raft_sim_process(sim, id)->facts->term;
         }
     }
+
+    /* Cut off with its voters, the node hears no other leader or candidate. */
     bool good = raft_story_do(story, "partition n%u%s |", id, group);
     for (unsigned i = 0; good && !leads && i < CLOCK_JUMPS_MAX; i++) {
         /* A long jump starts an election. The short ones are for a node that counts ticks. */
@@ -125,6 +135,7 @@ bool raft_story_elect(struct raft_story *story)
                raft_story_do(story, "clock n%u +%" PRIu64 "us", id, jump);
         leads = good && wait_for(story, LEAD, id, wait) != 0;
     }
+
     return story->why[0] == '\0';
 }
 
@@ -135,6 +146,8 @@ bool raft_story_do(struct raft_story *story, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
+
+    /* No further command is played after a checker has failed. */
     if (raft_sim_failure(story->sim) != NULL) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }
@@ -145,12 +158,15 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
 {
     struct watcher *watcher = context;
     bool has_entries = message->type == RAFT_MESSAGE_APPEND && message->append.count > 0;
+
+    /* A reply confirms entries only if it reaches the first one that the node was offered. */
     if (!outgoing) {
         if (has_entries) {
             watcher->offered = message->append.prev_index + 1;
         }
         return;
     }
+
     /* hint_term is RAFT_UNREAD if a program's reply does not show its result. A vote reply has
      * this mark in the same place. */
     const struct raft_append_reply *reply = &message->append_reply;
@@ -163,6 +179,7 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
         [CONFIRM] = message->type == RAFT_MESSAGE_APPEND_REPLY && reply->hint_term != RAFT_UNREAD &&
                     reply->ok && watcher->offered != 0 && reply->index >= watcher->offered,
     };
+
     for (uint32_t event = 0; event < EVENTS; event++) {
         watcher->seen |= (uint32_t)happened[event] << event;
     }
@@ -201,15 +218,20 @@ static raft_id wait_for(struct raft_story *story, enum event event, raft_id who,
     struct watcher watchers[RAFT_NODES_MAX] = {{.life = 0}};
     raft_time until = raft_sim_now(sim) + duration;
     raft_id found = 0;
+
     do {
         for (raft_id id = 1; id <= story->options.nodes; id++) {
             bool is_wanted_node = who == 0 || who == id;
             if (is_wanted_node && (watchers[id - 1].seen >> event & 1) != 0) {
                 found = id;
             }
+
+            /* A node may start or restart during the wait. */
             watch(&watchers[id - 1], raft_sim_process(sim, id));
         }
     } while (found == 0 && raft_story_step(story, until));
+
+    /* The watchers are on the stack, so no node may keep one. */
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if (raft_sim_process(sim, id)->node != NULL) {
             raft_node_unobserve(raft_sim_process(sim, id)->node, &watchers[id - 1].observer);

@@ -68,6 +68,7 @@ bool raft_story_ask(struct raft_story *story)
     bool is_new = is_write && word != NULL && strcmp(word, "new") == 0;
     uint64_t key = 1;
     uint64_t count = 1;
+
     if (is_read) {
         op = RAFT_KV_GET;
     } else if (is_write) {
@@ -75,21 +76,26 @@ bool raft_story_ask(struct raft_story *story)
     } else if (strcmp(story->words[2], "cas") != 0) {
         return raft_story_fail(story, "read, write or cas, not %s", story->words[2]);
     }
+
     if (!raft_story_nodes(story, story->words[1], &set) ||
         (!is_new && !raft_story_number_option(story, "key", &key)) ||
         !raft_story_number_option(story, "count", &count)) {
         return false;
     }
+
+    /* A key of key=new may be read, but not written again. */
     unsigned new_keys = is_read && story->asks != NULL ? story->asks->new_keys : 0;
     if (key < 1 || key > RAFT_STORY_KEYS + new_keys) {
         return raft_story_fail(story, "key must be 1..%u", RAFT_STORY_KEYS + new_keys);
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         for (uint64_t i = 0; (set >> (id - 1) & 1) != 0 && i < count; i++) {
             if (raft_story_asked(story)->count == RAFT_STORY_REQUESTS) {
                 return raft_story_fail(story, "ask sends at most %d requests to a cluster",
                                        RAFT_STORY_REQUESTS);
             }
+
             if (is_new) {
                 key = RAFT_STORY_KEYS + ++story->asks->new_keys;
             }
@@ -130,6 +136,7 @@ static void submit(struct raft_node *node, struct asked_request *request)
     uint8_t bytes[3 * VALUE_TEXT];
     struct raft_kv_command command = {.op = RAFT_KV_GET,
                                       .key = write_number(digits[0], request->key)};
+
     if (!request->is_read) {
         command.op = RAFT_KV_PUT;
         command.value = write_number(digits[1], request->number);
@@ -138,6 +145,7 @@ static void submit(struct raft_node *node, struct asked_request *request)
         command.op = RAFT_KV_CAS;
         command.expected = write_number(digits[2], request->expected);
     }
+
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     (request->is_read ? raft_node_query : raft_node_submit)(node, encoded, on_answer, request);
 }
@@ -157,10 +165,13 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
                                       .expected = op == RAFT_KV_CAS ? asks->asked.written[key] : 0,
                                       .acked = asks->asked.acked.count,
                                       .sent = sim->elapsed};
+
     request->call = ++asks->moment;
     if (key <= RAFT_STORY_KEYS) {
         asks->asked.newest[key] = request->number;
     }
+
+    /* A write that no node gets has no effect, so it stays a read without a result. */
     struct raft_history_operation operation = {.call = request->call,
                                                .done = RAFT_HISTORY_NEVER,
                                                .object = key,
@@ -170,6 +181,7 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
     if (!request->is_read && node != NULL) {
         operation.action = request->expected != 0 ? RAFT_HISTORY_CAS : RAFT_HISTORY_PUT;
     }
+
     (void)raft_history_add(asks->history, &operation); /* It returns request->number - 1. */
     if (node != NULL) {
         submit(node, request);
@@ -193,6 +205,7 @@ bool raft_story_leads(struct raft_sim *sim, raft_id id)
     if (id == 0 || raft_sim_nodes(sim) == 1) {
         return id != 0;
     }
+
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     /* A user's program (guest) may step down unseen, so it leads only while it sends appends. */
     raft_time recent = 2 * (sim->options.election_timeout + sim->options.heartbeat_interval);
@@ -219,11 +232,14 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
     struct raft_story_asked *asked = &request->asks->asked;
     uint32_t *newest_by_key = request->is_read ? asked->answered : asked->written;
     asked->has_cas |= request->expected != 0;
+
+    /* A cas that found another value has written nothing. */
     if (request->expected != 0 && result->status != RAFT_KV_OK) {
         operation->status = RAFT_HISTORY_MISMATCH;
         (void)snprintf(request->result, sizeof request->result, "another value");
         return;
     }
+
     if (request->key <= RAFT_STORY_KEYS && request->number > newest_by_key[request->key]) {
         newest_by_key[request->key] = request->number;
     } else if (request->key > RAFT_STORY_KEYS && !request->is_read) {
@@ -232,6 +248,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
                                                                  .ms = request->answered / 1000,
                                                                  .node = request->process->id});
     }
+
     if (result->status == RAFT_KV_NOT_FOUND) {
         asked->has_absent = true;
         operation->status = RAFT_HISTORY_ABSENT;
@@ -246,11 +263,14 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
 static void check_new_key(const struct asked_request *read, uint64_t value)
 {
     struct raft_story_asked *asked = &read->asks->asked;
+
+    /* Only a write that was confirmed before the read was sent must be visible to it. */
     for (size_t i = 0; i < read->acked; i++) {
         struct raft_acked_write *write = &asked->acked.writes[i];
         if (write->key != read->key) {
             continue;
         }
+
         asked->reread++;
         raft_acked_note(&asked->acked, write, 0, value);
         if (write->state == RAFT_ACKED_LOST) {
@@ -266,9 +286,11 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
 
 static bool is_result(const struct asked_request *request, const struct raft_kv_result *result)
 {
+    /* A missing key is a result for a read or a cas. A plain write cannot have it. */
     if (result->status == RAFT_KV_NOT_FOUND) {
         return request->is_read || request->expected != 0;
     }
+
     return result->status == RAFT_KV_OK ||
            (result->status == RAFT_KV_MISMATCH && request->expected != 0);
 }

@@ -30,6 +30,7 @@ static void read_progress(struct raft_sim *sim, struct raft_sim_progress *progre
     if (sim->guest != NULL) {
         sim->guest->progress(sim->guest->maker.context, progress);
     }
+
     for (raft_id id = 1; sim->guest == NULL && id <= raft_sim_nodes(sim); id++) {
         progress->applied[id - 1] = raft_sim_process(sim, id)->facts->applied;
     }
@@ -50,12 +51,14 @@ static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
         state->is_applied ? state->progress.applied : state->progress.stored;
     raft_id behind = 0;
     read_progress(sim, &state->progress);
+
     for (raft_id id = raft_sim_nodes(sim); id >= 1; id--) {
         raft_index *reached = &state->reached[id - 1];
         if (*reached < state->target && indexes[id - 1] > *reached) {
             *reached = indexes[id - 1];
             state->moved = sim->now;
         }
+
         if (*reached < state->target && is_running_member(sim, id)) {
             behind = id;
         }
@@ -78,9 +81,12 @@ static void report(struct raft_sim *sim, struct catch_up *state)
             arrived++;
         }
     }
+
     /* A majority has the entry. If the messages do not show even that, they were misread. */
     bool is_seen =
         state->is_applied || (state->progress.has_acks && arrived > raft_sim_nodes(sim) / 2);
+
+    /* No node is behind, so what is left is that their states disagree. */
     if (id == 0) {
         raft_sim_fail(sim, &raft_check_catch_up, "after %.0f s without faults, %s", seconds,
                       state->progress.disagreement);
@@ -101,24 +107,31 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
     struct catch_up state = {.moved = sim->now};
     raft_time pause = 3 * story->options.heartbeat_interval + raft_story_round_trip(story);
     uint32_t quick_writes = asked->count; /* A leader may go back by one entry for each write. */
+
+    /* The target is the highest index that any node has now. Later writes do not move it. */
     read_progress(sim, &state.progress);
     state.is_applied = state.progress.has_reports;
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
         raft_index index = (state.is_applied ? state.progress.applied : state.progress.stored)[i];
         state.target = MAX(state.target, index);
     }
+
     for (uint32_t i = 0; state.target > 0 && raft_sim_failure(sim) == NULL; i++) {
         raft_time next = sim->now + pause + (i < quick_writes ? 0 : SECOND);
         while (!has_caught_up(sim, &state) && raft_story_step(story, next)) {
         }
+
         if (has_caught_up(sim, &state)) {
             asked->catch_ups++;
             return;
         }
+
         if (sim->now - state.moved >= MAX(time, PATIENCE_US)) {
             report(sim, &state);
             return;
         }
+
+        /* A new entry makes the leader send its commit index and go on with a repair. */
         if (!raft_story_do(story, "ask leader? write")) {
             return;
         }

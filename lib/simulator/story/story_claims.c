@@ -79,6 +79,7 @@ int raft_story_measure_term(int argc, const char *const *argv)
 {
     static const char *const beginnings[] = {"hash=", "packets<=", "bytes<=", "installs>="};
     int end = 1;
+
     bool is_alias = strcmp(argv[0], "leader") == 0 || strcmp(argv[0], "leader?") == 0 ||
                     strcmp(argv[0], "sender") == 0;
     if (is_node_set(argv[0]) || (is_alias && is_claim_at(argc, argv, 1))) {
@@ -88,6 +89,7 @@ int raft_story_measure_term(int argc, const char *const *argv)
         while (is_claim_at(argc, argv, end)) {
             end++;
         }
+
         /* A comparison such as "term>3" becomes a part of this term, so that it is refused later.
          * As a separate term it would be about the whole cluster, not about these nodes. */
         bool compares =
@@ -98,6 +100,7 @@ int raft_story_measure_term(int argc, const char *const *argv)
         }
         return end + (compares ? 1 : 0);
     }
+
     for (size_t i = 0; i < sizeof beginnings / sizeof beginnings[0]; i++) {
         if (strncmp(argv[0], beginnings[i], strlen(beginnings[i])) == 0) {
             return 1;
@@ -110,12 +113,14 @@ static void judge_converged(struct raft_sim *sim, struct raft_story_judgement *r
 {
     const uint32_t needs = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER | RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
     struct raft_node_status status;
+
     /* Only a program (guest) has unknown fields, and they matter only if all voters are up. */
     bool are_up = sim->guest != NULL && sim->options.voters > 1; /* One voter always agrees. */
     for (raft_id id = 1; are_up && id <= sim->options.voters; id++) {
         are_up = raft_sim_status(sim, id, &status);
         result->is_unknown = are_up && (result->is_unknown || (status.unknown & needs) != 0);
     }
+
     result->holds = !result->is_unknown && raft_sim_is_converged(sim);
     raft_text_format(
         result->text, sizeof result->text, "%s",
@@ -129,10 +134,13 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
     const char *word = story->words[first];
     const char *last = story->words[end - 1];
     *result = (struct raft_story_judgement){.holds = true};
+
     if (strcmp(word, "converged") == 0) {
         judge_converged(sim, result);
         return true;
     }
+
+    /* The hash covers the whole run so far, so equal hashes show that a replay is exact. */
     if (strncmp(word, "hash=", 5) == 0) {
         char actual[20];
         (void)snprintf(actual, sizeof actual, "%016llx", (unsigned long long)raft_sim_hash(sim));
@@ -142,12 +150,15 @@ bool raft_story_judge_term(struct raft_story *story, unsigned first, unsigned en
                          word + 5);
         return true;
     }
+
     if (end == first + 1 && !is_node_set(word)) {
         return judge_counts(story, word, result);
     }
+
     if (is_claim(last)) {
         return judge_nodes(story, first, end, result);
     }
+
     return raft_story_fail(
         story,
         "%s%s: a node is up, down, follower, candidate, leader, term=3, "
@@ -173,6 +184,7 @@ static bool is_unknown(const struct claim *claim)
         return strchr(claim->word, '=') != NULL && strncmp(claim->word, "leader=", 7) != 0 &&
                strncmp(claim->word, "substate=", 9) != 0;
     }
+
     for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         if (strncmp(claim->word, needs[i].beginning, strlen(needs[i].beginning)) == 0) {
             return (claim->status->unknown & needs[i].field) != 0 || claim->is_hidden;
@@ -209,6 +221,8 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         set = 1; /* The claims are judged for n1, only to refuse invalid ones. */
         first++;
     }
+
+    /* The sets come first, as in "n1 n2,n3 follower term=3". */
     for (; is_node_set(story->words[first]) || set == 0; first++) { /* The first may be "leader". */
         raft_story_set more;
         if (!raft_story_nodes(story, story->words[first], &more)) {
@@ -216,12 +230,14 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         }
         set |= more;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
         struct raft_node_status status = {.unknown = raft_sim_process(story->sim, id)->unknown};
         bool is_up = raft_sim_status(story->sim, id, &status);
+
         for (unsigned i = first; i < end; i++) {
             struct claim claim = {story->words[i], id, is_up, .status = &status};
             if (!judge_claim(story, &claim)) {
@@ -244,15 +260,19 @@ static bool judge_counts(struct raft_story *story, const char *word,
     struct raft_sim_counts now;
     uint64_t wanted;
     raft_sim_counts(raft_story_world(story), &now);
+
+    /* The first letter tells the three counts apart: installs, packets, bytes. */
     uint64_t actual = now.installs - story->since.installs;
     if (word[0] == 'p') {
         actual = now.packets - story->since.packets;
     } else if (word[0] == 'b') {
         actual = now.bytes - story->since.bytes;
     }
+
     if (!raft_story_number(story, strchr(word, '=') + 1, &wanted)) {
         return false;
     }
+
     result->holds = strchr(word, '<') != NULL ? actual <= wanted : actual >= wanted;
     raft_text_format(result->text, sizeof result->text, "not true: %s (%llu)", word,
                      (unsigned long long)actual);
@@ -266,14 +286,19 @@ static bool judge_claim(struct raft_story *story, struct claim *claim)
         judge_name(claim, claim->word, claim->is_up ? "up" : "down");
         return true;
     }
+
     if (strncmp(claim->word, "log=", 4) == 0) {
         return judge_log(story, claim, claim->word + 4);
     }
+
     if (equals == NULL) {
         judge_name(claim, claim->word, raft_role_name(claim->status->core.role));
     } else if (!judge_value(story, claim, equals + 1)) {
         return false;
     }
+
+    /* The claim is judged first also for a node that is down, so that an invalid word is
+     * refused. */
     if (!claim->is_up) {
         claim->holds = false;
         (void)snprintf(claim->actual, sizeof claim->actual, "it is down");
@@ -300,6 +325,7 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
     } members[] = {{"voters", RAFT_MEMBER_VOTER},
                    {"old", RAFT_MEMBER_OLD_VOTER},
                    {"learners", RAFT_MEMBER_LEARNER}};
+
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         if (strcmp(key, numbers[i].name) == 0) {
             return judge_number(story, claim, value, numbers[i].actual);
@@ -310,18 +336,22 @@ static bool judge_value(struct raft_story *story, struct claim *claim, const cha
             return judge_members(story, claim, value, members[i].flag);
         }
     }
+
     if (strcmp(key, "vote") == 0 || strcmp(key, "leader") == 0) {
         return judge_node(story, claim, value, key[0] == 'v' ? core->vote : core->leader);
     }
+
     if (strcmp(key, "seen") == 0) {
         (void)snprintf(claim->actual, sizeof claim->actual, "it was not seen");
         return judge_substate(story, claim, value, raft_sim_process(story->sim, claim->id)->seen);
     }
+
     if (strcmp(key, "substate") == 0) {
         (void)snprintf(claim->actual, sizeof claim->actual, "%s",
                        raft_substate_name(core->substate));
         return judge_substate(story, claim, value, UINT32_C(1) << core->substate);
     }
+
     return raft_story_fail(story, "no such thing to expect: %s", claim->word);
 }
 
@@ -336,6 +366,7 @@ static bool judge_number(struct raft_story *story, struct claim *claim, const ch
     if (!good || (!or_more && *end != '\0')) {
         return raft_story_number(story, value, &wanted); /* It fails, and says why. */
     }
+
     claim->holds = or_more ? actual >= wanted : actual == wanted;
     (void)snprintf(claim->actual, sizeof claim->actual, "%llu", (unsigned long long)actual);
     return true;
@@ -369,6 +400,7 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
     if (strcmp(value, "none") != 0 && !raft_story_nodes(story, value, &wanted)) {
         return false;
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         if ((member->flags & flags) == 0) {
@@ -378,6 +410,7 @@ static bool judge_members(struct raft_story *story, struct claim *claim, const c
                          member->id);
         actual |= UINT64_C(1) << (member->id - 1);
     }
+
     raft_text_append(claim->actual, sizeof claim->actual, "%s", actual == 0 ? "none" : "");
     claim->holds = wanted == actual;
     return true;
@@ -405,8 +438,11 @@ static bool judge_log(struct raft_story *story, struct claim *claim, const char 
     if (!raft_story_terms(story, value, wanted, TERMS_MAX, &wanted_count)) {
         return false;
     }
+
     uint32_t count = raft_sim_log(raft_story_world(story), claim->id, actual, TERMS_MAX + 1);
     claim->holds = count == wanted_count && memcmp(wanted, actual, count * sizeof *actual) == 0;
+
+    /* The actual log is only needed for the message of a false claim. */
     size_t used = 0;
     for (uint32_t i = 0; !claim->holds && i < count && used < sizeof claim->actual; i++) {
         used += (size_t)snprintf(claim->actual + used, sizeof claim->actual - used, "%s%llu",

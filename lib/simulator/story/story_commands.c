@@ -152,28 +152,35 @@ bool raft_story_execute(struct raft_story *story)
         if (strcmp(story->words[0], commands[i].name) != 0) {
             continue;
         }
+
         if (story->words_count < commands[i].words_min) {
             return raft_story_fail(story, "usage: %s", commands[i].usage);
         }
         if (!story->described && i >= OPENING_COMMANDS) {
             return raft_story_fail(story, "the first command must be nodes, seed or replay");
         }
+
         if (story->guest != NULL && raft_story_begins(commands[i].name, own_commands)) {
             return raft_story_fail(story,
                                    "%s works only with raftctl's own nodes, not with a program",
                                    commands[i].name);
         }
+
         /* A node "forgets" if it loses durable data. Raft promises no safety after that. */
         bool had_forgotten = story->sim != NULL && story->sim->has_forgotten;
         bool is_fault = story->sim != NULL && raft_story_begins(commands[i].name, fault_commands);
+
+        /* `new-leader` must know which leader the fault has hit, so look before and after it. */
         if (is_fault) {
             raft_story_note_leader(story);
         }
+
         bool good = raft_story_arrange(story, commands[i].options, commands[i].usage) &&
                     check_words(story, &commands[i]) && commands[i].run(story);
         if (is_fault) {
             raft_story_note_fault(story);
         }
+
         if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {
             (void)snprintf(story->unchecked, sizeof story->unchecked,
                            "safety was not checked after %s: a lost write would pass",
@@ -181,8 +188,10 @@ bool raft_story_execute(struct raft_story *story)
             raft_story_warn(story, "%s ends the checks of safety, also those of ask and verify",
                             commands[i].name);
         }
+
         return good;
     }
+
     return refuse_command(story);
 }
 
@@ -215,6 +224,7 @@ static bool check_words(struct raft_story *story, const struct story_command *co
     if (plain < command->words_min && plain < command->words_max) {
         return raft_story_fail(story, "usage: %s", command->usage);
     }
+
     unsigned first = command->words_max > 0 ? command->words_max : raft_story_first_option(story);
     return raft_story_options(story, first, command->options, command->usage);
 }
@@ -226,17 +236,21 @@ static bool run_run(struct raft_story *story)
     if (strcmp(story->words[1], "until") == 0) {
         return raft_story_run_until(story);
     }
+
     bool is_absolute = strcmp(story->words[1], "to") == 0;
     if (strcmp(story->words[1], "for") != 0 && !is_absolute) {
         return raft_story_fail(story, "run for, run to or run until");
     }
+
     if (!is_absolute && story->words_count == 4 && strcmp(story->words[3], "events") == 0) {
         return run_events(story);
     }
+
     if (!raft_story_duration(story, story->words[2], &duration) ||
         !raft_story_options(story, 3, "", "run for 100ms, run for 3 events")) {
         return false;
     }
+
     raft_time until = (is_absolute ? story->sim->options.start : raft_sim_now(sim)) + duration;
     while (raft_story_step(story, until)) {
     }
@@ -249,6 +263,7 @@ static bool run_events(struct raft_story *story)
     if (!raft_story_number(story, story->words[2], &count)) {
         return false;
     }
+
     for (; count > 0 && raft_story_next(story); count--) {
     }
     return count == 0 || raft_story_fail(story, "nothing more happens: %llu events are missing",
@@ -275,6 +290,7 @@ static bool run_propose(struct raft_story *story)
     if (!raft_story_node(story, story->words[1], &id)) {
         return false;
     }
+
     for (unsigned i = 2; i < story->words_count; i++) {
         if (strlen(story->words[i]) > VALUE_BYTES_MAX) {
             return raft_story_fail(story, "a value is at most %d bytes", VALUE_BYTES_MAX);
@@ -294,9 +310,11 @@ static bool run_trace(struct raft_story *story)
         if (word[0] == '\0') {
             return raft_story_fail(story, "a topic is empty: write +TOPIC, -TOPIC or off");
         }
+
         while (t < sizeof topics / sizeof topics[0] && strcmp(word + 1, topics[t].name) != 0) {
             t++;
         }
+
         if (strcmp(word, "off") == 0) {
             mask = 0;
         } else if (t == sizeof topics / sizeof topics[0] || (word[0] != '+' && word[0] != '-')) {
@@ -305,6 +323,8 @@ static bool run_trace(struct raft_story *story)
             mask = word[0] == '+' ? mask | topics[t].mask : mask & ~topics[t].mask;
         }
     }
+
+    /* The options keep the topics for a world that does not exist yet. */
     story->options.topics = mask;
     if (story->sim != NULL) {
         raft_sim_topics(story->sim, mask);

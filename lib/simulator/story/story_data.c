@@ -20,6 +20,7 @@ static void describe_result(raft_index index, struct raft_span result, char *tex
     if (result.bytes > 1) {
         raft_text_escape((struct raft_span){data + 1, result.bytes - 1}, value, sizeof value);
     }
+
     if (status == RAFT_KV_NOT_FOUND || status == RAFT_KV_BAD) {
         (void)snprintf(text, bytes, "%s",
                        status == RAFT_KV_BAD ? "malformed" : "there is no such key");
@@ -37,6 +38,8 @@ static void trace_result(void *context, enum raft_reply_status status, raft_inde
 {
     struct raft_sim_process *process = context;
     char text[SHOWN_BYTES + 40];
+
+    /* A process that has died runs to the end of the step, but no answer leaves it. */
     if (process->dead) {
         return;
     }
@@ -60,6 +63,7 @@ static bool read_stale(struct raft_story *story, struct raft_sim_process *proces
         return raft_story_fail(story,
                                "--stale works only with raftctl's own nodes, not with a program");
     }
+
     trace_result(process, RAFT_REPLY_OK, 0,
                  (struct raft_span){result, app->ops->query(app, command, result)});
     return true;
@@ -73,12 +77,14 @@ bool raft_story_kv_command(struct raft_story *story)
     const char *at = raft_story_value(story, "at"); /* the node to ask; via= means the same */
     struct raft_kv_command command = {.op = RAFT_KV_GET, .key = span_of(words[1])};
     raft_id id;
+
     if (at == NULL) {
         at = raft_story_value(story, "via");
     }
     if (!raft_story_node(story, at != NULL ? at : "leader", &id)) {
         return false;
     }
+
     if (strcmp(words[0], "put") == 0) {
         command.op = RAFT_KV_PUT;
         command.value = span_of(words[2]);
@@ -89,6 +95,7 @@ bool raft_story_kv_command(struct raft_story *story)
     } else if (strcmp(words[0], "del") == 0) {
         command.op = RAFT_KV_DEL;
     }
+
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
     if (encoded.bytes == 0) {
@@ -97,10 +104,12 @@ bool raft_story_kv_command(struct raft_story *story)
     if (node == NULL) {
         return raft_story_fail(story, "n%u is down or paused", id);
     }
+
     struct raft_sim_process *process = raft_sim_process(raft_story_world(story), id);
     if (raft_story_has(story, "stale=1")) {
         return read_stale(story, process, encoded);
     }
+
     if (command.op == RAFT_KV_GET) {
         raft_node_query(node, encoded, trace_result, process);
     } else {
@@ -118,10 +127,12 @@ bool raft_story_snapshot(struct raft_story *story)
         !raft_story_number_option(story, "keep", &keep)) {
         return false;
     }
+
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
     if (node == NULL) {
         return raft_story_fail(story, "n%u is down or paused", id);
     }
+
     enum raft_error error =
         raft_node_snapshot(node, keep < UINT32_MAX ? (uint32_t)keep : UINT32_MAX, &index);
     return error == RAFT_OK ||

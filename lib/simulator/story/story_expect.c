@@ -38,10 +38,13 @@ static bool is_combined_as_in_wait(struct raft_story *story, int argc, const cha
     bool is_valid =
         raft_condition_parse(argc, argv, 0, &condition, unused, sizeof unused) == RAFT_OK &&
         raft_condition_check(condition, &view, unused, sizeof unused) == RAFT_OK;
+
     for (uint32_t i = 0; is_valid && i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
         is_combined |= term->negated || term->join != RAFT_CONDITION_CLAUSE;
     }
+
+    /* A different number of terms shows that the two grammars group the words differently. */
     if (is_combined &&
         raft_condition_parse_with(raft_story_measure_term, argc, argv, &claims, unused,
                                   sizeof unused) == RAFT_OK &&
@@ -49,6 +52,7 @@ static bool is_combined_as_in_wait(struct raft_story *story, int argc, const cha
         raft_story_warn(story, "with not, & or |, the words after leader are about the cluster: "
                                "put them before it, or write \"leader up ..\" for the leader");
     }
+
     raft_condition_free(&claims);
     raft_condition_free(&condition);
     return is_combined;
@@ -61,14 +65,18 @@ static bool parse(struct expectation *expectation, unsigned end)
     char message[TEXT_BYTES];
     int argc = (int)(end - expectation->first);
     const char *const *argv = (const char *const *)story->words + expectation->first;
+
     raft_story_view(raft_story_world(story), &view);
     raft_condition_extension *measure =
         is_combined_as_in_wait(story, argc, argv) ? measure_converged : raft_story_measure_term;
+
     if (raft_condition_parse_with(measure, argc, argv, &expectation->condition, message,
                                   sizeof message) != RAFT_OK ||
         raft_condition_check(expectation->condition, &view, message, sizeof message) != RAFT_OK) {
         return raft_story_fail(story, "%s; see CONDITIONS in raftctl-story(7)", message);
     }
+
+    /* `new-leader` is judged against the leader that the last fault has hit. */
     expectation->condition->succession.hit = story->hit;
     return true;
 }
@@ -87,15 +95,19 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
         term->seen = result->is_unknown ? term->negated : result->holds;
         return good;
     }
+
     if (term->kind == RAFT_CONDITION_BREAK) {
         term->seen = raft_sim_has_acted(story->sim, term->number);
     }
+
     /* After a restart, an append that was still on its way can commit old entries once more. */
     if (term->is_relative && !term->seen && story->guest == NULL && !story->sim->has_forgotten) {
         raft_index committed = story->sim->audit->committed.count;
         term->base = committed > view.commit ? committed : view.commit;
         term->seen = true;
     }
+
+    /* A substate can pass within one step, so the process notes each one that it has had. */
     term->seen_count = 0;
     for (raft_id id = 1; term->kind == RAFT_CONDITION_SUBSTATE && id <= story->options.nodes;
          id++) {
@@ -103,6 +115,7 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
             term->seen_ids[term->seen_count++] = id;
         }
     }
+
     return term->kind != RAFT_CONDITION_EVENT ||
            raft_story_fail(story, "a story has no condition event: its trace shows what happens");
 }
@@ -114,18 +127,25 @@ static bool evaluate(struct expectation *expectation)
     struct raft_condition *condition = expectation->condition;
     struct raft_story_judgement unused;
     bool needs_view = false;
+
+    /* The view is filled only if a term reads it, because this runs after each event. */
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         needs_view |= condition->terms[i].kind != RAFT_CONDITION_EXTENSION;
         if (!update_term(expectation, &condition->terms[i], &unused)) {
             return false;
         }
     }
+
     if (needs_view) {
         raft_story_view(story->sim, &view);
     }
+
+    /* The story follows the leader at each event, so `stable` can count from before this
+     * command. */
     raft_story_note_leader(story);
     condition->stability.reported = (struct raft_tenure){
         .id = story->leader, .term = story->leader_term, .since = story->leader_since};
+
     expectation->holds = raft_condition_holds(condition, &view);
     return true;
 }
@@ -137,15 +157,18 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
     struct raft_condition_term *term = expectation->condition->terms;
     struct raft_story_judgement result = {.text = ""};
     char text[TEXT_BYTES] = "";
+
     while (term->holds) {
         term++;
     }
+
     story->is_unmet = true;
     /* A term of story_claims.c has its own text, which does not fit if `not` made it fail. */
     if (update_term(expectation, term, &result) && result.text[0] != '\0' &&
         (!term->negated || result.is_unknown)) {
         return raft_story_fail(story, "%s%s", before, result.text);
     }
+
     FILE *file = fmemopen(text, sizeof text, "w");
     ASSERT(file != NULL);
     fprintf(file, "%s%s", term->negated ? " not" : "", term->text[0] != '\0' ? " " : "");
@@ -153,6 +176,7 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
     for (int i = term->first; i < term->end; i++) {
         fprintf(file, " %s", story->words[expectation->first + (unsigned)i]);
     }
+
     if (term->kind == RAFT_CONDITION_EXTENSION || term->kind == RAFT_CONDITION_LEADER ||
         term->kind == RAFT_CONDITION_NO_LEADER || term->kind == RAFT_CONDITION_BREAK) {
         fprintf(file, story->leader != 0 ? " (leader: n%u)" : " (leader: none)", story->leader);
@@ -160,6 +184,7 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
         fputs(": ", file);
         raft_condition_print_value(expectation->condition, term, &view, file);
     }
+
     (void)fclose(file); /* It fails if the text is cut. */
     text[sizeof text - 1] = '\0';
     raft_text_mark_cut(text, sizeof text);
@@ -177,6 +202,7 @@ static bool advance(const struct expectation *expectation, raft_time until)
         (story->why[0] == '\0' && raft_sim_now(story->sim) >= deadline)) {
         return true;
     }
+
     const struct raft_hit *hit = raft_sim_hit(story->sim);
     if (hit != NULL) {
         (void)snprintf(before, sizeof before, "stopped at b%llu: ", (unsigned long long)hit->id);
@@ -196,9 +222,11 @@ static bool require_condition(struct raft_story *story, unsigned first, unsigned
         good = until != NULL ? advance(&expectation, *until) && evaluate(&expectation)
                              : fail_unmet(&expectation, "");
     }
+
     if (good && raft_condition_lacks_node(expectation.condition, &view, message, sizeof message)) {
         raft_story_warn(story, "%s", message);
     }
+
     raft_condition_free(&expectation.condition);
     return good && story->why[0] == '\0';
 }
@@ -219,11 +247,14 @@ void raft_story_note_fault(struct raft_story *story)
         return;
     }
     const struct raft_leadership leader = {story->leader, story->leader_term};
+
+    /* The leader is down, or has stepped down. */
     if (raft_sim_process(story->sim, leader.id)->facts->role != RAFT_ROLE_LEADER ||
         raft_sim_node(story->sim, leader.id) == NULL) {
         story->hit = leader;
         return;
     }
+
     raft_story_view(story->sim, &view);
     if (raft_sim_process(story->sim, leader.id)->paused || raft_view_is_cut_off(&view, leader.id)) {
         story->hit = leader;
@@ -232,12 +263,14 @@ void raft_story_note_fault(struct raft_story *story)
 
 bool raft_story_expect(struct raft_story *story)
 {
+    /* What was seen is cleared before each command, and `expect` runs no event. */
     for (unsigned i = 1; i < story->words_count; i++) {
         if (strncmp(story->words[i], "seen=", 5) == 0) {
             raft_story_warn(story, "%s never holds in expect: write substate=, or run until",
                             story->words[i]);
         }
     }
+
     return require_condition(story, 1, story->words_count, NULL);
 }
 
@@ -251,6 +284,7 @@ bool raft_story_run_until(struct raft_story *story)
             return false;
         }
     }
+
     raft_time until = raft_sim_now(raft_story_world(story)) + within;
     return require_condition(story, 2, end, &until);
 }

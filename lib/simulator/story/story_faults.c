@@ -58,9 +58,11 @@ static bool read_duration(struct raft_story *story, raft_time *duration)
     if (word == NULL) {
         return true;
     }
+
     if (!raft_story_time(story, word, 1000 * 1000, duration)) {
         return false;
     }
+
     return *duration != 0 || raft_story_fail(story, "for=%s: it would end at once", word);
 }
 
@@ -72,6 +74,9 @@ static bool read_fault(struct raft_story *story, struct raft_fault_line *line,
     const char *command = story->words[0];
     const char *arguments[RAFT_STORY_WORDS_MAX];
     uint32_t count = 0;
+
+    /* The options of `partition` are read here. Those of the others, such as loss=20%, are
+     * arguments. */
     unsigned end =
         strcmp(command, "partition") == 0 ? raft_story_first_option(story) : story->words_count;
     for (unsigned i = 1; i < end; i++) {
@@ -79,16 +84,19 @@ static bool read_fault(struct raft_story *story, struct raft_fault_line *line,
             arguments[count++] = story->words[i];
         }
     }
+
     *line = (struct raft_fault_line){.adds = raft_story_has(story, "add=1"),
                                      .seed = raft_sim_now(story->sim) ^ story->options.seed};
     if (!read_duration(story, &line->duration) ||
         !raft_story_number_option(story, "seed", &line->seed)) {
         return false;
     }
+
     if (!raft_fault_line_read(&site, command, count, arguments, line) ||
         !raft_fault_line_make(&site, line, fault)) {
         return raft_story_fail(story, "%s: %s", command, site.why);
     }
+
     if (site.inner != 0) {
         raft_story_warn(story,
                         "unlike in a real cluster, this includes the links among %s: to leave them "
@@ -106,12 +114,16 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault)
     unsigned first = strcmp(story->words[1], fault->kind) == 0 ? 2 : 1; /* after a shape */
     raft_time duration;
     uint64_t id;
+
     if (!check_commas(story, fault, first) || !read_duration(story, &duration)) {
         return false;
     }
+
     fault->made = raft_sim_now(sim);
     fault->until = duration > 0 ? fault->made + duration : 0;
     fault->rule[0] = '\0';
+
+    /* The target of a link fault is its words without the options. */
     bool has_links = strcmp(story->words[0], "disk") != 0;
     if (has_links) {
         fault->target[0] = '\0';
@@ -122,6 +134,8 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault)
                              fault->target[0] != 0 ? " " : "", story->words[i]);
         }
     }
+
+    /* Expired faults give their places in the list back first. */
     (void)raft_faults_expire(raft_sim_faults(sim), fault->made); /* The number does not matter. */
     return raft_faults_add(raft_sim_faults(sim), fault, replace, &id) == RAFT_OK ||
            raft_story_fail(story, "more than %d faults", RAFT_FAULTS_MAX);
@@ -140,6 +154,7 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
             return false;
         }
         group |= set;
+
         for (uint32_t slot = 0; ends_group && slot < story->options.nodes; slot++) {
             if ((group >> slot & 1) != 0) {
                 reachable[slot] |= group;
@@ -149,6 +164,7 @@ static bool read_groups(struct raft_story *story, struct raft_fault *fault)
             group = 0;
         }
     }
+
     for (uint32_t slot = 0; slot < story->options.nodes; slot++) {
         fault->row[slot] = all_nodes(story) & ~reachable[slot] & ~(UINT64_C(1) << slot);
     }
@@ -162,12 +178,15 @@ bool raft_story_fault(struct raft_story *story)
     if (strcmp(story->words[0], "partition") == 0 && raft_story_has(story, "|")) {
         return read_groups(story, &fault) && add_fault(story, &fault);
     }
+
     if (!read_fault(story, &line, &fault)) {
         return false;
     }
+
     if (line.count == 0) {
         raft_story_warn(story, "no link is named, so none gets bad: write n1-n2, n1:n2 or all");
     }
+
     return add_fault(story, &fault);
 }
 
@@ -177,6 +196,7 @@ bool raft_story_cut(struct raft_story *story)
     struct raft_fault fault = {.id = 0};
     unsigned end = raft_story_first_option(story);
     raft_text_append(fault.kind, sizeof fault.kind, "%s", story->words[0]);
+
     if (strcmp(story->words[0], "isolate") == 0) {
         struct raft_link_ends ends = {all_nodes(story), .to = all_nodes(story), .both = true};
         if (!raft_story_sets(story, 1, &ends.from)) {
@@ -185,11 +205,13 @@ bool raft_story_cut(struct raft_story *story)
         (void)raft_fault_add_ends(&fault, &ends); /* A single node has no link. */
         return add_fault(story, &fault);
     }
+
     for (unsigned i = 1; i < end; i++) {
         if (!raft_fault_line_links(&site, story->words[i], &fault)) {
             return raft_story_fail(story, "cut: %s", site.why);
         }
     }
+
     return end > 1 ? add_fault(story, &fault) : raft_story_fail(story, "no link is named");
 }
 
@@ -200,6 +222,7 @@ static bool control_disks(struct raft_story *story, const char *action)
     const char *refusal = raft_fault_refusal(RAFT_FAULT_HOLD, raft_story_place(story));
     raft_story_set set;
     raft_time latency;
+
     if (refusal != NULL) {
         return raft_story_fail(story, "%s", refusal);
     }
@@ -210,6 +233,7 @@ static bool control_disks(struct raft_story *story, const char *action)
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
+
     for (; set != 0; set &= set - 1) {
         raft_id id = 1 + (raft_id)__builtin_ctzll(set);
         if (strcmp(action, "release") == 0) {
@@ -248,17 +272,21 @@ bool raft_story_disk(struct raft_story *story)
     struct raft_fault fault = {.id = 0};
     struct raft_fault_line line;
     raft_time latency;
+
+    /* The action is the last word before the options, as in "disk n1 n2 release". */
     const char *action = story->words[raft_story_first_option(story) - 1];
     if (raft_story_begins(action, "release finish space") ||
         raft_duration_read(action, 0, &latency)) {
         return control_disks(story, action);
     }
+
     if (!read_fault(story, &line, &fault)) {
         return false;
     }
     if (line.count == 0) {
         return raft_story_fail(story, "no node is named");
     }
+
     switch (line.kind) {
     case RAFT_FAULT_DELAY:
         return add_fault(story, &fault);
@@ -299,6 +327,7 @@ static bool warn_of_held_disks(struct raft_story *story, raft_story_set nodes)
             nodes &= ~(UINT64_C(1) << (id - 1));
         }
     }
+
     if (nodes != 0) {
         raft_story_warn(story, "in a story, heal leaves a held disk: write disk %s release",
                         raft_fault_nodes(story->sim->faults.ids, nodes).text);
@@ -320,14 +349,17 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
                      : !raft_story_nodes(story, word, &set)) {
             return false;
         }
+
         if (is_fault && (id == 0 || raft_faults_heal(faults, id, 0) == 0)) {
             return raft_story_fail(story, "no such fault: %s", word);
         }
+
         nodes |= set;
         if (first_nodes == NULL && !is_fault) {
             first_nodes = word;
         }
     }
+
     bool has_held_disk = warn_of_held_disks(story, end == 1 ? all_nodes(story) : nodes);
     return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk ||
            raft_story_fail(story, "no such fault: %s", first_nodes);
@@ -338,6 +370,8 @@ bool raft_story_heal(struct raft_story *story)
     struct raft_faults *faults = raft_sim_faults(raft_story_world(story));
     unsigned end = raft_story_first_option(story);
     uint64_t newest = 0;
+
+    /* A fault that has expired may still be in the list, and must not count as the newest. */
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         bool is_active = fault->until == 0 || fault->until > raft_sim_now(story->sim);
@@ -345,14 +379,18 @@ bool raft_story_heal(struct raft_story *story)
             newest = fault->id;
         }
     }
+
     if (end > 1 && end < story->words_count) {
         return raft_story_fail(story, "heal some faults, or --all, or --newest");
     }
     if (end == 1) { /* No fault is named. The id 0 heals all; there may be none. */
         (void)raft_faults_heal(faults, raft_story_has(story, "newest=1") ? newest : 0, 0);
     }
+
+    /* `heal` of everything also cancels the crashes that --before has planned. */
     if (end == 1 && !raft_story_has(story, "newest=1")) {
         raft_story_cancel_crashes(story);
     }
+
     return heal_words(story, faults, end);
 }

@@ -95,15 +95,18 @@ bool raft_story_inject(struct raft_story *story)
     raft_story_set from;
     raft_story_set to;
     bool both; /* directions */
+
     if (!raft_story_link(story, story->words[1], &from, &to, &both) ||
         !raft_story_type(story, story->words[2], &message.type) ||
         !raft_story_options(story, 3, inject_options[message.type], inject_usage)) {
         return false;
     }
+
     if (both || __builtin_popcountll(from) > 1 || __builtin_popcountll(to) > 1) {
         return raft_story_fail(story, "a message has one sender and one receiver: %s",
                                story->words[1]);
     }
+
     message.from = 1 + (raft_id)__builtin_ctzll(from);
     message.to = 1 + (raft_id)__builtin_ctzll(to);
     message.id = ++story->injected;
@@ -112,16 +115,21 @@ bool raft_story_inject(struct raft_story *story)
         !read_body(story, &message, entries)) {
         return false;
     }
+
     struct raft_sim *sim = raft_story_world(story);
     struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE,
                                  .from = message.from,
                                  .to = message.to,
                                  .id = message.id,
                                  .message = message};
+
+    /* The message travels as a datagram. One that does not decode would be dropped, and the story
+     * would test nothing. */
     if (!is_decodable(&packet)) {
         return raft_story_fail(story, "the message is impossible: it needs term=T from 1 on, and "
                                       "entries and positions that a log of this term can have");
     }
+
     raft_sim_inject(sim, &packet);
     raft_story_run_due(story); /* Delivers it. */
     return true;
@@ -135,6 +143,7 @@ static bool each_link(struct raft_story *story, const char *word, link_action *a
     if (!raft_story_link(story, word, &ends.from, &ends.to, &ends.both)) {
         return false;
     }
+
     (void)raft_fault_add_ends(&links, &ends); /* "n1>n1" has no link, and is no error. */
     for (raft_id from = 1; from <= story->options.nodes; from++) {
         for (raft_id to = 1; to <= story->options.nodes; to++) {
@@ -169,6 +178,7 @@ static void hold_link(struct raft_story *story, raft_id from, raft_id to)
     if (story->words_count == 2) {
         raft_sim_link_hold(sim, from, to, (enum raft_message_type)0); /* all types */
     }
+
     for (unsigned i = 2; i < story->words_count; i++) {
         if (raft_story_type(story, story->words[i], &type)) {
             raft_sim_link_hold(sim, from, to, type);
@@ -192,6 +202,7 @@ static void handle_held_message(struct raft_story *story, raft_id from, raft_id 
         }
         return;
     }
+
     if (story->words_count > 2 && !raft_story_number(story, story->words[2], &nth)) {
         return;
     }
@@ -213,6 +224,7 @@ static bool handle_one_message(struct raft_story *story)
     if (!raft_story_number(story, story->words[1] + 1, &number)) {
         return false;
     }
+
     if (strcmp(verb, "delay") == 0) {
         if (!raft_story_duration(story, story->words[2], &delay)) {
             return false;
@@ -223,6 +235,7 @@ static bool handle_one_message(struct raft_story *story)
     } else {
         good = raft_sim_flight_fate(sim, number, parse_fate(verb));
     }
+
     return good ||
            raft_story_fail(story, "no message m%llu is on its way", (unsigned long long)number);
 }
@@ -246,6 +259,7 @@ static void drop_next(struct raft_story *story, raft_id from, raft_id to)
     if (story->words_count > 3 && !raft_story_number(story, story->words[3], &count)) {
         return;
     }
+
     count = MIN(count, UINT32_MAX); /* more than any story sends */
     raft_sim_link_lose(raft_story_world(story), from, to, type, (uint32_t)count);
 }
@@ -296,10 +310,12 @@ static bool read_append(struct raft_story *story, struct raft_append *append,
         (list != NULL && !raft_story_terms(story, list, terms, ENTRIES_MAX, &append->count))) {
         return false;
     }
+
     for (uint32_t i = 0; i < append->count; i++) {
         entries[i] = (struct raft_entry){
             .index = append->prev_index + 1 + i, .term = terms[i], .type = RAFT_ENTRY_NOOP};
     }
+
     append->entries = entries;
     return raft_story_number_option(story, "commit", &append->commit);
 }

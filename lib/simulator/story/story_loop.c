@@ -29,11 +29,13 @@ bool raft_story_loop(struct raft_story *story, const char **text)
 {
     struct loop loop = {.head = story->split, .line = story->line};
     story->split = (struct raft_words){0}; /* loop.head owns the words of this line from here on. */
+
     char **words = loop.head.words;
     bool good = loop.head.count >= 4 && words[1][0] == '$' && words[1][1] != '\0' &&
                 strcmp(words[2], "in") == 0;
     good = good || raft_story_fail(story, "usage: for $x in A B 1..3"); /* It returns false. */
     good = good && find_end(story, &loop, text);
+
     unsigned end_line = story->line;
     for (size_t i = 3; good && i < loop.head.count; i++) {
         good = play_value(story, &loop, words[i]);
@@ -41,6 +43,7 @@ bool raft_story_loop(struct raft_story *story, const char **text)
     if (good) {
         story->line = end_line; /* An error keeps the number of its own line. */
     }
+
     raft_words_finish(&loop.head);
     return good;
 }
@@ -54,13 +57,16 @@ static bool find_end(struct raft_story *story, struct loop *loop, const char **t
         size_t bytes = strcspn(line, "\n");
         *text += bytes + (line[bytes] == '\n' ? 1 : 0);
         story->line++;
+
         if (line[0] == '[') {
             continue;
         }
+
         raft_story_copy(story, line, bytes);
         if (raft_story_begins(line, "for")) {
             return raft_story_fail(story, "no loop in a loop");
         }
+
         if (raft_story_begins(line, "end")) {
             loop->end = line; /* No word may follow `end`. */
             return raft_story_split(story, line, bytes) && raft_story_options(story, 1, "", "end");
@@ -77,13 +83,16 @@ static bool play_value(struct raft_story *story, struct loop *loop, const char *
     uint64_t first;
     uint64_t last;
     story->line = loop->line;
+
     if (!raft_text_digits(&rest, &first) || strncmp(rest, "..", 2) != 0) {
         return play_round(story, loop, value);
     }
+
     rest += 2;
     if (!raft_text_digits(&rest, &last) || *rest != '\0' || last > UINT32_MAX || first > last) {
         return raft_story_fail(story, "not a range: %s", value);
     }
+
     for (uint64_t i = first; i <= last; i++) {
         (void)snprintf(number, sizeof number, "%llu", (unsigned long long)i);
         if (!play_round(story, loop, number)) {
@@ -100,6 +109,7 @@ static bool play_round(struct raft_story *story, struct loop *loop, const char *
     if (++loop->rounds > ROUNDS_MAX) {
         return raft_story_fail(story, "more than %d rounds", ROUNDS_MAX);
     }
+
     for (const char *at = loop->body; at < loop->end;) {
         size_t bytes = strcspn(at, "\n");
         story->line++;
@@ -126,10 +136,12 @@ static bool substitute(struct raft_story *story, const struct loop *loop, const 
         if (used + count >= RAFT_STORY_LINE_MAX) {
             return raft_story_fail(story, "the line is longer than %d", RAFT_STORY_LINE_MAX - 1);
         }
+
         memcpy(line + used, is_name ? value : at, count);
         used += count;
         at += is_name ? name_bytes : 1;
     }
+
     line[used] = '\0';
     return true;
 }
@@ -138,6 +150,7 @@ bool raft_story_begins(const char *line, const char *words)
 {
     line += strspn(line, " \t");
     size_t bytes = strcspn(line, " \t\n");
+
     for (size_t length; *words != '\0'; words += length + (words[length] == ' ')) {
         length = strcspn(words, " ");
         if (length == bytes && strncmp(line, words, bytes) == 0) {

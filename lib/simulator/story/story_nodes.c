@@ -54,10 +54,12 @@ static bool plan_crashes(struct raft_story *story, raft_story_set set)
     const char *word = raft_story_value(story, "before");
     struct raft_sim_file_crash crash = {.kind = read_crash_kind(story),
                                         .restarts = strcmp(story->words[0], "restart") == 0};
+
     if (guest == NULL || guest->plan_crash == NULL) {
         return raft_story_fail(
             story, "--before works only with a program: for raftctl's own nodes write keep=K");
     }
+
     for (enum raft_file_call call = RAFT_FILE_OPEN; word != NULL && call < RAFT_FILE_CALL_END;
          call++) {
         if (strcmp(word, raft_file_call_word(call)) == 0) {
@@ -69,9 +71,11 @@ static bool plan_crashes(struct raft_story *story, raft_story_set set)
         return raft_story_fail(story, "write --before with one of these calls:" RAFT_FILE_CALLS(X));
 #undef X
     }
+
     if (!raft_story_number_option(story, "skip", &crash.skip)) {
         return false;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) != 0) {
             guest->plan_crash(guest->maker.context, id, &crash);
@@ -86,6 +90,7 @@ void raft_story_cancel_crashes(struct raft_story *story)
     if (guest == NULL || guest->plan_crash == NULL) {
         return;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         guest->plan_crash(guest->maker.context, id, NULL);
     }
@@ -101,11 +106,13 @@ bool raft_story_each_node(struct raft_story *story)
                     {"wipe", raft_sim_wipe},     {"pause", pause_node},
                     {"resume", raft_sim_resume}, {"freeze", raft_sim_freeze},
                     {"thaw", raft_sim_thaw},     {"continue", raft_sim_thaw}};
+
     size_t i = 0;
     while (strcmp(story->words[0], commands[i].name) != 0) {
         i++;
         ASSERT(i < sizeof commands / sizeof commands[0]);
     }
+
     raft_story_set set = 0;
     if (story->words_count == 1) {
         commands[i].action(raft_story_world(story), RAFT_SIM_ALL);
@@ -122,16 +129,22 @@ bool raft_story_restart(struct raft_story *story)
 {
     raft_story_set set;
     bool any_down = false;
+
+    /* With --before nothing happens at once: the restart is part of the planned crash. */
     if (is_planned(story)) {
         return raft_story_kill(story);
     }
+
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         bool is_up = raft_sim_node(raft_story_world(story), id) != NULL;
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
+
+    /* Without keep= or --power the nodes stop cleanly, and finish their writes. */
     bool is_killed = raft_story_value(story, "keep") != NULL;
     bool cuts_power = read_crash_kind(story) != RAFT_FAULT_CRASH;
     if (!any_down && !is_killed && !cuts_power) {
@@ -139,6 +152,7 @@ bool raft_story_restart(struct raft_story *story)
     } else if ((!any_down || cuts_power) && !kill_set(story, set)) {
         return false;
     }
+
     /* Uses the set from before the stop, after which `leader` and `up` name other nodes. */
     apply_to_set(story, set, raft_sim_start);
     return true;
@@ -220,6 +234,7 @@ bool raft_story_hint(struct raft_story *story)
         !raft_story_node(story, story->words[2], &peer)) {
         return false;
     }
+
     if (!story->options.fast_failover) {
         return raft_story_fail(story, "hint needs fastfailover=on in the line nodes");
     }
@@ -240,6 +255,7 @@ bool raft_story_transfer(struct raft_story *story)
     if ((named >= 1 && from != NULL) || (named >= 2 && to != NULL) || named > 2) {
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
+
     if (from == NULL) {
         from = "leader";
     }
@@ -249,15 +265,19 @@ bool raft_story_transfer(struct raft_story *story)
     if (named >= 2) {
         to = story->words[2];
     }
+
     if (!raft_story_node(story, from, &from_id) ||
         (to != NULL && !raft_story_node(story, to, &to_id))) {
         return false;
     }
+
+    /* "transfer n1" for a node that does not lead names the new leader. */
     if (named == 1 && to == NULL &&
         raft_sim_process(sim, from_id)->facts->role != RAFT_ROLE_LEADER) {
         to_id = from_id;
         from_id = raft_sim_leader(sim);
     }
+
     if (from_id == 0) {
         return raft_story_fail(story, "there is no leader");
     }
@@ -275,6 +295,7 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
     if (word != NULL && !raft_story_nodes(story, word, &set)) {
         return false;
     }
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) != 0) {
             (void)raft_config_set(config, id, flags); /* All nodes fit. */
@@ -290,6 +311,7 @@ static bool request_change(struct raft_story *story, raft_id id, const struct ra
     const struct raft_change_request request = {
         .target = config,
         .heard_within_ms = raft_story_has(story, "checked=1") ? RAFT_HEARD_RECENTLY : 0};
+
     if (!raft_config_is_valid(config)) {
         return raft_story_fail(story, "the members need at least one voter");
     }
@@ -332,6 +354,7 @@ static bool read_member(struct raft_story *story, const struct raft_config *conf
     for (unsigned i = 3; i < raft_story_first_option(story); i++) {
         raft_story_warn(story, "%s is ignored: for several nodes write change", story->words[i]);
     }
+
     if (raft_story_first_option(story) > 2) {
         if (!raft_story_node(story, story->words[2], id)) {
             return false;
@@ -340,6 +363,7 @@ static bool read_member(struct raft_story *story, const struct raft_config *conf
         return is_new ? !is_member || raft_story_fail(story, "n%u is a member already", *id)
                       : is_member || raft_story_fail(story, "n%u is no member", *id);
     }
+
     *id = is_new ? find_spare(story, config) : 0;
     return *id != 0 ||
            raft_story_fail(story, "%s", is_new ? no_spare : "which node? member remove n3");
@@ -356,6 +380,7 @@ static bool replace_member(struct raft_story *story, raft_id leader, struct raft
     if (spare == 0) {
         return raft_story_fail(story, "%s", no_spare);
     }
+
     (void)raft_config_set(config, old, 0); /* All nodes fit. */
     (void)raft_config_set(config, spare, RAFT_MEMBER_VOTER);
     raft_sim_start(story->sim, spare);
@@ -377,6 +402,7 @@ bool raft_story_member(struct raft_story *story)
     struct raft_node_status status;
     raft_id leader = raft_sim_leader(sim);
     raft_id id = 0;
+
     size_t i = 0;
     while (i < sizeof changes / sizeof changes[0] &&
            strcmp(story->words[1], changes[i].name) != 0) {
@@ -386,9 +412,11 @@ bool raft_story_member(struct raft_story *story)
         return raft_story_fail(story,
                                "the simulator has member add, remove, promote, demote and replace");
     }
+
     if (leader == 0) {
         return raft_story_fail(story, "there is no leader");
     }
+
     raft_node_status(raft_sim_node(sim, leader), &status);
     struct raft_config *config = &status.core.config;
     bool is_new = i == 0; /* "add" */
@@ -397,12 +425,17 @@ bool raft_story_member(struct raft_story *story)
     if (is_learner && !is_new) {
         return raft_story_fail(story, "only member add takes --learner");
     }
+
     if (!read_member(story, config, is_new, &id)) {
         return false;
     }
+
     if (strcmp(changes[i].name, "replace") == 0) {
         return replace_member(story, leader, config, id);
     }
+
+    /* A new or promoted node joins as a learner. The leader gives it a vote when it has caught
+     * up. */
     (void)raft_config_set(config, id, flags); /* All nodes fit. */
     if (is_new) {
         raft_sim_start(sim, id);

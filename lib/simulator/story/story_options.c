@@ -41,6 +41,7 @@ static bool find_option(const char *options, const char *word, struct option *op
 {
     bool is_long = word[1] == '-';
     size_t bytes = strcspn(word + 2, "=");
+
     while (next_option(&options, option)) {
         size_t name_bytes = strcspn(option->text, "= ");
         bool has_name = name_bytes == bytes && strncmp(word + 2, option->text, bytes) == 0;
@@ -62,6 +63,7 @@ static bool refuse_option(struct raft_story *story, const char *word, const char
                                    word);
         }
     }
+
     return raft_story_fail(story, "the simulator has no option %s here; usage: %s", word, usage);
 }
 
@@ -87,6 +89,7 @@ static bool add_option(struct raft_story *story, const struct option *option, co
     if (bytes < 0 || (size_t)bytes >= room) {
         return raft_story_fail(story, "the line is too long");
     }
+
     story->options_used += (size_t)bytes + 1;
     story->arranged[story->words_count + story->options_count++] = text;
     return true;
@@ -101,10 +104,12 @@ static bool read_option(struct raft_story *story, const struct option *option, u
     if (word[1] == '-') {
         before_value = strchr(word, '=');
     }
+
     if (!takes_value(option)) {
         return before_value == NULL ? add_option(story, option, "")
                                     : raft_story_fail(story, "%s takes no value", word);
     }
+
     if (before_value != NULL) {
         return add_option(story, option, before_value + 1);
     }
@@ -120,13 +125,17 @@ bool raft_story_arrange(struct raft_story *story, const char *options, const cha
     unsigned plain = 0;
     story->options_count = 0;
     story->options_used = 0;
+
     if (strcmp(options, any_words) == 0) {
         return true;
     }
+
     for (unsigned i = 0; i < story->words_count; i++) {
         struct option option;
         char *word = story->words[i];
         bool good = true;
+
+        /* A quoted word is never an option, so a value may begin with "-". */
         if (!story->split.is_quoted[i] && is_signal(options, word)) {
             good = add_option(story, &signal, word + 1);
         } else if (story->split.is_quoted[i] || !is_option(word)) {
@@ -135,10 +144,12 @@ bool raft_story_arrange(struct raft_story *story, const char *options, const cha
             good = find_option(options, word, &option) ? read_option(story, &option, &i)
                                                        : refuse_option(story, word, usage);
         }
+
         if (!good) {
             return false;
         }
     }
+
     memmove(story->arranged + plain, story->arranged + story->words_count,
             story->options_count * sizeof story->arranged[0]);
     story->words = story->arranged;
@@ -166,12 +177,14 @@ bool raft_story_options(struct raft_story *story, unsigned first, const char *op
     if (strncmp(options, any_words, strlen(any_words)) == 0) {
         return true;
     }
+
     for (unsigned i = first; i < story->words_count; i++) {
         const char *word = story->words[i];
         size_t bytes = measure_option(word, options);
         if (bytes == 0) {
             return raft_story_fail(story, "not understood: %s; usage: %s", word, usage);
         }
+
         for (unsigned k = first; k < i; k++) {
             if (strncmp(story->words[k], word, bytes) == 0 &&
                 measure_option(story->words[k], options) == bytes) {

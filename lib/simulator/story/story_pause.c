@@ -29,6 +29,8 @@ static bool step_until(struct raft_story *story, raft_id id, uint64_t count, con
 {
     char condition[RAFT_STORY_LINE_MAX];
     bool holds = false;
+
+    /* Testing the condition replaces story->words, and `word` points into them. */
     raft_text_format(condition, sizeof condition, "%s", word);
     for (uint64_t steps = 0; raft_story_test(story, condition, &holds) && !holds; steps++) {
         if (steps == count || raft_sim_input(story->sim, id, NULL, 0) == 0) {
@@ -48,14 +50,17 @@ bool raft_story_step_command(struct raft_story *story)
     const char *until = raft_story_value(story, "until");
     bool is_all = raft_story_has(story, "all=1");
     uint64_t count = 1;
+
     if (is_all && until != NULL) {
         return raft_story_fail(story, "step takes --all or --until, not both");
     }
+
     if (is_all) {
         count = STEPS_MAX;
     } else if (until != NULL) {
         count = STEPS_UNTIL_DEFAULT;
     }
+
     bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == NULL;
     for (unsigned i = 2; i < raft_story_first_option(story); i++) {
         raft_story_warn(story, "%s is ignored: step takes one node at most", story->words[i]);
@@ -64,18 +69,21 @@ bool raft_story_step_command(struct raft_story *story)
         !raft_story_number_option(story, "count", &count)) {
         return false;
     }
+
     if (!raft_sim_is_frozen(sim, RAFT_SIM_ALL)) {
         return raft_story_fail(story, "the cluster is not frozen; write freeze before");
     }
     if (count > STEPS_MAX) {
         return raft_story_fail(story, "count is at most %d", STEPS_MAX);
     }
+
     if (is_all) {
         return step_all(story, id, count);
     }
     if (until != NULL) {
         return step_until(story, id, count, until);
     }
+
     for (; count > 0; count--) {
         if (raft_sim_input(sim, id, NULL, 0) == 0) {
             return raft_story_fail(story, "no input is left");
@@ -106,6 +114,7 @@ static bool add_break(struct raft_story *story)
         .when = raft_story_value(story, "if"),
         .then = raft_story_value(story, "then"),
     };
+
     added.count = raft_story_has(story, "once=1") ? 1 : 0;
     if ((nodes != NULL && !raft_story_nodes(story, nodes, &added.nodes)) ||
         (peers != NULL && !raft_story_nodes(story, peers, &added.peers)) ||
@@ -113,6 +122,7 @@ static bool add_break(struct raft_story *story)
         !raft_story_number_option(story, "count", &added.count)) {
         return false;
     }
+
     return raft_sim_break(raft_story_world(story), &added, why, sizeof why) != 0 ||
            raft_story_fail(story, "%s", why);
 }
@@ -125,9 +135,11 @@ static bool remove_break(struct raft_story *story)
         (word[0] != 'b' || !raft_story_number(story, word + 1, &number) || number == 0)) {
         return raft_story_fail(story, "not a breakpoint: %s", word);
     }
+
     for (unsigned i = 3; i < story->words_count; i++) {
         raft_story_warn(story, "%s is ignored: it is for break add", story->words[i]);
     }
+
     return raft_sim_unbreak(raft_story_world(story), number) > 0 || number == 0 ||
            raft_story_fail(story, "there is no breakpoint %s", word);
 }
@@ -139,15 +151,18 @@ bool raft_story_poke(struct raft_story *story)
     const char *vote = raft_story_value(story, "vote");
     struct raft_edit edit = {.has_vote = vote != NULL};
     raft_id id;
+
     if (!raft_story_node(story, story->words[1], &id) ||
         !raft_story_number_option(story, "term", &edit.term) ||
         (vote != NULL && strcmp(vote, "none") != 0 && !raft_story_node(story, vote, &edit.vote)) ||
         !read_log(story, id, &edit, terms)) {
         return false;
     }
+
     if (edit.term == 0 && raft_story_value(story, "term") != NULL) {
         raft_story_warn(story, "term=0 is ignored: give a term from 1");
     }
+
     const char *refusal = raft_sim_edit(raft_story_world(story), id, &edit);
     return refusal == NULL || raft_story_fail(story, "n%u cannot be like this: %s", id, refusal);
 }
@@ -162,14 +177,18 @@ bool raft_story_decay(struct raft_story *story)
         !raft_story_number(story, story->words[2], &first)) {
         return false;
     }
+
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     if (process->node != NULL) {
         return raft_story_fail(story, "n%u is up; write kill n%u before", id, id);
     }
+
+    /* Entries up to the snapshot are not in the log any more. */
     if (first <= process->disk.snapshot || first > process->facts->disk.chain.count) {
         return raft_story_fail(story, "the log on the disk of n%u has no entry %llu", id,
                                (unsigned long long)first);
     }
+
     raft_sim_lose_entries(sim, id, first);
     return true;
 }
@@ -188,6 +207,8 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
     if (value == NULL) {
         return true;
     }
+
+    /* A number before a colon is the first index. */
     const char *colon = strchr(value, ':');
     if (colon != NULL) {
         if (!raft_text_digits(&list, &first) || list != colon || first == 0) {
@@ -195,23 +216,30 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
         }
         list = colon + 1;
     }
+
     if (!raft_story_terms(story, list, terms, TERMS_MAX, &count)) {
         return false;
     }
+
+    /* A log has no gap. */
     struct raft_sim *sim = raft_story_world(story);
     if (first > 1 && raft_sim_log_part(sim, id, first - 1, &existing_term, 1) == 0) {
         return raft_story_fail(story, "n%u has no entry %llu before them", id,
                                (unsigned long long)first - 1);
     }
+
     uint32_t same = 0;
     while (same < count && raft_sim_log_part(sim, id, first + same, &existing_term, 1) == 1 &&
            existing_term == terms[same]) {
         same++;
     }
+
     bool has_other_entries = raft_sim_log_part(sim, id, first + same, &existing_term, 1) == 1;
     edit->truncate = has_other_entries ? first + same : 0;
     edit->append = terms + same;
     edit->append_count = count - same;
+
+    /* No entry has a higher term than the node that stores it. */
     if (edit->term == 0 && count > 0 && terms[count - 1] > raft_sim_process(sim, id)->facts->term) {
         edit->term = terms[count - 1];
     }
@@ -225,12 +253,14 @@ bool raft_story_timer(struct raft_story *story)
     const char *name = strcmp(story->words[2], "all") == 0 ? NULL : story->words[2];
     bool is_pause = strcmp(story->words[3], "pause") == 0;
     raft_id id;
+
     if (!raft_story_node(story, story->words[1], &id)) {
         return false;
     }
     if (!is_pause && strcmp(story->words[3], "resume") != 0) {
         return raft_story_fail(story, "pause or resume, not %s", story->words[3]);
     }
+
     return (is_pause ? raft_sim_timer_pause(sim, id, name)
                      : raft_sim_timer_resume(sim, id, name)) ||
            raft_story_fail(story,

@@ -31,20 +31,25 @@ bool raft_story_state(struct raft_story *story)
     static struct given_state given; /* large */
     raft_story_set set;
     memset(&given, 0, sizeof given);
+
     if (!raft_story_sets(story, 1, &set) || !read_state(story, &given)) {
         return false;
     }
+
     if (!is_possible(&given)) {
         return raft_story_fail(story, "terms begin at 1 and never decrease; commit is in the log");
     }
+
     if (!read_role(story, set, &given)) {
         return false;
     }
+
     struct raft_sim *sim = raft_story_world(story);
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
+
         const struct raft_sim_process *process = raft_sim_process(sim, id);
         if (process->lives > 0) {
             return raft_story_fail(story, "n%u was started already", id);
@@ -52,11 +57,13 @@ bool raft_story_state(struct raft_story *story)
         if (process->disk.full) {
             return raft_story_fail(story, "the disk of n%u is full: put state before disk", id);
         }
+
         raft_sim_past(sim, id, &given.state, given.terms, given.count); /* Writes its disk. */
         if (process->facts->disk.term != given.state.term ||
             process->facts->disk.vote != given.state.vote) {
             return raft_story_fail(story, "n%u has another state already: give it only one", id);
         }
+
         if (given.role != RAFT_ROLE_FOLLOWER) {
             raft_sim_force(sim, id, given.role, given.peers, given.peers_count);
         }
@@ -71,6 +78,8 @@ static bool read_state(struct raft_story *story, struct given_state *given)
     if (log != NULL && !raft_story_terms(story, log, given->terms, TERMS_MAX, &given->count)) {
         return false;
     }
+
+    /* The term is by default that of the last entry. */
     given->state.term = given->count > 0 ? given->terms[given->count - 1] : 0;
     return raft_story_number_option(story, "term", &given->state.term) &&
            (vote == NULL || raft_story_node(story, vote, &given->state.vote)) &&
@@ -84,6 +93,8 @@ static bool is_possible(const struct given_state *given)
             return false;
         }
     }
+
+    /* A node's term is at least that of its last entry. */
     return given->state.term >= (given->count == 0 ? 0 : given->terms[given->count - 1]) &&
            given->state.commit <= given->count;
 }
@@ -98,6 +109,7 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
                 raft_story_value(story, "match") == NULL) ||
                raft_story_fail(story, "next and match are what a leader believes: add role=leader");
     }
+
     if (strcmp(role, "leader") == 0) {
         given->role = RAFT_ROLE_LEADER;
     } else if (strcmp(role, "candidate") == 0) {
@@ -105,17 +117,23 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
     } else {
         return raft_story_fail(story, "a role is leader or candidate");
     }
+
+    /* Each candidate, and so each leader, has voted for itself in its term. */
     if (__builtin_popcountll(set) > 1 || given->state.term == 0 || given->state.vote != self) {
         return raft_story_fail(story, "a role is one node's, with a term and its own vote");
     }
+
     if (!read_peers(story, "next", given) || !read_peers(story, "match", given)) {
         return false;
     }
     for (uint32_t i = 0; i < given->peers_count; i++) {
         struct raft_known_peer *peer = &given->peers[i];
+
+        /* A new leader assumes that a follower has its whole log. */
         if (peer->next == 0) {
             peer->next = given->count + 1;
         }
+
         if (peer->id == self || peer->next > given->count + 1 || peer->match >= peer->next) {
             return raft_story_fail(story, "next and match are of others, match below next, next at "
                                           "most one past the log");
@@ -133,6 +151,7 @@ static bool read_peers(struct raft_story *story, const char *key, struct given_s
     if (value == NULL) {
         return true;
     }
+
     (void)snprintf(text, sizeof text, "%s", value);
     while (rest != NULL) {
         char *word = strsep(&rest, ",");
@@ -142,10 +161,12 @@ static bool read_peers(struct raft_story *story, const char *key, struct given_s
         if (colon == NULL) {
             return raft_story_fail(story, "not node:index: %s", word);
         }
+
         *colon = '\0';
         if (!raft_story_node(story, word, &id) || !raft_story_number(story, colon + 1, &index)) {
             return false;
         }
+
         struct raft_known_peer *peer = find_or_add_peer(given, id);
         raft_index *field = strcmp(key, "next") == 0 ? &peer->next : &peer->match;
         *field = index;
@@ -160,6 +181,7 @@ static struct raft_known_peer *find_or_add_peer(struct given_state *given, raft_
             return &given->peers[i];
         }
     }
+
     given->peers[given->peers_count].id = id;
     return &given->peers[given->peers_count++];
 }

@@ -43,11 +43,14 @@ static bool has_majority(struct raft_sim *sim)
         bool runs = raft_sim_process(sim, id)->node != NULL && !raft_sim_is_frozen(sim, id);
         running |= (raft_story_set)runs << (id - 1);
     }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if ((running >> (id - 1) & 1) == 0) {
             continue;
         }
         raft_node_status(raft_sim_process(sim, id)->node, &status);
+
+        /* During a joint change, both the old and the new voters must have a majority. */
         if (config->count > 0 && is_majority(config, RAFT_MEMBER_VOTER, running) &&
             is_majority(config, RAFT_MEMBER_OLD_VOTER, running)) {
             return true;
@@ -64,6 +67,7 @@ static bool end_faults(struct raft_story *story)
     bool has_frozen = false;
     bool good =
         raft_story_do(story, "heal") && (!sim->has_breaks || raft_story_do(story, "break rm all"));
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if (raft_sim_process(sim, id)->node != NULL) {
             up++;
@@ -72,6 +76,8 @@ static bool end_faults(struct raft_story *story)
         good =
             good && (!raft_sim_process(sim, id)->paused || raft_story_do(story, "resume n%u", id));
     }
+
+    /* A minority may stay frozen or down: the others must serve without it. */
     good = good && (!has_frozen || has_majority(sim) || raft_story_do(story, "thaw"));
     bool is_enough =
         up == story->options.nodes || (up > story->options.nodes / 2 && has_majority(sim));
@@ -88,6 +94,7 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
             return;
         }
     }
+
     raft_text_append(text, bytes, "and no leader is seen");
     if (last != 0) {
         raft_text_append(text, bytes, " (n%u last sent append_entries %.1f s ago)", last,
@@ -98,6 +105,9 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
 static bool has_faulty_link(const struct raft_sim *sim)
 {
     static const uint32_t none[sizeof sim->links->lose / sizeof sim->links->lose[0]];
+
+    /* The ids begin at 1, so the table of links has one more row and column than there are
+     * nodes. */
     for (uint32_t i = 0; i < (sim->options.nodes + 1) * (sim->options.nodes + 1); i++) {
         const struct raft_sim_link *link = &sim->links[i];
         if (link->hold != 0 || link->delay != 0 || memcmp(link->lose, none, sizeof none) != 0) {
@@ -113,12 +123,14 @@ static const char *find_fault(struct raft_sim *sim)
     if (has_faulty_link(sim)) {
         return "with hold, drop or delay on a link";
     }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
         struct raft_timers timers = {.paused = 0};
         if (process->node != NULL && sim->guest == NULL) {
             raft_node_timers(process->node, &timers);
         }
+
         if (process->disk.held || process->disk.full) {
             return "with a disk that is held or full";
         }
@@ -126,6 +138,7 @@ static const char *find_fault(struct raft_sim *sim)
             return "with a frozen node or a paused timer";
         }
     }
+
     return sim->options.loss_permille != 0 ? "with loss= in force" : NULL;
 }
 
@@ -134,6 +147,7 @@ static const char *describe_faults(struct raft_sim *sim)
     if (find_fault(sim) != NULL) {
         return find_fault(sim);
     }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if (raft_sim_node(sim, id) == NULL) {
             return "with a minority down and no other fault";
@@ -152,9 +166,11 @@ static void fail_demand(struct raft_story *story, bool is_read, unsigned key, ra
     for (unsigned other = 1; other <= RAFT_STORY_KEYS; other++) {
         names_key |= other != key && (is_read ? asked->answered : asked->written)[other] != 0;
     }
+
     char of_key[24] = "";
     char seen[sizeof errors->last + 200] = "";
     raft_text_append(of_key, sizeof of_key, " of key %u", key);
+
     describe_leader(story->sim, seen, sizeof seen);
     if (has_value) {
         raft_text_append(seen, sizeof seen, "; a write%s was confirmed", of_key);
@@ -164,6 +180,7 @@ static void fail_demand(struct raft_story *story, bool is_read, unsigned key, ra
                          raft_story_leads(story->sim, errors->leader) ? " of a leader" : "",
                          errors->last);
     }
+
     const char *answered = errors->count > 0 ? "answered with read_ok or error 20" : "answered";
     raft_sim_fail(story->sim, &raft_check_liveness, "no %s%s was %s in %.1f s %s, %s",
                   is_read ? "read" : "write", names_key ? of_key : "",
@@ -213,15 +230,20 @@ static void read_new_keys(struct raft_story *story)
     raft_time pause = 2 * story->options.heartbeat_interval + raft_story_round_trip(story);
     raft_time until = raft_sim_now(story->sim) + READS_US;
     raft_acked_begin(&asked->acked, 0);
+
+    /* As in demand_success(), every second try goes to the leader, and the others to each node in
+     * turn. The wait grows with each try that got no answer. */
     for (uint32_t failures = 0; failures < 2 * story->options.nodes;) {
         size_t unread = raft_acked_count(&asked->acked, RAFT_ACKED_UNREAD);
         size_t count = MIN(unread, READS_AT_ONCE);
         raft_id leader = failures % 2 == 0 ? raft_sim_leader(story->sim) : 0;
         raft_time next = raft_sim_now(story->sim) + pause * (1 + failures);
         uint32_t before = asked->reread;
+
         if (count == 0 || next > until || asked->count + count > RAFT_STORY_REQUESTS) {
             return;
         }
+
         for (size_t i = 0; i < count; i++) {
             const struct raft_acked_write *write = raft_acked_next(&asked->acked);
             if (write == NULL ||
@@ -230,6 +252,7 @@ static void read_new_keys(struct raft_story *story)
                 return;
             }
         }
+
         while (asked->reread < before + count && raft_story_step(story, next)) {
         }
         if (asked->reread == before) {

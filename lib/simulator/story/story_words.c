@@ -21,6 +21,7 @@ bool raft_story_number(struct raft_story *story, const char *word, uint64_t *num
     if (raft_text_number(word, number)) {
         return true;
     }
+
     bool is_large = word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
     return raft_story_fail(story, is_large ? "too large a number: %s" : "not a number: %s", word);
 }
@@ -30,6 +31,7 @@ bool raft_story_time(struct raft_story *story, const char *word, raft_time unit,
     if (!raft_duration_read(word, unit, time)) {
         return raft_story_fail(story, "not a time (1m, 1.5s, 5ms, 5us): %s", word);
     }
+
     return *time <= TIME_MAX_US || raft_story_fail(story, "too long a time: %s", word);
 }
 
@@ -42,6 +44,8 @@ static raft_id find_name(const void *context, const char *name)
 {
     const struct raft_story *story = context;
     raft_id leader = raft_sim_leader(story->sim);
+
+    /* Unlike `leader`, this always names a node. */
     if (strcmp(name, "leader?") == 0) {
         return leader != 0 ? leader : 1;
     }
@@ -60,10 +64,12 @@ static uint64_t find_word(const void *context, enum raft_target_word word)
         raft_id leader = raft_sim_leader(story->sim);
         return leader != 0 ? UINT64_C(1) << (leader - 1) : 0;
     }
+
     if (word != RAFT_TARGET_FOLLOWERS) {
         raft_story_view(story->sim, &view);
         return raft_target_find_word(&view, word);
     }
+
     /* In a story, nodes without a vote count as followers too. */
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(story->sim, id);
@@ -83,9 +89,14 @@ bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set
                                  .find_word = find_word, .context = story,
                                  .random = &random,      .is_story = true};
     memcpy(roster.ids, sim->faults.ids, sizeof roster.ids);
+
+    /* A random choice depends only on the time and the seed, so it repeats when the story is played
+     * again. */
     raft_random_seed(&random, raft_sim_now(sim) ^ story->options.seed);
+
     const struct raft_target_set found = raft_target_read(word, &roster);
     *set = found.nodes;
+
     if (found.problem == RAFT_TARGET_BACKWARDS) {
         return raft_story_fail(story, "%s: the smaller one comes first", found.wrong.text);
     }
@@ -95,6 +106,8 @@ bool raft_story_nodes(struct raft_story *story, const char *word, raft_story_set
     if (found.problem != RAFT_TARGET_FINE) {
         return raft_story_fail(story, "no such node: %s", found.wrong.text);
     }
+
+    /* The trace shows a random choice, because the command does not. */
     if (found.picked) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "picked %s", raft_check_names(*set).text);
     }
@@ -107,6 +120,7 @@ bool raft_story_node(struct raft_story *story, const char *word, raft_id *id)
     if (!raft_story_nodes(story, word, &set)) {
         return false;
     }
+
     *id = (raft_id)__builtin_ffsll((long long)set);
     return __builtin_popcountll(set) == 1 ||
            raft_story_fail(story, "%s is several nodes, and one is needed", word);
@@ -116,6 +130,7 @@ bool raft_story_sets(struct raft_story *story, unsigned first, raft_story_set *s
 {
     unsigned end = raft_story_first_option(story);
     *set = 0;
+
     for (unsigned i = first; i < end; i++) {
         raft_story_set more;
         if (!raft_story_nodes(story, story->words[i], &more)) {
@@ -133,6 +148,7 @@ bool raft_story_link(struct raft_story *story, const char *word, raft_story_set 
     if (strpbrk(word, ":>-") == NULL || !raft_link_lists_read(&sides, word)) {
         return raft_story_fail(story, "not a link (n1:n2 one way, n1-n2 both ways): %s", word);
     }
+
     *both = sides.both;
     return raft_story_nodes(story, sides.from, from) && raft_story_nodes(story, sides.to, to);
 }
@@ -168,16 +184,21 @@ bool raft_story_terms(struct raft_story *story, const char *word, raft_term *ter
         raft_term term;
         uint64_t times = 1;
         bool good = raft_text_digits(&end, &term);
+
+        /* "1x2" is the term 1, two times. */
         if (good && *end == 'x') {
             end++;
             good = raft_text_digits(&end, &times);
         }
+
         if (!good || (*end != ',' && *end != '\0')) {
             return raft_story_fail(story, "not terms (1,1,2 or 1x2,2): %s", word);
         }
+
         if (times > terms_max - *count) {
             return raft_story_fail(story, "more than %u terms", terms_max);
         }
+
         while (times-- > 0) {
             terms[(*count)++] = term;
         }

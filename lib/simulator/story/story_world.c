@@ -28,15 +28,18 @@ bool raft_story_nodes_command(struct raft_story *story)
     if (story->described) { /* A second `nodes` begins a new world. */
         raft_story_end_world(story);
     }
+
     if (!raft_story_number(story, story->words[1], &count)) {
         return false;
     }
     if (count < 1 || count > RAFT_NODES_MAX) {
         return raft_story_fail(story, "nodes must be 1..%d", RAFT_NODES_MAX);
     }
+
     options->nodes = (uint32_t)count;
     options->fresh = raft_story_has(story, "fresh");
     story->described = true;
+
     const char *without = raft_story_value(story, "without");
     char why[128];
     if (without != NULL && story->guest != NULL) {
@@ -46,6 +49,7 @@ bool raft_story_nodes_command(struct raft_story *story)
     if (without != NULL && !raft_check_parse(without, &options->without, why, sizeof why)) {
         return raft_story_fail(story, "%s", why);
     }
+
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&
            read_fast_failover(story) && read_service(story) && read_number_options(story);
@@ -81,8 +85,11 @@ static bool read_times(struct raft_story *story)
                 raft_story_duration_option(story, "beat", &options->heartbeat_interval) &&
                 raft_story_duration_option(story, "net", &options->delay_min) &&
                 raft_story_duration_option(story, "disk", &options->disk_min);
+
     options->delay_max = options->delay_min;
     options->disk_max = options->disk_min;
+
+    /* Each node gets an election timeout of its own, in steps of T / nodes (raft_story_world). */
     if (good &&
         (options->election_timeout < 2 * options->nodes || options->heartbeat_interval < 1)) {
         return raft_story_fail(story, "T or beat is too short");
@@ -115,9 +122,11 @@ static bool read_number_options(struct raft_story *story)
         {"dup", &options->duplicate_permille, 0, 1000},
         {"late", &options->far_permille, 0, 1000},
     };
+
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         const char *word = raft_story_value(story, numbers[i].key);
         uint64_t number = *numbers[i].to;
+
         if (word != NULL && !raft_story_number(story, word, &number)) {
             return false;
         }
@@ -127,12 +136,14 @@ static bool read_number_options(struct raft_story *story)
         if (number > numbers[i].most) {
             return raft_story_fail(story, "%s is at most %u", numbers[i].key, numbers[i].most);
         }
+
         *numbers[i].to = (uint32_t)number;
     }
     if (options->snapshot_stagger != 0 &&
         (options->snapshot_every == 0 || options->snapshot_every > INT32_MAX)) {
         return raft_story_fail(story, "stagger= needs snapshot=K, with K up to %d", INT32_MAX);
     }
+
     options->tail_bytes_max = tail;
     bool good = raft_story_number_option(story, "seed", &options->seed);
     options->seed += story->seed_offset; /* lets the caller play a story with other seeds */
@@ -150,15 +161,18 @@ bool raft_story_timeout(struct raft_story *story)
         if (equals == NULL) {
             return raft_story_fail(story, "not node=time: %s", story->words[i]);
         }
+
         *equals = '\0';
         if (!raft_story_node(story, story->words[i], &id) ||
             !raft_story_duration(story, equals + 1, &timeout)) {
             return false;
         }
+
         raft_time shortest = story->options.election_timeout;
         if (timeout < shortest || timeout >= 2 * shortest) {
             return raft_story_fail(story, "timeouts are drawn from [T, 2T)");
         }
+
         raft_sim_timeout(sim, id, timeout);
     }
     return true;
@@ -174,9 +188,11 @@ bool raft_story_trouble(struct raft_story *story)
             return false;
         }
     }
+
     if (raft_story_world(story)->clients != NULL) {
         return raft_story_fail(story, "trouble is said once");
     }
+
     story->sim->healed = false; /* An earlier `calm` ends here. */
     raft_sim_clients_rest(story->sim, false);
     raft_sim_start_workload(story->sim, &workload);
@@ -197,6 +213,7 @@ static bool read_workload(struct raft_story *story, const char *word,
     if (equals == NULL) {
         return raft_story_fail(story, "not fault=time: %s", word);
     }
+
     if (strncmp(word, "clients=", 8) == 0) {
         if (!raft_story_number(story, equals + 1, &clients)) {
             return false;
@@ -204,6 +221,7 @@ static bool read_workload(struct raft_story *story, const char *word,
         workload->clients = (uint32_t)clients;
         return clients <= 64 || raft_story_fail(story, "clients is at most 64");
     }
+
     char name[32];
     uint64_t faults;
     (void)snprintf(name, sizeof name, "%.*s", (int)(equals - word), word);
@@ -211,6 +229,7 @@ static bool read_workload(struct raft_story *story, const char *word,
         return raft_story_fail(story, "no such fault: %s (raftctl help sim lists those of trouble)",
                                word);
     }
+
     enum raft_sim_fault fault = (enum raft_sim_fault)__builtin_ctzll(faults);
     if (!raft_sim_fault_has_period(fault)) {
         raft_story_warn(story,
@@ -254,9 +273,11 @@ bool raft_story_request(struct raft_story *story)
         !raft_story_number_option(story, "known", &name.known)) {
         return false;
     }
+
     if (name.known > UINT32_MAX) {
         return raft_story_fail(story, "known is too large");
     }
+
     name.client[0] = 'c';
     name.client[1] = (uint8_t)number;
     raft_sim_request(raft_story_world(story), to, number, &name, story->words[4]);
@@ -282,17 +303,21 @@ bool raft_story_seed(struct raft_story *story)
     if (!raft_story_number(story, story->words[1], &seed)) {
         return false;
     }
+
     for (unsigned i = 2; i < story->words_count; i++) {
         raft_text_append(note, sizeof note, "%s%s", i == 2 ? "" : " ", story->words[i]);
         has_faults |= strncmp(story->words[i], "faults=", 7) == 0;
     }
+
     if (!raft_sim_trial_parse(&trial, note, message, sizeof message)) {
         return raft_story_fail(story, "%s", message);
     }
+
     if (!has_faults) {
         raft_story_warn(
             story, "seed without faults= injects no faults; raftctl sim --seed has faults=all");
     }
+
     trial.seed = seed;
     raft_story_end_world(story);
     begin_trial(story, &trial);
@@ -308,15 +333,18 @@ bool raft_story_replay(struct raft_story *story)
     char message[700] = " there is no such file"; /* for the path "-": stdin is not read */
     char *text = NULL;
     size_t bytes;
+
     bool good = strcmp(path, "-") != 0 && raft_input_read(path, CHOICES_BYTES_MAX, &text, &bytes,
                                                           message, sizeof message) == RAFT_OK;
     good = good && raft_sim_trial_read(&trial, choices, text, message, sizeof message) == RAFT_OK;
     free(text);
+
     raft_story_end_world(story);
     story->choices = choices; /* The story frees them, also after an error. */
     if (!good) {
         return raft_story_fail(story, "%.100s:%s", path, message);
     }
+
     begin_trial(story, &trial);
     return true;
 }
@@ -326,6 +354,7 @@ static void begin_trial(struct raft_story *story, struct raft_sim_trial *trial)
     trial->line = story->options.line;
     trial->line_context = story->options.line_context;
     trial->topics = story->options.topics;
+
     story->play = raft_sim_play_create(trial);
     story->sim = raft_sim_play_world(story->play);
     story->options = raft_sim_play_swarm(story->play)->options;

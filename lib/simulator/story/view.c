@@ -35,6 +35,7 @@ static void fill_stored_members(struct raft_shm_node *record,
         raft_audit_config(process->sim->audit, &process->facts->disk.chain, record->commit);
     record->config_index = stored->index;
     record->config_committed = 1;
+
     for (uint32_t i = 0; i < process->sim->options.nodes; i++) {
         uint32_t flags = ((stored->voters >> i & 1) != 0 ? RAFT_MEMBER_VOTER : 0) |
                          ((stored->old >> i & 1) != 0 ? RAFT_MEMBER_OLD_VOTER : 0) |
@@ -71,9 +72,11 @@ struct raft_shm_node raft_story_record(struct raft_sim_process *process)
         fill_stored_members(&stored, process);
         return stored;
     }
+
     struct raft_node_status status;
     struct raft_comms_counters counters;
     struct raft_shm_node record = {.incarnation = process->lives, .id = process->id};
+
     raft_node_status(process->node, &status);
     raft_comms_counters(process->comms, &counters);
     raft_publish_status(&record, &status, &counters);
@@ -89,6 +92,7 @@ void raft_story_correct_view(struct raft_sim *sim, struct raft_view *view)
     if (view->leader != 0 && view->health == RAFT_HEALTH_NO_LEADER) {
         view->health = view->up < view->nodes_count ? RAFT_HEALTH_DEGRADED : RAFT_HEALTH_HEALTHY;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
         node->stale_leader = node->stale_leader && node->id != view->leader;
@@ -109,6 +113,7 @@ static void read_node(struct raft_sim_process *process, struct raft_view_node *n
                                     .service = {.incarnation = process->lives},
                                     .node = raft_story_record(process)};
     node->parked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
+
     if (process->node != NULL && raft_node_is_unregistered(process->node)) { /* It has no vote. */
         enum raft_wait_kind kind = raft_node_wait(process->node).kind;
         uint64_t wait_flag = kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT
@@ -126,12 +131,15 @@ void raft_story_view(struct raft_sim *sim, struct raft_view *view)
     view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);
     view->cluster.election_timeout = sim->options.election_timeout;
     view->cluster.lacks = sim->guest != NULL ? RAFT_CAN_REPORT | RAFT_CAN_SHOW_LOG : 0;
+
     view->nodes_count = sim->options.nodes;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         read_node(&sim->processes[i], &view->nodes[i]);
     }
+
     view->faults = sim->faults;
     (void)raft_faults_expire(&view->faults, view->now); /* The count is not needed. */
+
     raft_view_judge(view);
     raft_story_correct_view(sim, view);
 }
