@@ -41,10 +41,13 @@ static void sync_disks(struct call *call)
     if (!raft_target_join(call->argc - 1, call->argv, targets, sizeof targets)) {
         fatal(call, EXIT_USAGE, "too many targets");
     }
+
     fault_require(call, RAFT_FAULT_SYNC);
     must(call_target(call, targets, &nodes));
+
     struct raft_json *request = request_new(call, "sync");
     request_add_nodes(request, &nodes);
+
     names_of(&nodes, names, sizeof names);
     print_change(call, must_send_to_supervisor(call, request, TIMEOUT_MS), &nodes, "synced %s",
                  names);
@@ -55,6 +58,7 @@ static int run_disk(struct call *call)
     struct raft_fault_line line;
     fault_read(call, &line);
     must(call_open(call, false));
+
     if (line.kind == RAFT_FAULT_SYNC) {
         sync_disks(call);
     } else {

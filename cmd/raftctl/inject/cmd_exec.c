@@ -68,6 +68,7 @@ static void check_arguments(const struct call *call)
     if (call->options.plain != 1 || call->argc < 2) {
         fatal(call, EXIT_USAGE, "write a name, then -- and the command: raftctl exec app -- ./app");
     }
+
     const char *name = call->argv[0];
     if (!raft_spec_is_node_name(name)) {
         fatal(call, EXIT_USAGE, "\"%s\" is not " RAFT_SPEC_NODE_NAME_RULE, name);
@@ -75,6 +76,7 @@ static void check_arguments(const struct call *call)
     if (raft_partition_parse(name, &shape)) {
         fatal(call, EXIT_USAGE, "%s is a kind of partition: choose another name", name);
     }
+
     if (getenv(CLIENT_VARIABLE) != NULL) {
         fatal(call, EXIT_REFUSED, "this process is client %s already: run exec outside of exec",
               getenv(CLIENT_VARIABLE));
@@ -88,9 +90,11 @@ static uint32_t find_slot(struct call *call)
     if (known != 0) {
         return (uint32_t)__builtin_ctzll(known);
     }
+
     if (raft_target_is_well_formed(call->argv[0], call->view)) {
         fatal(call, EXIT_USAGE, "%s is the name of a node: choose another one", call->argv[0]);
     }
+
     struct raft_json *request = request_new(call, "client");
     raft_json_add_string(request, "name", call->argv[0]);
     int code = send_to_supervisor(call, request, TIMEOUT_MS, &call->answer);
@@ -99,6 +103,7 @@ static uint32_t find_slot(struct call *call)
               call->paths.name);
     }
     must(code);
+
     int64_t slot = raft_json_integer(call->answer, "slot", -1);
     ASSERT(slot >= 0 && slot < RAFT_NODES_MAX);
     return (uint32_t)slot;
@@ -113,6 +118,7 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
                                          .seed = raft_random_system(),
                                          .shm = call->shm,
                                          .report = report_missed};
+
     bool has_claims = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
     for (uint32_t i = 0; has_claims && i < view->nodes_count; i++) {
         options.slots_count = MAX(options.slots_count, view->nodes[i].slot + 1);
@@ -124,6 +130,7 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files); /* The relay reports a lack of them. */
     }
+
     struct raft_relay *relay;
     running = call;
     enum raft_error error = raft_relay_open(&options, calls, &relay);
@@ -221,6 +228,7 @@ static int pass_end(const struct call *call, struct raft_foreground_end end)
         fatal(call, EXIT_NOT_PERMITTED, "cannot run %s: %s", call->argv[1],
               strerror(end.start_error));
     }
+
     if (WIFSIGNALED(end.status)) {
         raft_foreground_raise(WTERMSIG(end.status));
         return EXIT_SIGNAL + WTERMSIG(end.status);
@@ -232,22 +240,27 @@ static int run_exec(struct call *call)
 {
     struct raft_foreground command;
     char why[512];
+
     check_arguments(call);
     must(call_open(call, false));
     if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         fatal(call, EXIT_REFUSED, "cluster %s runs elsewhere, so faults cannot reach its clients",
               call->paths.name);
     }
+
     uint32_t slot = find_slot(call);
     if (setenv(CLIENT_VARIABLE, call->argv[0], 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set " CLIENT_VARIABLE ": %s", strerror(errno));
     }
+
     if (!raft_foreground_start((char *const *)(uintptr_t)(call->argv + 1), &command, why,
                                sizeof why)) {
         fatal(call, EXIT_REFUSED, "%s", why);
     }
+
     struct raft_relay *relay = open_relay(call, slot, command.calls);
     serve(call, &command, relay);
+
     const struct raft_foreground_end end = raft_foreground_finish(&command);
     warn_of_killed(call, &end.killed);
     flush_relay(call, relay);

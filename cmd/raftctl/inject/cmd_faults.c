@@ -41,6 +41,7 @@ static void write_command(const struct raft_fault *fault, char *text, size_t byt
         append(text, bytes, "%s%s%.*s%s", text[0] != '\0' ? " " : "", quote, length, rule, quote);
         rule += length + (rule[length] == ' ' ? 1 : 0);
     }
+
     if (text[0] != '\0' && fault->until != 0) {
         append(text, bytes, " --for %s", raft_duration_text(fault->until - fault->made).text);
     }
@@ -65,6 +66,7 @@ static void print_faults(const struct call *call)
     struct table table;
     table_begin(&table, (const char *const[]){"ID", "KIND", "TARGET", "AGE", "ENDS",
                                               call->verbose ? "RULE" : NULL, NULL});
+
     const struct raft_view *view = call->view;
     for (const struct raft_fault *fault = find_next(&view->faults, 0); fault != NULL;
          fault = find_next(&view->faults, fault->id)) {
@@ -74,16 +76,19 @@ static void print_faults(const struct call *call)
         describe(view, fault, text, sizeof text);
         table_add(&table, PLAIN, "%s", text);
         table_add(&table, PLAIN, "%.1f s", (double)(view->now - fault->made) / 1e6);
+
         if (fault->until == 0) {
             table_add(&table, PLAIN, "when healed");
         } else {
             table_add(&table, PLAIN, "in %.1f s", (double)(fault->until - view->now) / 1e6);
         }
+
         if (call->verbose) {
             write_command(fault, text, sizeof text);
             table_add(&table, PLAIN, "%s", text[0] != '\0' ? text : "-");
         }
     }
+
     if (table.count > table.columns) { /* more than the headings */
         table_print(&table, stdout, call->colour);
     } else {

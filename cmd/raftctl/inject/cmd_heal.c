@@ -113,21 +113,25 @@ static int run_heal(struct call *call)
         fatal(call, EXIT_USAGE, "either %s or \"%s\"", wants_newest ? "--newest" : "--all",
               call->argc > 0 ? call->argv[0] : "--all");
     }
+
     if (!raft_target_join(call->argc, call->argv, arguments_text, sizeof arguments_text)) {
         fatal(call, EXIT_USAGE, "too many arguments: %d", call->argc);
     }
+
     must(call_open(call, false));
     read_arguments(call, &wanted);
     if (wants_newest && find_newest(&call->view->faults) != 0) {
         wanted.faults[wanted.faults_count++] = find_newest(&call->view->faults);
         (void)snprintf(arguments_text, sizeof arguments_text, "f%" PRIu64, wanted.faults[0]);
     }
+
     bool heals_all = wanted.faults_count == 0 && !has_targets(&wanted);
     bool has_final_request = has_targets(&wanted) || heals_all;
     uint32_t requests = wanted.faults_count + (has_final_request ? 1 : 0);
     for (uint32_t i = 0; i < requests; i++) {
         healed += send_request(call, &wanted, i);
     }
+
     const struct raft_target *nodes = wanted.nodes.count > 0 ? &wanted.nodes : NULL;
     if (healed > 0) {
         print_change(call, call->answer, nodes, "healed %s", heals_all ? "all" : arguments_text);
@@ -196,8 +200,10 @@ static void add_nodes(const struct call *call, const char *text, struct raft_tar
               "faults lists the faults",
               text);
     }
+
     must(call_target(call, text, &added));
     refuse_fault_number(call, text, &added);
+
     nodes->clients |= added.clients;
     for (uint32_t i = 0; i < added.count; i++) {
         bool is_new = true;
@@ -218,6 +224,7 @@ static void read_arguments(const struct call *call, struct heal_targets *wanted)
             fatal(call, EXIT_NO_SUCH, "no fault %s in cluster %s (raftctl faults lists them)",
                   call->argv[i], call->paths.name);
         }
+
         if (id != 0 && wanted->faults_count == RAFT_FAULTS_MAX) {
             fatal(call, EXIT_USAGE, "more than %d faults", RAFT_FAULTS_MAX);
         }
@@ -244,9 +251,11 @@ static uint32_t send_request(struct call *call, const struct heal_targets *wante
     } else {
         raft_json_add_bool(request, "all", true);
     }
+
     if (options_given(&call->options, "reset")) {
         raft_json_add_bool(request, "reset", true);
     }
+
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     return (uint32_t)raft_json_integer(answer, "healed", 0);
 }

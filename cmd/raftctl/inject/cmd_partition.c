@@ -65,6 +65,7 @@ static _Noreturn void refuse_kind(const struct call *call)
         fatal(call, EXIT_USAGE, "\"%s\" is a link: raftctl partition %s %s", text,
               sides.both ? "cut" : "one-way", raft_quote_word(text).text);
     }
+
     for (uint32_t i = 0; i < RAFT_PARTITION_COUNT; i++) {
         append(kinds, sizeof kinds, "%s%s", i == 0 ? "" : ", ",
                raft_partition_name((enum raft_partition)i));
@@ -89,11 +90,13 @@ static int run_partition(struct call *call)
     if (!has_shape && !raft_target_is_well_formed(call->argv[0], NULL)) {
         refuse_kind(call);
     }
+
     fault_read(call, &line);
     must(call_open(call, false));
     if (!has_shape && !are_groups(call)) {
         refuse_kind(call);
     }
+
     line.adds = options_given(&call->options, "add");
     line.seed = options_number(&call->options, "seed", call->view->cluster.seed ^ call->view->seq);
     return fault_make(call, &line);

@@ -25,6 +25,7 @@ void fault_read(struct call *call, struct raft_fault_line *line)
     if (!raft_fault_line_read(&site, call->command->name, (uint32_t)call->argc, call->argv, line)) {
         fatal(call, EXIT_USAGE, "%s", site.why);
     }
+
     if (options_number(&call->options, "for", 1) == 0) {
         fatal(call, EXIT_USAGE,
               "--for: %s would end at once: give a time (500ms, 30s), or leave --for out and "
@@ -63,6 +64,7 @@ static void print_client_links(const struct raft_view *view, const struct raft_f
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         fprintf(stderr, " %c", (fault->row[client] >> view->nodes[i].slot & 1) != 0 ? letter : '.');
     }
+
     fprintf(stderr, "\n  to %s:  ", view->clients.names[client]);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         fprintf(stderr, " %c", (fault->row[view->nodes[i].slot] >> client & 1) != 0 ? letter : '.');
@@ -93,6 +95,7 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
         }
         fprintf(stderr, "\n");
     }
+
     for (uint64_t left = raft_fault_slots(fault) & view->clients.slots; left != 0;
          left &= left - 1) {
         print_client_links(view, fault, (uint32_t)__builtin_ctzll(left), letter);
@@ -106,16 +109,19 @@ static void add_fault(struct raft_json *request, const struct raft_view *view,
     raft_json_add_string(request, "kind", fault->kind);
     raft_json_add_string(request, "target", fault->target);
     raft_json_add_string(request, "rule", fault->rule);
+
     struct raft_json *rows = raft_json_add_array(request, "rows");
     for (uint32_t s = 0; s <= RAFT_FAULT_LATER; s++) {
         char hex[24];
         snprintf(hex, sizeof hex, "%" PRIx64, fault->row[s]);
         raft_json_add_string(rows, NULL, hex);
     }
+
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t s = 0; s < RAFT_NODES_MAX; s++) {
         raft_json_add_integer(members, NULL, view->faults.ids[s]);
     }
+
     if (raft_link_is_shaped(&fault->link)) {
         struct raft_json *values = raft_json_add_object(request, "link");
         for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
@@ -153,9 +159,11 @@ bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
                  "%s That was so when it started; raftctl down, then up, tries again.", cause);
     }
     raft_json_free(&missed);
+
     if (is_unwatched) {
         return false;
     }
+
     bool has_filter = getenv(CLIENT_VARIABLE) != NULL; /* of `exec`; a second one is refused */
     return raft_view_can(call->view, RAFT_CAN_CUT) || has_filter ||
            raft_sockets_test(why, why_bytes);
@@ -168,6 +176,7 @@ static void check_links(const struct call *call)
     if (!fault_test_links(call, why, sizeof why)) {
         fatal(call, EXIT_REFUSED, "%s", why);
     }
+
     struct raft_json *missed = fault_find_missed(call);
     for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
         say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
@@ -184,6 +193,7 @@ static void name_reconnected(const struct call *call, const struct raft_fault *p
     for (uint64_t left = view->faults.used & ~view->faults.shaping; left != 0; left &= left - 1) {
         cut |= raft_fault_slots(&view->faults.list[__builtin_ctzll(left)]);
     }
+
     raft_fault_clients_append(&view->clients, cut & ~raft_fault_slots(partition), ", ", names,
                               sizeof names);
     if (names[0] != '\0') {
@@ -222,6 +232,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     if (!raft_fault_line_make(&site, line, &fault)) {
         fatal(call, EXIT_USAGE, "%s", site.why);
     }
+
     bool has_links = false;
     switch (raft_fault_row(line->kind)->scope) {
     case RAFT_FAULT_OF_LINKS:
@@ -232,16 +243,19 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     case RAFT_FAULT_OF_PROCESSES:
         break;
     }
+
     bool waits = line->kind == RAFT_FAULT_PARTITION && options_given(&call->options, "wait");
     if (waits) {
         successor_check(call);
     }
+
     bool keeps_cuts = line->adds || line->kind != RAFT_FAULT_PARTITION;
     struct raft_json *request = request_new(call, call->command->name);
     raft_json_add_bool(request, "add", keeps_cuts);
     add_fault(request, call->view, &fault);
     raft_json_add_count(request, "for_ms", line->duration / 1000);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+
     if (line->kind == RAFT_FAULT_PARTITION) {
         raft_shm_faults_await_subscribers(call->shm);
         warn_of_clients_apart(call, &fault);
@@ -254,6 +268,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     if (call->verbose && has_links) {
         print_matrix(call->view, &fault, keeps_cuts);
     }
+
     int code = waits && call->json ? successor_wait(call, NULL) : EXIT_DONE;
     print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
                  fault.kind, text);

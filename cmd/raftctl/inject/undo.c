@@ -46,12 +46,15 @@ int undo_run_command(struct call *call, struct script_child *child, const char *
         code = script_child_run(child, argv, message, sizeof message);
     }
     raft_words_finish(&words);
+
     if (code == EXIT_DONE || child->signal != 0) {
         return EXIT_DONE; /* The caller looks at the signal. */
     }
+
     const char *line = code < 0 ? message : child->output;
     int bytes = (int)strcspn(line, "\n");
     complain(call, EXIT_FALSE, "%s failed: %.*s", text, bytes, line);
+
     /* Prints the other lines of the output, indented. */
     while (line[bytes] != 0 && line[bytes + 1] != 0) {
         char rest[512];
@@ -84,6 +87,7 @@ static int revive(struct call *call, struct script_child *child, const struct un
         const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
         nodes |= (uint64_t)(node != NULL && node->process == process) << i;
     }
+
     (void)snprintf(line, sizeof line, "%s ", verb);
     undo_write_nodes(before, nodes, line + strlen(line), TARGET_BYTES);
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
@@ -97,6 +101,7 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     if (!view_runs(call->view) || call->view->cluster.going_down != 0) {
         return EXIT_DONE;
     }
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         uint64_t id = call->view->faults.list[i].id;
         bool has_clients =
@@ -106,14 +111,17 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
             has_new_faults = true;
         }
     }
+
     int code = has_new_faults ? undo_run_command(call, child, line) : EXIT_DONE;
     if (code != EXIT_DONE) {
         return code;
     }
+
     code = revive(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume");
     if (code != EXIT_DONE) {
         return code;
     }
+
     return revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start");
 }
 
@@ -125,6 +133,7 @@ void undo_guard_start(struct call *call, const struct undo_baseline *before,
     char message[256] = "";
     undo_write_nodes(before, UINT64_MAX, nodes, sizeof nodes); /* all of them */
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
+
     char *argv[] = {"raftctl", "-c", call->paths.name, "restore", nodes, fault, NULL};
     const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
     if (raft_spawn_self(&self, guard, message, sizeof message) != RAFT_OK) {
@@ -156,13 +165,16 @@ static int run_restore(struct call *call)
     struct undo_baseline before;
     struct script_child child = {.shown = NULL};
     struct pollfd reader = output_reader();
+
     must(call_open(call, false));
     int code = call_target(call, call->argv[0], &before.nodes);
     if (code != EXIT_DONE || !raft_text_number(call->argv[1], &before.fault)) {
         fatal(call, EXIT_USAGE, "raftctl chaos runs this command itself");
     }
+
     while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
+
     script_child_open(call, &child);
     code = undo_faults(call, &child, &before);
     continue_servers(call, &before);

@@ -110,13 +110,16 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
     if (!raft_file_read(path, text, sizeof text)) {
         return true; /* It has ended. */
     }
+
     const char *state = strstr(text, "\nState:\t");
     bool sleeps = state != NULL && strchr("SZX", state[strlen("\nState:\t")]) != NULL;
     if (!sleeps && !raft_disk_tracer_is_held(search->disk, (pid_t)strtol(thread, NULL, 10))) {
         return false;
     }
+
     search->work += 1 + read_field(text, "\nvoluntary_ctxt_switches:", 10) +
                     read_field(text, "\nnonvoluntary_ctxt_switches:", 10);
+
     snprintf(path, sizeof path, "/proc/%d/task/%s/children", pid, thread);
     raft_file_read(path, text, sizeof text);
     for (pid_t child; (child = next_pid(&list)) > 0 && search->count < PROCESSES_MAX;) {

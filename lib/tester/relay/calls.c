@@ -41,6 +41,7 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
     if (raft_relay_find_sharer(relay, call->fd, &port, &former) == 0) {
         raft_relay_claim(relay, &port, is_any);
     }
+
     int result = port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
                                                : bind(call->fd, &call->name.any, call->name.bytes);
     if (result != 0) {
@@ -48,15 +49,18 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
         raft_shm_claim_write(options->shm, options->slot, &port, &former);
         return -error;
     }
+
     port = raft_relay_own_port(call->fd, port.protocol); /* After a failed connect it is new. */
     raft_relay_claim(relay, &port, is_any);
     relay->ports_count++;
+
     raft_id sharer = raft_relay_find_sharer(relay, call->fd, &port, &former);
     if (sharer != 0) { /* The kernel chooses the receiver. */
         raft_relay_report(relay, RAFT_RELAY_SHARED,
                           "faults miss traffic to port %u: n%u has opened it on the same address",
                           port.port, sharer);
     }
+
     if (port.protocol == RAFT_SHM_UDP) {
         raft_relay_check_connected(relay, &port);
     }
@@ -73,9 +77,11 @@ static int64_t make_bind(struct raft_relay_call *call)
         port->ip = raft_relay_loopback(is_ipv4, port->protocol).ip;
         call->name = raft_relay_make_name(call->fd, port);
     }
+
     if (port->protocol == RAFT_SHM_UDP && port->port != 0) {
         return open_port(call, *port, is_any);
     }
+
     if (port->port != 0) { /* A restart must not wait for old connections in TIME_WAIT. */
         setsockopt(call->fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     }
@@ -102,6 +108,7 @@ static struct raft_shm_port ensure_port(const struct raft_relay_call *call, stru
     if (own.port != 0) {
         return own;
     }
+
     if (raft_relay_is_any(&own)) {
         own.ip = ip;
     }
@@ -144,8 +151,10 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
     if (info.tcpi_state != TCP_CLOSE) { /* The program asks how an earlier connect has ended. */
         return RAFT_SOCKETS_PASS;
     }
+
     /* With this option the kernel would connect only at the first write. */
     setsockopt(call->fd, IPPROTO_TCP, TCP_FASTOPEN_CONNECT, &(int){0}, sizeof(int));
+
     int result = 0;
     if (!raft_relay_is_peer(call->relay, &target)) {
         const struct raft_relay_name name = name_target(call, &target);
@@ -156,9 +165,11 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
             raft_relay_connect(call->fd, &(struct raft_relay_name){.bytes = sizeof name.any});
         }
     }
+
     if (raft_relay_is_peer(call->relay, &target)) {
         result = raft_relay_open_stream(call->relay, call->fd, &target);
     }
+
     /* On a socket that is connecting, the kernel ignores the address and waits for the result. */
     bool must_wait = result == -EINPROGRESS && (fcntl(call->fd, F_GETFL) & O_NONBLOCK) == 0;
     return must_wait ? RAFT_SOCKETS_PASS : result;
@@ -173,10 +184,12 @@ static int64_t make_connect(struct raft_relay_call *call)
     if (call->port.protocol == RAFT_SHM_TCP) {
         return connect_tcp(call, target);
     }
+
     bool may_get_owner = target.node == 0 && target.port.port >= IPPORT_RESERVED;
     if (may_get_owner || raft_relay_is_peer(call->relay, &target)) {
         return raft_relay_open_proxy(call->relay, call->fd, &target.port);
     }
+
     const struct raft_relay_name name = name_target(call, &target);
     int result = raft_relay_connect(call->fd, &name);
     if (result == 0) {
@@ -203,9 +216,11 @@ static int64_t read_datagram(const struct raft_relay_call *call)
                                &part, sizeof part)) {
             return -EFAULT;
         }
+
         if (i >= IOV_MAX || part.iov_len > UDP_BYTES_MAX - bytes) {
             return -EMSGSIZE;
         }
+
         if (!raft_sockets_read(&call->made, (uintptr_t)part.iov_base, call->relay->buffer + bytes,
                                part.iov_len)) {
             return -EFAULT;
@@ -231,6 +246,7 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
                            message.msg_controllen)) {
         return bytes < 0 ? bytes : -ENOBUFS;
     }
+
     if (is_local) {
         const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
         claim_source(call, raft_relay_loopback(raft_relay_is_ipv4(&target.port), 0).ip);
@@ -251,9 +267,11 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
             bytes = -errno;
         }
     }
+
     if (call->made.number != SYS_sendmmsg || bytes < 0) {
         return bytes;
     }
+
     /* sendmmsg() stores the bytes sent in msg_len, and returns the number of datagrams. */
     uint64_t length_at = call->made.arguments[1] + offsetof(struct mmsghdr, msg_len);
     return raft_sockets_write(&call->made, length_at, (uint32_t)bytes) ? 1 : -EFAULT;
@@ -265,14 +283,17 @@ static int64_t make_send(struct raft_relay_call *call, bool is_local)
     if (call->port.protocol == RAFT_SHM_TCP) { /* as if the kernel had no TCP Fast Open */
         return is_local && (flags & MSG_FASTOPEN) != 0 ? -EOPNOTSUPP : RAFT_SOCKETS_PASS;
     }
+
     bool is_several = call->made.number == SYS_sendmmsg;
     if (is_several && (uint32_t)call->made.arguments[2] == 0) {
         return 0;
     }
+
     const struct raft_shm_port own = raft_relay_own_port(call->fd, RAFT_SHM_UDP);
     if (!is_local && own.port == 0) { /* For another host it stays on all interfaces. */
         claim_source(call, own.ip);
     }
+
     return is_local || is_several ? send_udp(call, is_local, (int)flags & MSG_MORE)
                                   : RAFT_SOCKETS_PASS;
 }
@@ -297,6 +318,7 @@ static bool read_address(struct raft_relay_call *call)
         bytes = (uint32_t)arguments[at + 1];
         call->message.msg_iovlen = 1;
     }
+
     bytes = MIN(bytes, sizeof call->name.path);
     call->name.bytes = address != 0 ? bytes : 0;
     return raft_sockets_read(&call->made, address, &call->name.path, call->name.bytes);
@@ -321,10 +343,12 @@ static int64_t make_client_call(struct raft_relay_call *call)
     if (!raft_relay_read_name(&call->name, &call->port) || family != call->name.any.sa_family) {
         return RAFT_SOCKETS_PASS;
     }
+
     call->port.protocol = protocol == IPPROTO_UDP ? RAFT_SHM_UDP : RAFT_SHM_TCP;
     if (raft_relay_is_any(&call->port)) {
         resolve_any(call);
     }
+
     const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
     if (target.node == 0 || !raft_relay_is_local(&call->port)) {
         return RAFT_SOCKETS_PASS;
@@ -341,6 +365,7 @@ static int64_t make_client_call(struct raft_relay_call *call)
                           target.port.port, target.node);
         return RAFT_SOCKETS_PASS;
     }
+
     return call->made.number == SYS_connect ? connect_tcp(call, target) : make_send(call, true);
 }
 
@@ -353,12 +378,14 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     if (family == AF_UNIX && call->name.any.sa_family == AF_UNIX && number == SYS_bind) {
         return raft_relay_bind_unix(call);
     }
+
     bool is_wrong_family = family == AF_INET && call->name.any.sa_family != AF_INET;
     bool needs_address = number != SYS_listen && number != SYS_sendmmsg;
     bool is_bad_address = has_address ? is_wrong_family : needs_address;
     if (!raft_relay_check_kind(call, family, protocol) || is_bad_address) {
         return RAFT_SOCKETS_PASS;
     }
+
     call->port.protocol = protocol == IPPROTO_UDP ? RAFT_SHM_UDP : RAFT_SHM_TCP;
     if (number == SYS_bind) {
         return make_bind(call);
@@ -366,11 +393,13 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     if (number == SYS_listen) {
         return protocol == IPPROTO_UDP ? RAFT_SOCKETS_PASS : make_listen(call);
     }
+
     if (has_address && raft_relay_is_any(&call->port)) {
         resolve_any(call);
     }
     bool is_local =
         has_address && !raft_relay_check_group(call) && raft_relay_is_local(&call->port);
+
     if (number == SYS_connect) {
         return is_local ? make_connect(call) : RAFT_SOCKETS_PASS;
     }
@@ -383,6 +412,7 @@ static int64_t handle_unreadable(struct raft_relay_call *call)
     if (errno == EMFILE || errno == ENFILE) {
         return -errno;
     }
+
     if (errno != EFAULT && errno != EBADF && errno != ESRCH) {
         raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
                           "faults miss its traffic: its socket calls cannot be read (%s)",
@@ -398,24 +428,31 @@ static int64_t make_call(struct raft_relay_call *call)
                           "faults miss the traffic of its 32-bit program");
         return RAFT_SOCKETS_PASS;
     }
+
     if (!read_address(call)) {
         return handle_unreadable(call);
     }
+
     if (call->name.any.sa_family == AF_UNIX && call->name.bytes > sizeof(sa_family_t) &&
         call->made.number != SYS_bind) {
         raft_relay_check_unix(call);
     }
+
     if (call->name.any.sa_family == AF_UNSPEC && call->made.number != SYS_connect) {
         call->name.any.sa_family = AF_INET; /* The kernel reads such an address as IPv4. */
     }
+
+    /* A send without an address is on a connected socket, whose connect() the relay has seen. */
     if (call->name.bytes == 0 && call->made.number != SYS_listen &&
         call->made.number != SYS_sendmmsg) {
         return RAFT_SOCKETS_PASS;
     }
+
     call->fd = raft_sockets_copy(&call->made);
     if (call->fd < 0) {
         return handle_unreadable(call);
     }
+
     int64_t result =
         call->relay->options.is_client ? make_client_call(call) : make_socket_call(call);
     close(call->fd);

@@ -33,10 +33,12 @@ void raft_relay_send_copy(struct raft_relay *relay, const struct raft_relay_targ
     struct iovec parts[] = {{&note, sizeof note}, bytes};
     const struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
     int *fd = &relay->copies[to->slot];
+
     if (!wants_copies(relay) ||
         (*fd >= 0 && (sendmsg(*fd, &message, MSG_NOSIGNAL) > 0 || errno == EAGAIN))) {
         return;
     }
+
     raft_file_close(fd); /* The other relay may be a new one. */
     *fd = raft_relay_connect_peer(relay, to->node);
     if (*fd >= 0) {

@@ -59,7 +59,9 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                                    .msg_iovlen = 1,
                                    .msg_control = datagram->data + datagram->bytes,
                                    .msg_controllen = datagram->control_bytes};
+
     raft_relay_send_copy(relay, &datagram->to, datagram->shown_id, *message.msg_iov);
+
     /* After any error it is lost. ENETUNREACH is permanent: ::1 cannot reach 127.0.0.1. */
     if (!raft_relay_has_moved(relay, &datagram->to) &&
         send_to(datagram->fd, &datagram->to.port, message) == -ENETUNREACH) {
@@ -67,6 +69,7 @@ static void transmit(struct raft_relay *relay, struct raft_relay_datagram *datag
                           "datagrams to n%u are lost: bind both UDP sockets to ::1, or use IPv4",
                           datagram->to.node);
     }
+
     relay->newest_sent[datagram->to.slot] = datagram->id;
 }
 
@@ -94,12 +97,14 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
             count++;
         }
     }
+
     int copy = count < WAITING_MAX ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (copy < 0) {
         raft_relay_report(relay, RAFT_RELAY_FULL, "datagrams to n%u are lost: %u wait already",
                           to->node, count);
         return;
     }
+
     size_t bytes = message->msg_iov->iov_len;
     *end = raft_malloc(sizeof **end + bytes + message->msg_controllen);
     **end = (struct raft_relay_datagram){.to = *to,
@@ -124,15 +129,18 @@ static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_rel
     uint64_t id = ++relay->id;
     raft_relay_show_datagram(
         relay, to, id, (struct raft_span){message->msg_iov->iov_base, message->msg_iov->iov_len});
+
     bool is_cut = raft_relay_is_cut(relay, relay->options.slot, to->slot);
     struct raft_link link = raft_relay_find_link(relay, relay->options.slot, to->slot);
     if (is_cut || draw_fault(relay, &link, RAFT_LINK_LOSS) ||
         draw_fault(relay, &link, RAFT_LINK_CORRUPT)) {
         return;
     }
+
     for (int copies = draw_fault(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
         queue_copy(relay, fd, to, message, id, draw_fault(relay, &link, RAFT_LINK_REORDER));
     }
+
     raft_relay_run_datagrams(relay); /* at once: the program may close its socket next */
 }
 
@@ -144,6 +152,7 @@ int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft
         send_to_peer(relay, fd, &to, message);
         return 0;
     }
+
     int result = send_to(fd, &to.port, *message);
     to = raft_relay_find_owner(relay, port); /* A peer may have opened the port meanwhile. */
     if (raft_relay_is_peer(relay, &to) && raft_relay_is_cut(relay, relay->options.slot, to.slot)) {
@@ -165,6 +174,7 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     if (raft_relay_is_cut(relay, relay->options.slot, to->slot)) {
         return false;
     }
+
     struct raft_link link = raft_relay_find_link(relay, relay->options.slot, to->slot);
     if (datagram->is_reordered && relay->newest_sent[to->slot] < datagram->id) {
         link.quality[RAFT_LINK_DELAY] += OVERTAKE_US;
@@ -172,10 +182,12 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     if (!raft_relay_is_due(relay, &link, datagram->sent, datagram->jitter_draw)) {
         return true;
     }
+
     if (open_offers == 0 && !raft_shm_is_gated(relay->options.shm, to->slot)) {
         transmit(relay, datagram);
         return false;
     }
+
     if (open_offers >= OFFERS_MAX) {
         return true;
     }
@@ -205,6 +217,7 @@ void raft_relay_take_answer(struct raft_relay *relay, const struct raft_relay_no
     while (*at != NULL && (*at)->id != note->id) {
         at = &(*at)->next;
     }
+
     if (*at != NULL && note->kind == RAFT_RELAY_TAKE) {
         transmit(relay, *at);
     }
@@ -240,6 +253,7 @@ static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy,
         if (got < 0 || !raft_relay_read_name(&name, &source)) {
             return;
         }
+
         const struct msghdr message = {.msg_iov = &(struct iovec){relay->buffer, (size_t)got},
                                        .msg_iovlen = 1};
         if (source.port == own->port.port && IN6_ARE_ADDR_EQUAL(&source.ip, &own->port.ip)) {
@@ -259,6 +273,7 @@ int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_sh
     if (proxy < 0) {
         return -errno;
     }
+
     port = raft_relay_own_port(proxy, RAFT_SHM_UDP);
     const struct raft_relay_name name = raft_relay_make_name(fd, &port);
     int result = raft_relay_connect(fd, &name);
@@ -266,13 +281,16 @@ int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_sh
         close(proxy);
         return result;
     }
+
     raft_relay_claim(relay, &port, false);
     port = raft_relay_own_port(fd, RAFT_SHM_UDP);
     struct raft_relay_port *own = raft_relay_claim(relay, &port, false);
+
     if (own->proxy.fd >= 0) { /* of an earlier connect */
         read_proxy(relay, &own->proxy, 0);
         raft_relay_unwatch(relay, &own->proxy);
     }
+
     own->proxy = (struct raft_relay_watch){read_proxy, proxy};
     own->target = *to;
     raft_relay_watch(relay, &own->proxy, EPOLLIN);

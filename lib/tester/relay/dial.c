@@ -48,6 +48,7 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay,
                                                  .opener = -1,
                                                  .local.watch = {note_events, local},
                                                  .remote.watch = {note_events, -1}};
+
     uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
     setsockopt(local, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     raft_relay_watch(relay, &connection->local.watch, input | EPOLLOUT | EPOLLRDHUP | EPOLLET);
@@ -83,19 +84,23 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
     if (fd < 0) {
         return -errno;
     }
+
     if (user != geteuid() && fchown(fd, user, (gid_t)-1) != 0) {
         close(fd);
         return -EACCES;
     }
+
     if (!raft_relay_is_any(source) && raft_relay_is_ipv4(source) == is_ipv4) {
         raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* It may fail. */
     }
+
     const struct raft_relay_name name = raft_relay_make_name(fd, to);
     int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
     /* On this machine a refusal has arrived when connect() returns. */
     if (error == EINPROGRESS) {
         error = raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR);
     }
+
     if (error != 0) {
         close(fd);
     }
@@ -108,6 +113,7 @@ static void carry_both_ways(struct raft_relay_connection *connection, int far)
     struct raft_relay *relay = connection->relay;
     int near_copy = far >= 0 ? fcntl(connection->local.watch.fd, F_DUPFD_CLOEXEC, 0) : -1;
     int far_copy = near_copy >= 0 ? fcntl(far, F_DUPFD_CLOEXEC, 0) : -1;
+
     if (far_copy < 0) {
         if (far >= 0) {
             raft_relay_report_too_many(relay, connection->peer.node);
@@ -117,6 +123,7 @@ static void carry_both_ways(struct raft_relay_connection *connection, int far)
         raft_file_close(&far);
         return;
     }
+
     struct raft_relay_connection *outgoing =
         add_connection(relay, &connection->next, connection->id, &connection->peer, far_copy);
     outgoing->is_outgoing = true;
@@ -134,6 +141,7 @@ static void hand_over(struct raft_relay_connection *connection, int far)
         carry_both_ways(connection, far);
         return;
     }
+
     const struct raft_relay_note note = {.kind = RAFT_RELAY_CONNECTION, .id = connection->id};
     int pair[2] = {-1, -1};
     bool is_decoded = relay->options.decoder != NULL;
@@ -141,6 +149,7 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     if (is_decoded) {
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* If not, the send fails. */
     }
+
     const int for_other_relay[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
     int *remote = is_decoded ? &pair[0] : &far;
     connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
@@ -151,6 +160,7 @@ static void hand_over(struct raft_relay_connection *connection, int far)
     } else if (errno == EMFILE || errno == ETOOMANYREFS || (is_decoded && pair[0] < 0)) {
         raft_relay_report_too_many(relay, connection->peer.node);
     }
+
     raft_file_close(&pair[0]);
     raft_file_close(&pair[1]);
     raft_file_close(&far);
@@ -322,6 +332,7 @@ void raft_relay_dial_late(struct raft_relay_connection *connection)
     if (connection->is_reset) { /* by heal --reset */
         return;
     }
+
     if (is_cut) {
         /* Gives up if the program has closed its socket. A hang-up alone may be a shutdown(), after
          * which it still waits; then `opener` is still ready. */

@@ -49,6 +49,7 @@ static struct raft_shm_port port_of_path(const struct raft_relay_call *call)
         stat_as_program(call, (struct raft_span){name, before}, &status);
         path = (struct raft_span){name + before, length - before};
     }
+
     uint64_t hash = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, status.st_dev), status.st_ino);
     hash = raft_hash_bytes(hash, path.data, path.bytes);
     struct raft_shm_port port = {.port = (uint16_t)(hash >> 24), .protocol = RAFT_SHM_UNIX};
@@ -69,6 +70,7 @@ int64_t raft_relay_bind_unix(struct raft_relay_call *call)
         name->bytes = sizeof name->path;
         getsockname(call->fd, &name->any, &name->bytes);
     }
+
     if (is_abstract || !stat_as_program(call, get_path(call), &(struct stat){.st_ino = 0})) {
         const struct raft_shm_port port = port_of_path(call);
         raft_relay_claim(call->relay, &port, false);
@@ -99,6 +101,7 @@ static bool is_broadcast(const struct raft_relay_call *call)
         raft_relay_get_option(call->fd, SOL_SOCKET, SO_BROADCAST) != 1) {
         return false;
     }
+
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     const struct raft_relay_name name = raft_relay_make_name(fd, &call->port);
     bool is_denied = fd >= 0 && connect(fd, &name.any, name.bytes) != 0 && errno == EACCES;
@@ -125,6 +128,7 @@ bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int p
     if (family < 0 || family == AF_UNIX || family == AF_NETLINK || family == AF_ALG) {
         return false;
     }
+
     if (family != AF_INET && family != AF_INET6) {
         raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
                           "faults miss its traffic with address family %d: it is not IP", family);

@@ -45,6 +45,7 @@ static struct raft_shm_port parse_port(const char *text, uint16_t protocol)
         memcpy(word, text + i * WORD_DIGITS, WORD_DIGITS);
         port.ip.s6_addr32[4 - words + i] = (uint32_t)strtoul(word, NULL, 16);
     }
+
     port.port = text[digits] != '\0' ? (uint16_t)strtoul(text + digits + 1, NULL, 16) : 0;
     return port;
 }
@@ -106,12 +107,14 @@ raft_id raft_relay_find_sharer(struct raft_relay *relay, int fd, const struct ra
     struct stat status = {.st_ino = 0};
     const struct raft_relay_target other = raft_relay_find_other(relay, port, relay->options.self);
     const struct raft_shm_claim claim = raft_shm_claim_read(relay->options.shm, other.slot, port);
+
     /* If this process has opened the port before, and after the other node did, that node's
      * socket was looked for then. A search would only find our own earlier socket. */
     bool was_checked = former->pid == getpid() && former->made > claim.made;
     if (other.node == 0 || claim.pid == 0 || was_checked) {
         return 0;
     }
+
     fstat(fd, &status);
     return run_search(&(struct socket_search){find_bound, relay, *port, other.node, status.st_ino});
 }

@@ -57,6 +57,7 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
                              .msg_iovlen = 2,
                              .msg_control = &control,
                              .msg_controllen = sizeof control};
+
     ssize_t got = recvmsg(from->fd, &message, MSG_CMSG_CLOEXEC);
     if (got < (ssize_t)sizeof note || note.from.slot >= RAFT_NODES_MAX) {
         if (got >= 0 || errno != EAGAIN) {
@@ -64,10 +65,12 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
         }
         return false;
     }
+
     const struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
     if (rights != NULL) { /* Fewer than two arrive if this process has too many open files. */
         memcpy(fds, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
     }
+
     if (note.kind == RAFT_RELAY_CONNECTION && fds[1] >= 0) {
         raft_relay_take_stream(relay, &note, fds);
     } else if (note.kind == RAFT_RELAY_CONNECTION) {
@@ -100,6 +103,7 @@ static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acce
         while (i < RAFT_RELAY_FROM_MAX && relay->from[i].fd >= 0) {
             i++;
         }
+
         if (i < RAFT_RELAY_FROM_MAX && has_our_user(fd)) {
             relay->from[i] = (struct raft_relay_watch){read_all_notes, fd};
             raft_relay_watch(relay, &relay->from[i], EPOLLIN);
@@ -117,6 +121,7 @@ bool raft_relay_listen(struct raft_relay *relay)
     if (fd < 0 || bind(fd, &name.any, name.bytes) != 0 || listen(fd, SOMAXCONN) != 0) {
         return false;
     }
+
     raft_relay_watch(relay, &relay->acceptor, EPOLLIN | EPOLLET);
     return true;
 }
@@ -159,6 +164,7 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
     struct raft_relay_watch *peer = &relay->to[to->slot];
     struct control control = {{0}};
     struct msghdr message = {.msg_iov = &(struct iovec){&note, sizeof note}, .msg_iovlen = 1};
+
     if (peer->fd < 0) {
         *peer = (struct raft_relay_watch){close_peer, raft_relay_connect_peer(relay, to->node)};
         if (peer->fd < 0) {
@@ -166,6 +172,7 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
         }
         raft_relay_watch(relay, peer, EPOLLRDHUP);
     }
+
     note.from = (struct raft_relay_target){to->port, relay->options.self, relay->options.slot};
     if (fds != NULL) {
         message.msg_control = &control;
@@ -175,5 +182,6 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
             .cmsg_len = CMSG_LEN(FDS_BYTES), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
         memcpy(CMSG_DATA(rights), fds, FDS_BYTES);
     }
+
     return sendmsg(peer->fd, &message, MSG_NOSIGNAL) > 0;
 }

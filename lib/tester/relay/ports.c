@@ -132,6 +132,7 @@ static int rank_address(const struct raft_shm_claim *claim, const struct raft_sh
     if (claim->is_any && raft_relay_is_ipv4(&bound) == raft_relay_is_ipv4(port)) {
         return SAME_FAMILY_RANK;
     }
+
     /* Without is_any, the kernel may have bound it to all interfaces at a send to another host. */
     bool takes_all = claim->is_any ? raft_relay_is_ipv4(&bound) : raft_relay_is_any(&bound);
     return takes_all ? FALLBACK_RANK : NO_RANK;
@@ -146,6 +147,7 @@ static int rank_claim(const struct raft_relay *relay, uint32_t slot,
     if (rank != NO_RANK && claim->pid != 0 && kill(claim->pid, 0) == 0) {
         return RANKS + rank;
     }
+
     bool keeps_ports = relay->options.is_client || !raft_shm_has_power(relay->options.shm, slot);
     return keeps_ports ? rank : NO_RANK;
 }
@@ -163,6 +165,7 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
             int rank = claim.node != 0 && claim.node != ignored
                            ? rank_claim(relay, slot, &claim, port)
                            : NO_RANK;
+
             bool is_newer_tie = rank != NO_RANK && rank == best_rank && claim.made > best.made;
             if (rank > best_rank || is_newer_tie) {
                 best = claim;
@@ -171,6 +174,7 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
             }
         }
     }
+
     target.node = best.node;
     if (best.is_any) {
         target.port.ip = best.ip;
@@ -186,6 +190,7 @@ static bool listens_at(const char *host, const struct raft_shm_port *port)
         inet_pton(AF_INET6, host, &bound.ip) != 1) {
         return true;
     }
+
     if (raft_relay_is_any(&bound)) {
         return !raft_relay_is_ipv4(&bound) || raft_relay_is_ipv4(port);
     }
@@ -243,6 +248,7 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
                           "faults miss port %u: cannot write to the status table: %s", port->port,
                           strerror(errno));
     }
+
     struct raft_relay_port *own = relay->ports;
     while (own != NULL && !raft_relay_is_same_port(&own->port, port)) {
         own = own->next;
@@ -265,16 +271,19 @@ void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
             at = &own->next;
             continue;
         }
+
         if (own->proxy.fd >= 0 && !is_all) { /* It may have the last datagrams. */
             own->proxy.ready(relay, &own->proxy, 0);
         }
         raft_relay_unwatch(relay, &own->proxy);
+
         struct raft_shm_claim ended = {.pid = 0};
         if (is_all) { /* The node ends, and stays known as the last owner. */
             ended = raft_shm_claim_read(relay->options.shm, relay->options.slot, &own->port);
             ended.pid = 0;
         }
         raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port, &ended);
+
         *at = own->next;
         free(own);
     }

@@ -33,6 +33,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     struct raft_relay *relay = raft_calloc(1, sizeof *relay);
     relay->options = *options;
     relay->id = raft_random_system() >> 1; /* Connections and datagrams count up from here. */
+
     relay->timer_at = UINT64_MAX;
     relay->listeners[0] = relay->listeners[1] = -1;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
@@ -41,8 +42,10 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     for (uint32_t i = 0; i < RAFT_RELAY_FROM_MAX; i++) {
         relay->from[i].fd = -1;
     }
+
     raft_faults_init(&relay->faults);
     raft_random_seed(&relay->random, options->seed);
+
     relay->epoll = epoll_create1(EPOLL_CLOEXEC);
     relay->calls = (struct raft_relay_watch){raft_relay_take_calls, calls};
     relay->timer = (struct raft_relay_watch){
@@ -50,6 +53,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     raft_relay_watch(relay, &relay->calls, EPOLLIN);
     raft_relay_watch(relay, &relay->timer, EPOLLIN);
     relay->acceptor.fd = -1;
+
     raft_relay_resume(relay);
     *opened = relay;
     return options->is_client || raft_relay_listen(relay) ? RAFT_OK : RAFT_EXISTS;
@@ -70,11 +74,13 @@ void raft_relay_close(struct raft_relay **closed)
     if (relay == NULL) {
         return;
     }
+
     ASSERT(relay->gate == NULL);
     raft_relay_pause(relay);
     raft_relay_run_attempts(relay, true);
     raft_relay_run_streams(relay, true);
     raft_relay_release_ports(relay, true);
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_relay_drop_datagrams(relay, i);
         raft_file_close(&relay->to[i].fd);
@@ -88,6 +94,7 @@ void raft_relay_close(struct raft_relay **closed)
     for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
         raft_file_close(fds[i]);
     }
+
     free(relay);
     *closed = NULL;
 }
@@ -130,6 +137,7 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
     relay->is_polling = true;
     relay->found = 0;
     relay->wake_ns = (uint64_t)CHECK_MS * NS_PER_MS;
+
     int count = epoll_wait(relay->epoll, events, EVENTS_MAX, 0);
     for (int i = 0; i < count; i++) {
         struct raft_relay_watch *watch = events[i].data.ptr;
@@ -139,11 +147,15 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
             relay->found |= RAFT_RELAY_CALLER_READY;
         }
     }
+
     run_traffic(relay);
+
+    /* The relay does not see close(), so it looks for closed ports from time to time. */
     if (raft_clock_ms() >= relay->checked + CHECK_MS) {
         relay->checked = raft_clock_ms();
         raft_relay_release_ports(relay, false);
     }
+
     raft_relay_poll_at(relay, raft_clock_ns() + relay->wake_ns);
     relay->is_polling = false;
     return relay->found;
@@ -239,6 +251,7 @@ bool raft_relay_is_due(struct raft_relay *relay, const struct raft_link *link, r
     if (relay->now + jitter >= shifted_due) {
         return true;
     }
+
     raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS); /* The fault may be healed before that. */
     raft_relay_wake_in(relay, raft_shm_real_until(relay->options.shm, shifted_due - jitter));
     return false;
@@ -254,6 +267,7 @@ void raft_relay_give(struct raft_relay *relay, struct raft_gate_input *input, ra
     input->kind = RAFT_GATE_MESSAGE;
     input->has_point = true; /* A breakpoint can stop at it, and match its peer. */
     input->number = peer;
+
     if (relay->gate != NULL) {
         (void)raft_gate_give(relay->gate, input); /* It is delivered now or later. */
     } else {
@@ -267,6 +281,7 @@ void raft_relay_describe(const char *what, raft_id peer, size_t bytes, const cha
     char preview[RAFT_RELAY_PREVIEW_BYTES];
     const struct raft_span first = {data, bytes < sizeof preview ? bytes : sizeof preview};
     raft_text_escape(first, preview, sizeof preview);
+
     message->peer = peer;
     message->type = RAFT_BREAK_OTHER;
     message->content_at =

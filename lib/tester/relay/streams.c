@@ -42,11 +42,13 @@ static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
     if (!end->is_readable || end->has_ended) {
         return -1;
     }
+
     ssize_t got = recv(end->watch.fd, relay->buffer, sizeof relay->buffer, MSG_DONTWAIT);
     end->is_readable = got == sizeof relay->buffer || (got > 0 && end->must_drain);
     if (got < 0 && errno == EAGAIN) {
         return -1;
     }
+
     end->has_ended = got <= 0;
     return got > 0 ? got : 0;
 }
@@ -57,6 +59,7 @@ static void flush(struct stream_socket *end)
     if (end->watch.fd < 0) { /* The peer is not dialled yet. */
         return;
     }
+
     ssize_t sent = end->output_bytes == 0 ? 0
                                           : send(end->watch.fd, end->output, end->output_bytes,
                                                  MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -67,6 +70,7 @@ static void flush(struct stream_socket *end)
         end->output_bytes = 0;
         end->is_shut = true;
     }
+
     if (end->must_end && end->output_bytes == 0 && !end->is_shut) {
         shutdown(end->watch.fd, SHUT_WR);
         end->is_shut = true;
@@ -138,8 +142,10 @@ static void deliver_piece(struct raft_gate_input *input)
     if (connection->decoding != NULL && bytes.bytes > 0) {
         connection->relay->options.decoder->received(connection->decoding, bytes);
     }
+
     connection->local.must_end = bytes.bytes == 0;
     write_socket(&connection->local, bytes);
+
     free_held_piece(piece);
     raft_relay_note_delivered(connection->relay);
 }
@@ -165,6 +171,7 @@ static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *
         if (got < 0) {
             return;
         }
+
         struct piece *piece = raft_malloc(sizeof *piece + (size_t)got);
         *piece = (struct piece){.input = {.ops = &ops, .stream = connection},
                                 .connection = connection,
@@ -195,6 +202,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
             raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
             return;
         }
+
         const struct raft_link link = raft_relay_find_link(relay, from, to);
         if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
              link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
@@ -204,9 +212,11 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
                               "connections from n%u; delays and cuts have",
                               peer);
         }
+
         if (!raft_relay_is_due(relay, &link, piece->sent, piece->jitter_draw)) {
             return;
         }
+
         connection->first = piece->next;
         connection->held++;
         raft_relay_give(relay, &piece->input, peer);
@@ -224,16 +234,19 @@ static void read_from_program(struct raft_relay *relay, struct raft_relay_connec
             raft_relay_wake_in(relay, 0);
             return;
         }
+
         ssize_t got = read_socket(relay, &connection->local);
         if (got < 0) {
             return;
         }
+
         const struct raft_span bytes = {relay->buffer, (size_t)got};
         connection->remote.must_end = got == 0;
         bool is_decoded = connection->decoding != NULL && got > 0;
         if (is_decoded) {
             relay->options.decoder->sent(connection->decoding, bytes);
         }
+
         if (!is_decoded || raft_relay_only_reads(relay)) {
             raft_relay_forward(connection, bytes);
         }
@@ -317,18 +330,22 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
     if (connection->faults != 0 || relay->options.is_client) { /* An idle one is reset too. */
         raft_relay_wake_in(relay, RAFT_RELAY_HEAL_NS);
     }
+
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {
         if (raft_relay_only_reads(relay)) {
             read_from_program(relay, connection);
         }
         raft_relay_dial_late(connection);
     }
+
     if (connection->is_reset || connection->remote.watch.fd < 0) {
         return !connection->is_reset;
     }
+
     if (relay->options.decoder != NULL) {
         read_from_program(relay, connection);
     }
+
     flush(&connection->local);
     read_pieces(relay, connection);
 
@@ -337,6 +354,8 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
         raft_relay_follow_loss(connection);
     }
     pass_pieces(relay, connection);
+
+    /* The socket is edge-triggered, so what READS_MAX has left unread causes no new event. */
     if (connection->remote.is_readable && !connection->remote.has_ended && has_room(connection)) {
         raft_relay_wake_in(relay, 0);
     }
@@ -353,6 +372,7 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
     if (connection->decoding != NULL) {
         relay->options.decoder->close(connection->decoding);
     }
+
     if (connection->held > 0) {
         raft_gate_drop_stream(relay->gate, connection);
     }
@@ -361,6 +381,7 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
         connection->first = piece->next;
         free(piece);
     }
+
     raft_relay_unwatch(relay, &connection->local.watch);
     raft_relay_unwatch(relay, &connection->remote.watch);
     raft_file_close(&connection->opener);
