@@ -38,12 +38,15 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
     if (read_proc(pid, "stat", text, sizeof text) == 0) {
         return false;
     }
+
     const char *field = strrchr(text, ')'); /* The name before it may contain anything. */
     if (field == NULL || field[1] != ' ') {
         return false;
     }
+
     field += 2;
     *state = *field;
+
     for (int i = FIELD_STATE; i < FIELD_START; i++) {
         field = strchr(field, ' ');
         if (field == NULL) {
@@ -51,6 +54,7 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
         }
         field++;
     }
+
     *start_ticks = strtoull(field, NULL, 10);
     return true;
 }
@@ -68,10 +72,12 @@ bool raft_process_works(int64_t pid, uint64_t *used_ms)
     struct timespec used;
     clockid_t clock;
     uint64_t before = *used_ms;
+
     if (pid <= 0 || clock_getcpuclockid((pid_t)pid, &clock) != 0 ||
         clock_gettime(clock, &used) != 0) {
         return false;
     }
+
     *used_ms = (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
     return *used_ms >= before + WORK_MS;
 }
@@ -91,6 +97,8 @@ int raft_process_open(pid_t pid)
 int raft_process_find(int64_t pid, uint64_t start_ticks)
 {
     int fd = pid <= 0 ? -1 : raft_process_open((pid_t)pid);
+
+    /* The check comes after the pidfd is open, so the pid cannot be reused between the two. */
     if (fd >= 0 && raft_process_state(pid, start_ticks) == 0) {
         close(fd);
         return -1;
@@ -156,6 +164,7 @@ static void add_pid(struct pid_set *set, const char *text)
     for (size_t i = 0; is_new && i < set->count; i++) {
         is_new = set->pids[i] != pid;
     }
+
     if (is_new) {
         set->pids = raft_array_reserve(set->pids, &set->room, set->count + 1, sizeof pid);
         set->pids[set->count++] = pid;
@@ -167,6 +176,7 @@ static void add_children(struct pid_set *set, pid_t parent)
 {
     char path[300];
     char word[16];
+
     snprintf(path, sizeof path, "/proc/%d/task", parent);
     DIR *threads = opendir(path);
     for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
@@ -175,6 +185,7 @@ static void add_children(struct pid_set *set, pid_t parent)
         if (children == NULL) {
             continue;
         }
+
         while (fscanf(children, "%15s", word) == 1) {
             add_pid(set, word);
         }
@@ -193,6 +204,7 @@ static void add_candidates(struct pid_set *set, pid_t ancestor)
         }
         return;
     }
+
     add_children(set, ancestor);
     for (size_t i = 0; i < set->count; i++) {
         add_children(set, set->pids[i]);
@@ -205,6 +217,7 @@ static void add_times(struct raft_process_times *times, pid_t pid)
 {
     char path[300];
     char text[96];
+
     snprintf(path, sizeof path, "/proc/%d/task", pid);
     DIR *threads = opendir(path);
     for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
@@ -221,12 +234,15 @@ struct raft_process_times raft_process_read_times(pid_t pid)
 {
     struct pid_set set = {.count = 0};
     struct raft_process_times times = {.ran_ns = 0};
+
     add_times(&times, pid);
     add_children(&set, pid);
+
     for (size_t i = 0; i < set.count; i++) {
         add_times(&times, set.pids[i]);
         add_children(&set, set.pids[i]);
     }
+
     free(set.pids);
     return times;
 }
@@ -247,16 +263,19 @@ void raft_process_signal_below(pid_t pid, int signal)
     struct pid_set set = {.count = 0};
     size_t signalled = 0;
     size_t known = SIZE_MAX;
+
     /* A search can miss a process while others start or end, so it is repeated. */
     for (int i = 0; i < SEARCHES_MAX && set.count != known; i++) {
         known = set.count;
         add_candidates(&set, pid);
+
         /* Other signals wait, or the next search could hit a process that a handler starts. */
         if (signal == SIGSTOP || signal == SIGKILL) {
             signal_candidates(&set, signalled, pid, signal);
             signalled = set.count;
         }
     }
+
     signal_candidates(&set, signalled, pid, signal);
     free(set.pids);
 }
@@ -291,6 +310,7 @@ static int find_highest_descriptor(void)
     if (descriptors == NULL) {
         return getdtablesize();
     }
+
     for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
         int fd = (int)strtol(name, NULL, 10);
         highest = MAX(highest, fd);
@@ -303,6 +323,7 @@ void raft_process_close(int first, int last)
     if (first > last || syscall(CALL_CLOSE_RANGE, first, last, 0) == 0) {
         return;
     }
+
     int highest = find_highest_descriptor(); /* Linux before 5.9 */
     for (int fd = first; fd <= last && fd <= highest; fd++) {
         (void)close(fd); /* It may not be open. */
@@ -316,6 +337,7 @@ int raft_process_catch(const int *signals, sigset_t *former)
     for (; *signals != 0; signals++) {
         sigaddset(&set, *signals);
     }
+
     (void)pthread_sigmask(SIG_BLOCK, &set, former); /* It fails for bad arguments only. */
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }

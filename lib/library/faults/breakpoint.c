@@ -22,6 +22,7 @@ bool raft_break_matches(const struct raft_breaks *breaks, const struct raft_brea
         !is_value_reached(breakpoint, moment)) {
         return false;
     }
+
     for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
         const struct raft_break_term *term = &breakpoint->terms[i];
         if (term->field >= RAFT_BREAK_FIELD_COUNT ||
@@ -48,6 +49,7 @@ static bool has_slot(const struct raft_breaks *breaks, uint64_t slots, raft_id i
             return true;
         }
     }
+
     return slots == 0;
 }
 
@@ -57,9 +59,11 @@ static bool is_value_reached(const struct raft_break *breakpoint, const struct r
     if (breakpoint->has_value == 0) {
         return true;
     }
+
     if (moment->point == RAFT_POINT_TERM || moment->point == RAFT_POINT_COMMIT) {
         return moment->before < breakpoint->value && moment->value >= breakpoint->value;
     }
+
     return moment->value == breakpoint->value;
 }
 
@@ -73,6 +77,7 @@ uint32_t raft_compare_fields(const struct raft_break *breakpoint)
         [RAFT_BREAK_FIELD_APPLIED] = RAFT_KNOWN_APPLIED,
         [RAFT_BREAK_FIELD_LAST] = RAFT_KNOWN_LOG,
         [RAFT_BREAK_FIELD_LEADER] = RAFT_KNOWN_LEADER};
+
     uint32_t fields = 0;
     for (uint32_t i = 0; i < breakpoint->terms_count; i++) {
         uint32_t field = breakpoint->terms[i].field;
@@ -92,6 +97,7 @@ size_t raft_compare_read(const char *text, enum raft_break_test *test)
                  {">=", RAFT_BREAK_LEAST}, {"<=", RAFT_BREAK_MOST}, {"!=", RAFT_BREAK_DIFFERENT},
                  {"==", RAFT_BREAK_EQUAL}, {"=", RAFT_BREAK_EQUAL}, {">", RAFT_BREAK_MORE},
                  {"<", RAFT_BREAK_LESS}};
+
     for (size_t i = 0; i < sizeof tests / sizeof tests[0]; i++) {
         if (strncmp(text, tests[i].text, strlen(tests[i].text)) == 0) {
             *test = tests[i].test;

@@ -95,10 +95,12 @@ enum raft_error raft_break_read_point(struct raft_break *breakpoint, const char 
     char word[WORD_BYTES];
     uint32_t point = 0;
     uint64_t value = 0;
+
     scan_word(&at, "=<>! ", word);
     if (find_word(&point_words, word, &point, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
+
     bool has_value = *at != '\0';
     if (has_value && point_kinds[point] == NONE) {
         return REFUSE(&why, "point %s takes no value, but here is \"%s\"", word, at);
@@ -109,6 +111,7 @@ enum raft_error raft_break_read_point(struct raft_break *breakpoint, const char 
     if (has_value && read_value(point_kinds[point], at + 1, &value, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
+
     breakpoint->point = point;
     breakpoint->value = value;
     breakpoint->has_value = has_value;
@@ -123,10 +126,12 @@ enum raft_error raft_break_read_action(struct raft_break *breakpoint, const char
     char word[WORD_BYTES];
     uint32_t action = 0;
     struct raft_link link = {.quality = {0}};
+
     scan_word(&at, "= ", word);
     if (find_word(&action_words, word, &action, &why) != RAFT_OK) {
         return RAFT_INVALID;
     }
+
     if (action != RAFT_BREAK_DELAY && *at != '\0') {
         return REFUSE(&why, "action %s takes no value, but here is \"%s\"", word, at);
     }
@@ -135,6 +140,7 @@ enum raft_error raft_break_read_action(struct raft_break *breakpoint, const char
          link.quality[RAFT_LINK_DELAY] == 0)) {
         return REFUSE(&why, "\"%s\": delay needs a time up to 60s, as in delay=20ms", text);
     }
+
     breakpoint->action = action;
     breakpoint->delay_us = link.quality[RAFT_LINK_DELAY];
     return RAFT_OK;
@@ -146,6 +152,7 @@ enum raft_error raft_break_read_types(struct raft_break *breakpoint, const char 
     const struct error_text why = {message, message_bytes};
     const char *at = text;
     uint64_t mask = 0;
+
     do {
         char word[WORD_BYTES];
         uint32_t type = 0;
@@ -157,9 +164,11 @@ enum raft_error raft_break_read_types(struct raft_break *breakpoint, const char 
         mask |= UINT64_C(1) << type;
         at += strspn(at, " ");
     } while (*at++ == ',');
+
     if (at[-1] != '\0') { /* the character that ended the list */
         return REFUSE(&why, "message types are separated by commas, as in append,vote");
     }
+
     breakpoint->types = mask;
     return RAFT_OK;
 }
@@ -171,6 +180,7 @@ enum raft_error raft_break_read_terms(struct raft_break *breakpoint, const char 
     struct raft_break_term terms[RAFT_BREAK_TERMS_MAX] = {{0}};
     const char *at = text;
     uint32_t count = 0;
+
     do {
         if (count == RAFT_BREAK_TERMS_MAX) {
             return REFUSE(&why, "a condition has at most %d parts", RAFT_BREAK_TERMS_MAX);
@@ -182,9 +192,11 @@ enum raft_error raft_break_read_terms(struct raft_break *breakpoint, const char 
             at++; /* && is the same as &. */
         }
     } while (*at++ == '&');
+
     if (at[-1] != '\0') {
         return REFUSE(&why, "the parts of a condition are joined by &, not by \"%s\"", at - 1);
     }
+
     memcpy(breakpoint->terms, terms, sizeof terms);
     breakpoint->terms_count = count;
     return RAFT_OK;
@@ -196,11 +208,13 @@ static enum raft_error read_comparison(struct raft_break_term *term, const char 
 {
     char word[WORD_BYTES];
     char value[WORD_BYTES];
+
     *at += strspn(*at, " ");
     scan_word(at, "=<>!&| ", word);
     if (find_word(&field_words, word, &term->field, why) != RAFT_OK) {
         return RAFT_INVALID;
     }
+
     *at += strspn(*at, " ");
     enum raft_break_test test = RAFT_BREAK_EQUAL;
     enum kind kind = field_kinds[term->field];
@@ -208,12 +222,15 @@ static enum raft_error read_comparison(struct raft_break_term *term, const char 
     if (bytes == 0) {
         return REFUSE(why, "%s needs a comparison: = != < <= > >=, as in term>3", word);
     }
+
     if (kind != NUMBER && test != RAFT_BREAK_EQUAL && test != RAFT_BREAK_DIFFERENT) {
         return REFUSE(why, "%s can only be compared by = and !=, not by %.*s", word, (int)bytes,
                       *at);
     }
+
     term->test = test;
     *at += bytes;
+
     *at += strspn(*at, " ");
     scan_word(at, "&| ", value);
     *at += strspn(*at, " ");
@@ -265,6 +282,7 @@ static enum raft_error refuse_word(const struct word_set *words, const char *wor
     const char *nearest = NULL;
     const char *lookalike = raft_text_find_lookalike(word); /* a character that only looks ASCII */
     size_t distance_limit = strlen(word) > 3 ? 3 : 2;       /* A suggestion must be nearer. */
+
     for (uint32_t value = 0; value < words->end; value++) {
         const char *name = words->names[value];
         size_t distance = name != NULL ? raft_text_mistakes(word, name) : distance_limit;
@@ -276,6 +294,7 @@ static enum raft_error refuse_word(const struct word_set *words, const char *wor
             raft_text_append(all, sizeof all, "%s%s", all[0] != 0 ? ", " : "", name);
         }
     }
+
     if (lookalike != NULL) {
         return REFUSE(why, "no such %s \"%s\": %s", words->what, word, lookalike);
     }

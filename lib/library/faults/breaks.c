@@ -36,6 +36,7 @@ enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_br
     if (error != RAFT_OK) {
         return error;
     }
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         struct raft_break *breakpoint = &breaks->list[i];
         if (breakpoint->id == 0) {
@@ -47,6 +48,7 @@ enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_br
             return RAFT_OK;
         }
     }
+
     return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                           "there are %d breakpoints, which is the limit; remove one first",
                           RAFT_BREAKS_MAX);
@@ -62,6 +64,7 @@ uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id)
             memset(breakpoint, 0, sizeof *breakpoint);
             removed++;
         }
+
         if (breakpoint->id != 0) {
             breaks->points |= BIT(breakpoint->point);
         }
@@ -74,6 +77,7 @@ static enum raft_error check_fits_point(const struct raft_break *breakpoint, cha
 {
     const char *point = raft_point_name((enum raft_point)breakpoint->point);
     const char *action = raft_break_action_name((enum raft_break_action)breakpoint->action);
+
     if (raft_break_is_on_message((enum raft_break_action)breakpoint->action) &&
         (points_before_delivery & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(
@@ -81,14 +85,17 @@ static enum raft_error check_fits_point(const struct raft_break *breakpoint, cha
             "%s is not possible at %s, only at before-send, before-process and snapshot", action,
             point);
     }
+
     if (breakpoint->types != 0 && (points_with_type & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s has no message type, so it cannot be limited to some types",
                               point);
     }
+
     if (breakpoint->peers != 0 && (points_with_peer & BIT(breakpoint->point)) == 0) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s has no peer, so it cannot be limited to some", point);
     }
+
     return RAFT_OK;
 }

@@ -20,6 +20,7 @@ uint64_t raft_fault_clients_find(const struct raft_fault_clients *clients, const
 void raft_fault_clients_append(const struct raft_fault_clients *clients, uint64_t slots,
                                const char *separator, char *text, size_t bytes)
 {
+    /* Clients take the highest free slots, so the oldest one has the highest. */
     for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
         if (((slots & clients->slots) >> slot & 1) != 0) {
             raft_text_append(text, bytes, "%s%s", text[0] != '\0' ? separator : "",
@@ -43,17 +44,20 @@ uint64_t raft_fault_client_slots(const struct raft_fault *fault, const raft_id i
 bool raft_fault_is_of_clients(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX])
 {
     uint64_t clients = raft_fault_client_slots(fault, ids);
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (ids[slot] != 0 && (fault->row[slot] & ~clients & ~RAFT_FAULT_LATER_BIT) != 0) {
             return false;
         }
     }
+
     return clients != 0;
 }
 
 uint64_t raft_faults_of_nodes(const struct raft_faults *faults)
 {
     uint64_t positions = faults->used;
+
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         int position = __builtin_ctzll(left);
         if (raft_fault_is_of_clients(&faults->list[position], faults->ids)) {

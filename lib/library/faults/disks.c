@@ -51,12 +51,14 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
                       struct raft_disk_fault *sum)
 {
     *sum = (struct raft_disk_fault){.delay_us = 0};
+
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
         if ((fault->row[slot] >> slot & 1) != 0 && (fault->until == 0 || now < fault->until)) {
             add_effect(sum, fault);
         }
     }
+
     return sum->holds || sum->fails || sum->is_full || sum->delay_us > 0;
 }
 

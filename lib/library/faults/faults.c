@@ -97,10 +97,12 @@ bool raft_faults_link(const struct raft_faults *faults, raft_time now, raft_id f
 {
     uint64_t positions = faults->used & faults->shaping;
     uint32_t slots[2];
+
     *link = (struct raft_link){.quality = {0}};
     if (positions == 0 || !find_slots(faults, from, to, slots)) {
         return false;
     }
+
     positions &= raft_faults_on_link(faults, now, slots[0], slots[1]);
     *link = raft_faults_combine(faults, positions);
     return raft_link_is_shaped(link);
@@ -130,25 +132,33 @@ enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fa
                                 bool replace, uint64_t *id)
 {
     struct raft_fault added = *fault; /* a copy: `fault` may be one that is removed below */
+
     for (uint64_t cuts = faults->used & ~faults->shaping; replace && cuts != 0; cuts &= cuts - 1) {
         remove_fault(faults, (uint32_t)__builtin_ctzll(cuts));
     }
+
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (faults->list[i].id != 0) {
             continue;
         }
+
         added.id = faults->next_id++;
         added.kind[RAFT_FAULT_KIND - 1] = '\0';
         added.target[RAFT_FAULT_TEXT - 1] = '\0';
         added.rule[RAFT_FAULT_TEXT - 1] = '\0';
+
         faults->list[i] = added;
         faults->used |= UINT64_C(1) << i;
+
+        /* Lookups of cuts and of qualities each search only their own faults. */
         if (!cuts_links(&added)) {
             faults->shaping |= UINT64_C(1) << i;
         }
+
         *id = added.id;
         return RAFT_OK;
     }
+
     return RAFT_LIMIT;
 }
 

@@ -65,6 +65,7 @@ static bool find_side(struct raft_fault_site *site, const char *text, struct sid
         side->name = (struct raft_fault_nodes){"*"};
         return site->find(site->context, "all", &side->slots);
     }
+
     if (!site->find(site->context, text, &side->slots)) {
         return false;
     }
@@ -78,12 +79,14 @@ static bool find_list(struct raft_fault_site *site, const struct raft_fault_line
                       uint32_t first, struct side *side)
 {
     char text[1024];
+
     if (!is_story(site)) {
         if (!raft_target_join((int)(line->count - first), line->words + first, text, sizeof text)) {
             return raft_fault_site_fail(site, "too many targets");
         }
         return find_side(site, text, side);
     }
+
     uint64_t slots = 0;
     for (uint32_t i = first; i < line->count; i++) {
         if (!find_side(site, line->words[i], side)) {
@@ -91,6 +94,7 @@ static bool find_list(struct raft_fault_site *site, const struct raft_fault_line
         }
         slots |= side->slots;
     }
+
     *side = (struct side){slots, raft_fault_nodes(site->ids, slots)};
     return true;
 }
@@ -121,12 +125,16 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
                                     "its links), leader:all, or all (all there are)",
                                     word);
     }
+
     if (!find_side(site, lists.from, &from) || !find_side(site, lists.to, &to)) {
         return false;
     }
+
     note_inner_links(site, &lists, from.slots, to.slots);
     uint64_t all = find_all(site); /* No target of a story equals it: none has later nodes. */
     uint64_t clients = (from.slots | to.slots) & site->clients.slots;
+
+    /* "all" at one end means the others, so "n1,n2-all" leaves the link between n1 and n2 alone. */
     const struct raft_link_ends ends = {.all = all | clients,
                                         .from = from.slots == all ? RAFT_LINK_OTHERS : from.slots,
                                         .to = to.slots == all ? RAFT_LINK_OTHERS : to.slots,
@@ -134,12 +142,15 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
     if (!raft_fault_add_ends(fault, &ends) && !is_story(site)) {
         return raft_fault_site_fail(site, "%s: there is no link between two nodes in it", word);
     }
+
+    /* The target is for display, and has "*" for all nodes. */
     if (from.slots == all && to.slots == all) {
         add_word(fault->target, "*");
     } else {
         add_link(fault->target, from.slots == all ? "*" : from.name.text, lists.both ? '-' : '>',
                  to.slots == all ? "*" : to.name.text);
     }
+
     const char *sign = strpbrk(word, lists.both ? "-" : ":>");
     if (sign == NULL) {
         add_word(fault->rule, from.name.text);
@@ -168,17 +179,21 @@ static bool cut_between(struct raft_fault_site *site, struct raft_partition_spec
     if (!find_side(site, lists->from, &from) || !find_side(site, lists->to, &to)) {
         return false;
     }
+
     add_link(fault->rule, from.name.text, sign, to.name.text);
+
     if (is_story(site)) {
         const struct raft_link_ends ends = {find_all(site), from.slots, to.slots, lists->both};
         (void)raft_fault_add_ends(fault, &ends); /* "n1>n1" is no error. */
         return true;
     }
+
     bool is_from_all = (from.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
     bool is_to_all = (to.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
     if (is_from_all && is_to_all) {
         return raft_fault_site_fail(site, "%s: name some nodes on one side", fault->kind);
     }
+
     spec->groups[0] = is_from_all ? from.slots & ~to.slots : from.slots;
     spec->groups[1] = is_to_all ? to.slots & ~from.slots : to.slots;
     spec->groups_count = 2;
@@ -196,12 +211,15 @@ static bool cut_given_links(struct raft_fault_site *site, const struct raft_faul
     struct raft_link_lists lists = {.both = is_cut};
     const char *example = is_cut ? "n1-n2" : "n1:n2";
     const char *signs = is_cut ? "-:>" : ":>";
+
+    /* Two words without a sign are two sides. */
     if (line->count == 3 && strpbrk(line->words[1], signs) == NULL &&
         strpbrk(line->words[2], signs) == NULL) {
         raft_text_format(lists.from, sizeof lists.from, "%s", line->words[1]);
         raft_text_format(lists.to, sizeof lists.to, "%s", line->words[2]);
         return cut_between(site, spec, &lists, fault);
     }
+
     uint32_t links = 0;
     for (uint32_t i = 1; i < line->count; i++) {
         if (strpbrk(line->words[i], is_story(site) ? "-:>" : signs) != NULL) {
@@ -212,18 +230,21 @@ static bool cut_given_links(struct raft_fault_site *site, const struct raft_faul
         return raft_fault_site_fail(site, "%s needs links (%s ..) or two sides (1,2 3,4)%s",
                                     fault->kind, example, links > 0 ? ", not both" : "");
     }
+
     for (uint32_t i = 1; i < line->count; i++) {
         const char *word = line->words[i];
         if (!raft_link_lists_read(&lists, word)) {
             return raft_fault_site_fail(site, "%s: \"%s\" is no link: %s (targets both)",
                                         fault->kind, word, example);
         }
+
         if (is_cut != lists.both && !is_story(site)) {
             return raft_fault_site_fail(
                 site,
                 "cut: \"%s\" is one way, cut is both ways: write n1-n2, or partition one-way %s",
                 word, raft_quote_word(word).text);
         }
+
         if (!cut_between(site, spec, &lists, fault)) {
             return false;
         }
@@ -241,6 +262,7 @@ static void name_groups(const struct raft_fault_site *site, const struct raft_pa
                          name_present(site, spec->groups[i]).text);
         unnamed &= ~spec->groups[i];
     }
+
     if (unnamed != 0) {
         raft_text_append(fault->target, RAFT_FAULT_TEXT, " | %s", name_present(site, unnamed).text);
     }
@@ -250,12 +272,14 @@ static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_lin
                        struct raft_partition_spec *spec, struct raft_fault *fault)
 {
     uint32_t first = strcmp(line->words[0], fault->kind) == 0 ? 1 : 0;
+
     if (line->count == first) {
         return raft_fault_site_fail(site, "groups needs groups: 1,2 3,4,5");
     }
     if (line->count - first > RAFT_NODES_MAX) {
         return raft_fault_site_fail(site, "more groups than nodes");
     }
+
     uint64_t named = 0;
     for (uint32_t i = first; i < line->count; i++) {
         struct side group;
@@ -266,9 +290,11 @@ static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_lin
         add_word(fault->rule, group.name.text);
         named |= group.slots;
     }
+
     if ((named & site->clients.slots) != 0) {
         name_groups(site, spec, fault);
     }
+
     return cut_links(site, spec, fault);
 }
 
@@ -278,25 +304,31 @@ static bool cut_shape(struct raft_fault_site *site, const struct raft_fault_line
     if (spec->kind == RAFT_PARTITION_CUT || spec->kind == RAFT_PARTITION_ONE_WAY) {
         return cut_given_links(site, line, spec, fault);
     }
+
     if (spec->kind == RAFT_PARTITION_GROUPS) {
         return cut_groups(site, line, spec, fault);
     }
+
     bool needs_nodes = spec->kind == RAFT_PARTITION_ISOLATE || spec->kind == RAFT_PARTITION_STAR;
     if (line->count == 1 && needs_nodes) {
         return raft_fault_site_fail(site, "%s needs a target, like leader or n1", fault->kind);
     }
+
     if (line->count > 1) {
         struct side nodes = {.slots = 0};
         if (!needs_nodes && spec->kind != RAFT_PARTITION_BRIDGE && !is_story(site)) {
             return raft_fault_site_fail(site, "%s takes no arguments", fault->kind);
         }
+
         if (!find_list(site, line, 1, &nodes)) {
             return false;
         }
+
         spec->groups[spec->groups_count++] = nodes.slots;
         add_word(fault->target, name_present(site, nodes.slots).text);
         add_word(fault->rule, nodes.name.text);
     }
+
     return cut_links(site, spec, fault);
 }
 
@@ -307,18 +339,22 @@ static bool make_partition(struct raft_fault_site *site, const struct raft_fault
     struct raft_partition_spec spec = {.kind = RAFT_PARTITION_GROUPS, .random = &random};
     spec.slots_count = raft_sides_order(site->ids, spec.slots);
     raft_random_seed(&random, line->seed);
+
     if (raft_partition_parse(line->words[0], &spec.kind)) {
         add_word(fault->rule, line->words[0]);
     }
     raft_text_append(fault->kind, sizeof fault->kind, "%s", raft_partition_name(spec.kind));
+
     if (!cut_shape(site, line, &spec, fault)) {
         return false;
     }
+
     if (fault->target[0] == '\0' && spec.kind == RAFT_PARTITION_BRIDGE) { /* It has no cut link. */
         add_word(fault->target, name_present(site, ~raft_fault_slots(fault)).text);
     } else if (fault->target[0] == '\0') {
         raft_fault_sides(fault, site->ids, fault->target, sizeof fault->target);
     }
+
     if (spec.kind == RAFT_PARTITION_RANDOM) {
         raft_text_append(fault->rule, sizeof fault->rule, " --seed %" PRIu64, line->seed);
     }
@@ -360,12 +396,15 @@ static bool add_targets(struct raft_fault_site *site, const struct raft_fault_li
 static bool check_clients(struct raft_fault_site *site, const struct raft_fault *fault)
 {
     uint64_t slots = raft_fault_slots(fault);
+
     if ((slots & site->clients.slots) == 0) {
         return true;
     }
+
     if ((slots & ~site->clients.slots) == 0) {
         return raft_fault_site_fail(site, "a client has links to nodes, not to other clients");
     }
+
     if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL) {
         return raft_fault_site_fail(site, "the link of a client is a TCP stream, so only delay and "
                                           "jitter work: to lose a reply, use partition one-way, "
@@ -384,14 +423,18 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     if (refusal != NULL) {
         return raft_fault_site_fail(site, "%s", refusal);
     }
+
     *fault = (struct raft_fault){.link = line->link};
     add_word(fault->rule, row->command);
+
     if (line->kind == RAFT_FAULT_PARTITION) {
         return make_partition(site, line, fault) && check_clients(site, fault);
     }
+
     if (!add_targets(site, line, fault) || !check_clients(site, fault)) {
         return false;
     }
+
     char qualities[RAFT_LINK_TEXT];
     raft_link_text(&line->link, qualities, sizeof qualities);
     add_word(fault->rule, qualities[0] != '\0' ? qualities : row->names[0]);

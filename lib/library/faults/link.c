@@ -87,6 +87,7 @@ static bool read_number(const char **text, uint64_t *millionths)
     }
     bool is_valid = at != *text && !is_digit(*at);
     value *= MILLION;
+
     if (*at == '.') {
         const char *point = at++;
         for (uint64_t unit = MILLION / 10; is_digit(*at) && unit > 0; at++, unit /= 10) {
@@ -94,6 +95,7 @@ static bool read_number(const char **text, uint64_t *millionths)
         }
         is_valid = is_valid && at != point + 1 && !is_digit(*at);
     }
+
     *text = at;
     *millionths = value;
     return is_valid;
@@ -105,6 +107,7 @@ static bool read_share(const char *text, uint64_t *share)
     if (!read_number(&text, &millionths)) {
         return false;
     }
+
     *share = millionths > 0 && millionths < 100 ? 1 : millionths / 100; /* never rounds to 0 */
     bool is_ambiguous = millionths > 0 && millionths < MILLION;         /* 0.2 may mean 20% */
     return strcmp(text, "%") == 0 || (text[0] == '\0' && !is_ambiguous);
@@ -115,9 +118,11 @@ bool raft_link_read(struct raft_link *link, enum raft_link_quality quality, cons
     uint64_t value = 0;
     bool is_valid = qualities[quality].kind == SHARE ? read_share(text, &value)
                                                      : raft_duration_read(text, 1000, &value);
+
     if (!is_valid || value > raft_link_quality_max(quality)) {
         return false;
     }
+
     link->quality[quality] = (uint32_t)value;
     return true;
 }
@@ -127,6 +132,8 @@ static void append_share(uint32_t share, char *text, size_t bytes)
 {
     raft_text_append(text, bytes, "%" PRIu32 "%s", share / PERCENT,
                      share % PERCENT != 0 ? "." : "");
+
+    /* The digits after the point are written one by one, so there is no 0 at the end. */
     for (uint32_t left = share % PERCENT; left != 0; left = left * 10 % PERCENT) {
         raft_text_append(text, bytes, "%" PRIu32, left * 10 / PERCENT);
     }
@@ -136,10 +143,12 @@ static void append_share(uint32_t share, char *text, size_t bytes)
 void raft_link_text(const struct raft_link *link, char *text, size_t bytes)
 {
     text[0] = '\0';
+
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
         if (link->quality[i] == 0) {
             continue;
         }
+
         raft_text_append(text, bytes, "%s%s=", text[0] != 0 ? " " : "", qualities[i].name);
         if (qualities[i].kind == SHARE) {
             append_share(link->quality[i], text, bytes);

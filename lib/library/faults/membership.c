@@ -47,6 +47,7 @@ static void rebuild_ordered(struct raft_fault *fault, enum raft_partition kind,
     struct raft_partition_spec spec = {.kind = kind};
     spec.slots_count = raft_sides_order(ids, spec.slots);
     memset(fault->row, 0, sizeof fault->row);
+
     if (raft_partition_make(&spec, fault, NULL, 0) != RAFT_OK) {
         memset(fault->row, 0, sizeof fault->row);
     }
@@ -75,10 +76,12 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
     case RAFT_FAULT_OF_LINKS:
         break;
     }
+
     for (uint32_t other = 0; other <= RAFT_FAULT_LATER; other++) {
         bool inherits = is_taken && (fault->row[other] & RAFT_FAULT_LATER_BIT) != 0;
         fault->row[other] = (fault->row[other] & ~BIT(slot)) | (inherits ? BIT(slot) : 0);
     }
+
     fault->row[slot] = is_taken ? fault->row[RAFT_FAULT_LATER] & ~BIT(slot) : 0;
 }
 
@@ -92,6 +95,7 @@ static void renew_target(struct raft_fault *fault, bool target_lists_sides, cons
     case RAFT_FAULT_OF_LINKS:
         break;
     }
+
     if (target_lists_sides) {
         raft_fault_sides(fault, ids, fault->target, sizeof fault->target);
     } else if (!raft_link_is_shaped(&fault->link)) {
@@ -107,21 +111,27 @@ void raft_fault_follow(struct raft_fault *fault, const raft_id seen[RAFT_NODES_M
     enum raft_partition kind;
     char sides[RAFT_FAULT_TEXT];
     bool has_new = false;
+
     /* A caller may have set the target with raft_fault_sides(), whatever the fault's kind. */
     raft_fault_sides(fault, seen, sides, sizeof sides);
     bool target_lists_sides = strcmp(fault->target, sides) == 0;
+
+    /* A star without its hub would cut all links for ever, so it ends. */
     if (has_hub_left(fault, seen, ids)) {
         memset(fault->row, 0, sizeof fault->row);
     }
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (seen[slot] != ids[slot]) {
             reset_slot(fault, slot, ids[slot] != 0);
             has_new |= ids[slot] != 0;
         }
     }
+
     if (depends_on_order(fault, &kind)) {
         rebuild_ordered(fault, kind, ids);
     }
+
     /* A fault that is over keeps its text for its last event. */
     if ((has_new || target_lists_sides) && !raft_fault_is_over(fault)) {
         renew_target(fault, target_lists_sides, ids);
@@ -135,5 +145,6 @@ void raft_faults_follow(struct raft_faults *faults, const raft_id ids[RAFT_NODES
             raft_fault_follow(&faults->list[i], faults->ids, ids);
         }
     }
+
     memcpy(faults->ids, ids, sizeof faults->ids);
 }

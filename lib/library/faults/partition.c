@@ -91,10 +91,12 @@ enum raft_error raft_partition_with_clients(const struct raft_partition_spec *sp
                               .fault = fault,
                               .message = message,
                               .message_bytes = message_bytes};
+
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         ASSERT(spec->slots[i] < RAFT_NODES_MAX);
         plan.all |= UINT64_C(1) << spec->slots[i];
     }
+
     for (uint32_t i = 0; i < spec->groups_count; i++) {
         plan.clients |= spec->groups[i] & clients;
         plan.all |= plan.clients;
@@ -102,10 +104,12 @@ enum raft_error raft_partition_with_clients(const struct raft_partition_spec *sp
             return refuse(&plan, "a named node is not in this cluster");
         }
     }
+
     if (plan.clients != 0 &&
         (spec->kind == RAFT_PARTITION_BRIDGE || spec->kind == RAFT_PARTITION_STAR)) {
         return refuse(&plan, "it needs a node, and not a client");
     }
+
     enum raft_error error = shapes[spec->kind](&plan);
     if (error == RAFT_OK && !plan.cuts_any_link) {
         return refuse(&plan, "it would cut no link between the %u node%s of this cluster",
@@ -120,6 +124,7 @@ enum raft_error raft_partition_rows(const struct raft_partition_spec *spec,
 {
     struct raft_fault fault = {.id = 0};
     enum raft_error error = raft_partition_make(spec, &fault, message, message_bytes);
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         rows[slot] = error == RAFT_OK ? fault.row[slot] & ~RAFT_FAULT_LATER_BIT : 0;
     }
@@ -183,15 +188,18 @@ static enum raft_error shape_halves(struct split_plan *plan)
     uint32_t order[RAFT_NODES_MAX];
     uint32_t count = plan->spec->slots_count;
     ASSERT(plan->spec->kind != RAFT_PARTITION_RANDOM || plan->spec->random != NULL);
+
     for (uint32_t i = 0; i < count; i++) {
         order[i] = i;
     }
+
     for (uint32_t left = count; plan->spec->kind == RAFT_PARTITION_RANDOM && left > 1; left--) {
         uint32_t i = (uint32_t)raft_random_below(plan->spec->random, left);
         uint32_t taken = order[i];
         order[i] = order[left - 1];
         order[left - 1] = taken;
     }
+
     uint64_t half = 0;
     for (uint32_t i = 0; i < count / 2; i++) {
         half |= bit_at(plan, order[i], 0);
@@ -206,6 +214,7 @@ static enum raft_error shape_isolate(struct split_plan *plan)
     if (spec->groups_count == 0 || spec->groups[0] == 0) {
         return refuse(plan, "name at least one node to isolate");
     }
+
     cut_both_ways(plan, spec->groups[0], plan->all);
     return RAFT_OK;
 }
@@ -228,9 +237,11 @@ static enum raft_error shape_groups(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t named = 0;
+
     if (spec->groups_count == 0) {
         return refuse(plan, "name at least one group, as in: groups 1,2 3,4,5");
     }
+
     for (uint32_t i = 0; i < spec->groups_count; i++) {
         if (spec->groups[i] == 0) {
             return refuse(plan, "group %u is empty", i + 1);
@@ -240,8 +251,10 @@ static enum raft_error shape_groups(struct split_plan *plan)
         }
         named |= spec->groups[i];
     }
+
     bool names_later_nodes = (named & RAFT_FAULT_LATER_BIT) != 0;
     uint64_t largest = names_later_nodes ? 0 : find_largest_group(plan, named);
+
     for (uint32_t i = 0; i < spec->groups_count; i++) {
         uint64_t group = spec->groups[i];
         if (group == largest) {
@@ -261,9 +274,11 @@ static enum raft_error shape_sides(struct split_plan *plan)
         return refuse(plan, "it needs two sides, as in: %s",
                       is_one_way ? "one-way n1>n2" : "cut n1-n2");
     }
+
     if ((spec->groups[0] & spec->groups[1]) != 0) {
         return refuse(plan, "a node stands on both sides");
     }
+
     cut_one_way(plan, spec->groups[0], spec->groups[1]);
     if (!is_one_way) {
         cut_one_way(plan, spec->groups[1], spec->groups[0]);
@@ -279,9 +294,11 @@ static enum raft_error shape_bridge(struct split_plan *plan)
     if (count_bits(bridge) > 1) {
         return refuse(plan, "only one node can be the bridge");
     }
+
     if (bridge == 0 && spec->slots_count > 0) {
         bridge = bit_at(plan, spec->slots_count / 2, 0);
     }
+
     uint64_t half = 0;
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         uint64_t bit = bit_at(plan, i, 0);
@@ -290,6 +307,7 @@ static enum raft_error shape_bridge(struct split_plan *plan)
             half |= bit;
         }
     }
+
     cut_both_ways(plan, half, plan->all & ~half & ~bridge);
     return RAFT_OK;
 }
@@ -310,6 +328,7 @@ static enum raft_error shape_majority_ring(struct split_plan *plan)
 {
     uint32_t count = plan->spec->slots_count;
     uint32_t others = count / 2; /* m - 1 */
+
     for (uint32_t i = 0; i < count; i++) {
         uint64_t heard = mask_around(plan, i, others / 2);
         if (others % 2 == 1 && (count == 3 || count % 2 == 0)) {
@@ -317,6 +336,7 @@ static enum raft_error shape_majority_ring(struct split_plan *plan)
         } else if (others % 2 == 1) {
             heard |= mask_around(plan, i, others / 2 + 1);
         }
+
         cut_one_way(plan, find_present(plan) & ~heard, bit_at(plan, i, 0));
     }
     return RAFT_OK;
@@ -328,6 +348,7 @@ static enum raft_error shape_star(struct split_plan *plan)
     if (spec->groups_count == 0 || count_bits(spec->groups[0]) != 1) {
         return refuse(plan, "name the one node that is the hub");
     }
+
     uint64_t leaves = plan->all & ~spec->groups[0];
     cut_one_way(plan, leaves, leaves);
     return RAFT_OK;

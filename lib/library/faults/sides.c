@@ -13,6 +13,7 @@ static bool copy_side(char side[RAFT_LINK_LIST_BYTES], const char *text, size_t 
     if (length == 0 || length >= RAFT_LINK_LIST_BYTES) {
         return false;
     }
+
     memcpy(side, text, length);
     side[length] = '\0';
     return true;
@@ -23,13 +24,16 @@ bool raft_link_lists_read(struct raft_link_lists *sides, const char *text)
 {
     const char *separator = strpbrk(text, ":>");
     sides->both = separator == NULL;
+
     if (separator == NULL) {
         separator = strchr(text, '-');
     }
+
     if (separator == NULL) {
         (void)snprintf(sides->to, sizeof sides->to, "*");
         return copy_side(sides->from, text, strlen(text));
     }
+
     bool is_arrow = *separator == '>' && separator > text && separator[-1] == '-'; /* n1->n2 */
     size_t from_length = (size_t)(separator - text) - (is_arrow ? 1 : 0);
     bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != NULL;
@@ -74,14 +78,17 @@ bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *
 {
     uint64_t from = ends->from;
     uint64_t to = ends->to;
+
     if (from == RAFT_LINK_OTHERS) {
         from = find_others(ends->all, to);
     }
     if (to == RAFT_LINK_OTHERS) {
         to = find_others(ends->all, from);
     }
+
     from &= ends->all;
     to &= ends->all;
+
     bool has_link = raft_fault_add_links(fault, from, to);
     if (ends->both) {
         has_link = raft_fault_add_links(fault, to, from) || has_link;
@@ -94,6 +101,7 @@ bool raft_link_rows(const struct raft_link_ends *ends, uint64_t rows[RAFT_NODES_
     struct raft_fault fault = {.id = 0};
     struct raft_link_ends present = *ends;
     present.all &= ~RAFT_FAULT_LATER_BIT;
+
     bool has_link = raft_fault_add_ends(&fault, &present);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         rows[slot] |= fault.row[slot];

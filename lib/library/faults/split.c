@@ -15,6 +15,8 @@ uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT
         if (ids[slot] == 0) {
             continue;
         }
+
+        /* An insertion sort. */
         uint32_t position = count++;
         for (; position > 0 && ids[slots[position - 1]] > ids[slot]; position--) {
             slots[position] = slots[position - 1];
@@ -38,19 +40,24 @@ static bool find_sides(const uint64_t *cut, const raft_id *ids, struct raft_side
     bool has_cuts = false;
     bool is_clean_split = true;
     *sides = (struct raft_sides){.nodes_count = raft_sides_order(ids, slots)};
+
     for (uint32_t i = 0; i < sides->nodes_count; i++) {
         sides->ids[i] = ids[slots[i]];
+
+        /* The search ends at node i itself at the latest, because no node is cut from itself. */
         uint32_t first = 0;
         while (is_affected(cut, slots[first], slots[i])) {
             first++;
         }
         sides->sides[i] = first < i ? sides->sides[first] : (uint8_t)sides->count++;
+
         for (uint32_t k = 0; k < i; k++) {
             int cuts = is_affected(cut, slots[i], slots[k]) + is_affected(cut, slots[k], slots[i]);
             has_cuts |= cuts > 0;
             is_clean_split &= cuts == (sides->sides[i] == sides->sides[k] ? 0 : 2);
         }
     }
+
     if (!has_cuts || !is_clean_split) {
         *sides = (struct raft_sides){.count = 0};
     }
@@ -68,6 +75,7 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
                            struct raft_sides *sides)
 {
     uint64_t cut[RAFT_NODES_MAX] = {0};
+
     for (uint64_t left = faults->used & ~faults->shaping; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -77,6 +85,7 @@ bool raft_sides_of_network(const struct raft_faults *faults, raft_time now,
             }
         }
     }
+
     return find_sides(cut, faults->ids, sides);
 }
 
@@ -93,6 +102,7 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
                                              !raft_faults_is_cut(faults, now, ids[k], ids[i]));
             cut[i] &= is_linked ? cut[k] : UINT64_MAX;
         }
+
         /* All nodes of the merged side get the same set. */
         for (uint32_t k = 0; k < i; k++) {
             if (!is_affected(cut, i, k)) {
@@ -100,6 +110,7 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
             }
         }
     }
+
     (void)find_sides(cut, ids, sides);
 }
 
@@ -146,10 +157,12 @@ void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text
             if (sides->sides[i] != side) {
                 continue;
             }
+
             while (end < sides->nodes_count && sides->sides[end] == side &&
                    sides->ids[end] == sides->ids[end - 1] + 1) {
                 end++;
             }
+
             raft_text_append(text, bytes, "%sn%u", before, sides->ids[i]);
             before = " ";
             if (has_ranges && end - i >= RANGE_MIN) {
@@ -166,10 +179,12 @@ void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
     uint32_t slots[RAFT_NODES_MAX];
     struct raft_sides sides = {.nodes_count = raft_sides_order(ids, slots)};
     uint64_t unassigned = 0;
+
     for (uint32_t i = 0; i < sides.nodes_count; i++) {
         sides.ids[i] = ids[slots[i]];
         unassigned |= UINT64_C(1) << slots[i];
     }
+
     for (uint32_t i = 0; i < sides.nodes_count; i++) {
         /* Begins with node i, unless it has a side, and adds all nodes that the side reaches. */
         uint64_t side = unassigned & (UINT64_C(1) << slots[i]);
@@ -182,16 +197,19 @@ void raft_fault_sides(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
                 }
             }
         }
+
         for (uint32_t k = i; k < sides.nodes_count; k++) {
             if ((side >> slots[k] & 1) != 0) {
                 sides.sides[k] = (uint8_t)sides.count;
             }
         }
+
         if (side != 0) {
             sides.count++;
         }
         unassigned &= ~side;
     }
+
     raft_sides_text(&sides, false, text, bytes);
 }
 
@@ -204,6 +222,7 @@ static void add_links(const struct raft_fault *fault, const raft_id *ids, char *
             if (ids[to] == 0 || !is_affected(fault->row, from, to)) {
                 continue;
             }
+
             if (count++ == 0) {
                 raft_text_append(text, bytes, "%sn%u>", text[0] != '\0' ? " " : "", ids[from]);
             }
@@ -221,12 +240,15 @@ void raft_fault_target(const struct raft_fault *fault, const raft_id ids[RAFT_NO
     if (length == 0 || is_truncated) { /* Prefers the sides to an incomplete text. */
         raft_sides_of_fault(fault, ids, &sides);
     }
+
     raft_sides_text(&sides, false, text, bytes);
     if (sides.count == 0 && length == 0) {
         add_links(fault, ids, text, bytes);
     } else if (sides.count == 0) {
         raft_text_append(text, bytes, "%.*s", (int)length, fault->target);
     }
+
+    /* The stored target was cut, or the buffer is full. The reader must see that. */
     if (is_truncated && sides.count == 0 && length + sizeof ".." <= bytes) {
         raft_text_cut(text, length, "..");
     } else if (strlen(text) == bytes - 1 || (is_truncated && sides.count == 0)) {
@@ -244,15 +266,19 @@ bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t byt
     case RAFT_FAULT_OF_LINKS:
         break;
     }
+
+    /* A rule is "partition cut n1-all --add": the command, a shape, the arguments and options. */
     size_t first = strlen(raft_fault_row(kind)->command) + 1;
     if (kind == RAFT_FAULT_PARTITION) {
         first += strlen(fault->kind) + 1; /* its shape */
     }
+
     const char *options = strstr(fault->rule, " --");
     size_t end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
     if (end <= first || strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0) {
         return false;
     }
+
     (void)snprintf(text, bytes, "%.*s", (int)(end - first), fault->rule + first);
     return true;
 }

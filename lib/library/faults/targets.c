@@ -22,6 +22,7 @@ static bool read_id(const struct raft_roster *roster, const char *text, bool may
         *id = (raft_id)MIN(value, RAFT_TARGET_ABSENT);
         return true;
     }
+
     *id = may_be_name ? roster->find_name(roster->context, text) : 0;
     return *id != 0;
 }
@@ -30,11 +31,13 @@ static bool read_id(const struct raft_roster *roster, const char *text, bool may
 static bool read_item(const struct raft_roster *roster, struct raft_target_item *item)
 {
     const char *text = roster->is_story && strcmp(item->text, "*") == 0 ? "all" : item->text;
+
     for (item->word = 0; item->word < RAFT_TARGET_IDS; item->word++) {
         if (strcmp(words[item->word], text) == 0) {
             return item->word == RAFT_TARGET_ALL || roster->find_word != NULL;
         }
     }
+
     char first[sizeof item->text] = "";
     const char *dash = strchr(text, '-');
     bool may_be_name = dash == NULL || roster->is_story;
@@ -81,11 +84,15 @@ static uint64_t pick(struct raft_random *random, enum raft_target_word word, uin
     uint32_t left = (uint32_t)__builtin_popcountll(nodes);
     uint32_t wanted = 1;
     uint64_t picked = 0;
+
     if (word == RAFT_TARGET_MINORITY) {
         wanted = (MAX(left, 1) - 1) / 2;
     } else if (word == RAFT_TARGET_MAJORITY) {
         wanted = left / 2 + 1;
     }
+
+    /* Selection sampling: each node is taken with the chance wanted / left, so all sets are equally
+     * likely. */
     for (; nodes != 0; nodes &= nodes - 1, left--) {
         if (raft_random_below(random, left) < wanted) {
             picked |= UINT64_C(1) << __builtin_ctzll(nodes);
@@ -101,25 +108,32 @@ static uint64_t find_nodes(const struct raft_roster *roster, struct raft_target_
     if (item.word == RAFT_TARGET_ALL) {
         return find_ids(roster, 0, UINT32_MAX);
     }
+
     if (item.word == RAFT_TARGET_IDS) {
         uint64_t nodes = find_ids(roster, item.first, item.last);
+
+        /* A range must have no gap. This finds its first id that no node has. */
         while (item.first < item.last && find_ids(roster, item.first, item.first) != 0) {
             item.first++;
         }
+
         if (find_ids(roster, item.first, item.first) == 0) {
             note_missing(set, item);
         }
         return nodes;
     }
+
     uint64_t nodes = roster->find_word(roster->context, item.word);
     if (item.word != RAFT_TARGET_FOLLOWER && item.word != RAFT_TARGET_MINORITY &&
         item.word != RAFT_TARGET_MAJORITY) {
         return nodes;
     }
+
     if (roster->random == NULL) {
         note_problem(set, RAFT_TARGET_NO_RANDOM, &item);
         return 0;
     }
+
     nodes = pick(roster->random, item.word, nodes);
     set->picked |= nodes != 0;
     return nodes;
@@ -172,6 +186,7 @@ bool raft_target_join(int argc, const char *const *argv, char *text, size_t byte
 {
     size_t used = 0;
     text[0] = 0;
+
     for (int i = 0; i < argc && used < bytes; i++) {
         size_t length = strlen(argv[i]);
         bool has_comma = i + 1 < argc && length > 1 && argv[i][length - 1] == ',';
@@ -180,6 +195,7 @@ bool raft_target_join(int argc, const char *const *argv, char *text, size_t byte
                          (int)(length < bytes ? kept : bytes), argv[i]);
         used += n < 0 ? bytes : (size_t)n;
     }
+
     return used < bytes;
 }
 
@@ -195,6 +211,7 @@ const char *raft_target_explain_empty(const struct raft_target_set *set)
         [RAFT_TARGET_PAUSED] = "no node is paused",
         [RAFT_TARGET_LEARNERS] = "there are no learners",
         [RAFT_TARGET_MINORITY] = "a minority has no nodes"};
+
     if (set->problem == RAFT_TARGET_NO_ROLES) {
         return "the roles are not known";
     }

@@ -50,15 +50,18 @@ static uint32_t read_fields(const struct raft_node *node, struct raft_moment *mo
     if (node != NULL) {
         raft_node_status(node, &status);
     }
+
     fields[RAFT_BREAK_FIELD_TERM] = status.core.term;
     fields[RAFT_BREAK_FIELD_ROLE] = status.core.role;
     fields[RAFT_BREAK_FIELD_SUBSTATE] = status.core.substate;
+
     /* A program reports a commit before its status has it. */
     bool is_early = moment->point == RAFT_POINT_COMMIT && moment->value > status.core.commit;
     fields[RAFT_BREAK_FIELD_COMMIT] = is_early && node != NULL ? moment->value : status.core.commit;
     fields[RAFT_BREAK_FIELD_APPLIED] = status.applied;
     fields[RAFT_BREAK_FIELD_LAST] = status.core.last;
     fields[RAFT_BREAK_FIELD_LEADER] = status.core.leader;
+
     /* The first message of a program shows its role and term. Its status marks them as known only
      * after it has reported their change. */
     bool is_role = moment->point == RAFT_POINT_ROLE;
@@ -73,25 +76,32 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
 {
     const struct raft_breaks *breaks = gate->options.breaks;
     void *context = gate->options.context;
+
     moment->node = gate->options.self;
     uint32_t unknown = read_fields(gate->node, moment);
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *breakpoint = &breaks->list[i];
         enum raft_break_action action = (enum raft_break_action)breakpoint->action;
+
+        /* A condition on an unknown field does not match. A hit is counted last, so that only real
+         * hits use up `skip` and `count`. */
         if (!raft_break_matches(breaks, breakpoint, moment) ||
             (raft_compare_fields(breakpoint) & unknown) != 0 ||
             (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
             (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
             continue;
         }
+
         struct raft_hit hit = {.id = breakpoint->id, .action = action, .moment = *moment};
         raft_gate_hit_text(moment, packet, hit.text, sizeof hit.text);
         act(gate, breakpoint, verdict);
+
         /* The host may change the packet at a hit, or have it dropped. */
         if (packet != NULL && gate->options.look != NULL &&
             !gate->options.look(context, &hit, packet)) {
             verdict->is_lost = true;
         }
+
         gate->options.hit(context, &hit);
     }
 }

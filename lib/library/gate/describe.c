@@ -41,6 +41,7 @@ static void add_append_reply(const struct raft_append_reply *reply, char *text, 
         raft_text_append(text, bytes, reply->ok ? ", accepts" : ", refuses");
         return;
     }
+
     raft_text_append(text, bytes, reply->ok ? ", has up to %llu" : ", refuses %llu",
                      (ull)reply->index);
     if (has_hint && !reply->ok) {
@@ -53,15 +54,18 @@ void raft_gate_message_text(const struct raft_message *message, char *text, size
 {
     enum raft_message_type type = message->type;
     bool is_reply = type == RAFT_MESSAGE_VOTE_REPLY || type == RAFT_MESSAGE_APPEND_REPLY;
+
     /* Both kinds of reply use the hints of append_reply (raft/known.h). hint_index is RAFT_UNREAD
      * in a program's message, and hint_term is RAFT_UNREAD if its result is unknown. */
     bool lacks_term =
         is_reply && message->term == 0 && message->append_reply.hint_index == RAFT_UNREAD;
     (void)snprintf(text, bytes, lacks_term ? "no term" : "term %llu", (ull)message->term);
+
     if (is_reply && message->append_reply.hint_term == RAFT_UNREAD) {
         raft_text_append(text, bytes, ", result not read");
         return;
     }
+
     switch (type) {
     case RAFT_MESSAGE_VOTE:
         raft_text_append(text, bytes, "%s%s, log ends with ", message->vote.pre ? " pre" : "",
@@ -108,10 +112,12 @@ uint32_t raft_gate_type(const struct raft_packet *packet)
                                      [RAFT_PACKET_FETCH] = RAFT_BREAK_FETCH,
                                      [RAFT_PACKET_CHUNK] = RAFT_BREAK_CHUNK,
                                      [RAFT_PACKET_STATE] = 0}; /* No breakpoint applies to it. */
+
     const struct raft_message *message = raft_gate_meaning(packet);
     if (message == NULL) {
         return (size_t)packet->kind < sizeof types / sizeof types[0] ? types[packet->kind] : 0;
     }
+
     bool is_heartbeat = message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
     return is_heartbeat ? (uint32_t)RAFT_BREAK_HEARTBEAT : (uint32_t)message->type;
 }
@@ -124,9 +130,11 @@ uint32_t raft_gate_request_text(struct raft_span command, bool is_read, char *te
         (void)snprintf(text, bytes, "%s of a client, %zu bytes", name, command.bytes);
         return 0;
     }
+
     const size_t room_min = sizeof " ..."; /* for an argument that is cut */
     size_t used = (size_t)snprintf(text, bytes, "%s of a client: %s", name, words.verb);
     size_t content_at = used - strlen(words.verb);
+
     for (size_t i = 0; i < words.count && used + room_min <= bytes; i++) {
         text[used++] = ' ';
         raft_text_escape(words.arguments[i], text + used, bytes - used);
@@ -141,6 +149,7 @@ uint32_t raft_gate_describe(const struct raft_packet *packet, bool is_outgoing, 
     char content[RAFT_GATE_TEXT - 40] = "";
     const char *name = raft_break_type_name(raft_gate_type(packet));
     const struct raft_message *message = raft_gate_meaning(packet);
+
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
     case RAFT_PACKET_LINE:
@@ -180,6 +189,7 @@ uint32_t raft_gate_describe(const struct raft_packet *packet, bool is_outgoing, 
                        (ull)packet->state.digests[0].digest, (ull)packet->state.digests[0].index);
         break;
     }
+
     (void)snprintf(text, bytes, "%s %s n%u: ", name, is_outgoing ? "to" : "from",
                    is_outgoing ? packet->to : packet->from);
     size_t content_at = strlen(text);
@@ -226,6 +236,7 @@ void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_pack
         [RAFT_POINT_TIMER] = "has a due timer",
         [RAFT_POINT_SNAPSHOT] = "gets",
     };
+
     char what[RAFT_GATE_TEXT - 40] = "";
     bool is_outgoing =
         moment->point == RAFT_POINT_BEFORE_SEND || moment->point == RAFT_POINT_AFTER_SEND;
@@ -247,6 +258,7 @@ void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_pack
     } else if (moment->point != RAFT_POINT_TIMER) {
         (void)snprintf(what, sizeof what, "%llu", (ull)moment->value);
     }
+
     (void)snprintf(text, bytes, "n%u %s%s%s", moment->node, verbs[moment->point],
                    what[0] != '\0' ? " " : "", what);
 }

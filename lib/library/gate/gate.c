@@ -33,6 +33,7 @@ void raft_gate_destroy(struct raft_gate **gate)
             drop_any_sort(*gate, queue->first);
         }
     }
+
     free(*gate);
     *gate = NULL;
 }
@@ -79,6 +80,7 @@ raft_time raft_gate_run(struct raft_gate *gate)
         if (input == NULL || input->due > *gate->options.now) {
             return input != NULL ? input->due : UINT64_MAX;
         }
+
         raft_gate_take(gate, input);
         pass(gate, input);
         raft_gate_pass_ready(gate);
@@ -98,21 +100,26 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
     if (!is_timer && (input == NULL || !can_pass(gate, input, fate))) {
         return false;
     }
+
     raft_gate_allow(gate);
+
     if (is_timer) {
         raft_gate_pass_timer(gate, raft_node_timer(gate->node));
         return true;
     }
+
     if (fate == RAFT_GATE_LOSE) {
         drop_any_sort(gate, input);
         return true;
     }
+
     raft_gate_take(gate, input);
     if (fate == RAFT_GATE_COPY) {
         /* The copy stays in the queue with the id, and the original passes with a new one. */
         raft_gate_hold(gate, (struct raft_gate_item *)input);
         input->id = ++gate->id;
     }
+
     pass(gate, input);
     return true;
 }
@@ -127,10 +134,12 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
         bool is_message = ((const struct raft_gate_item *)input)->entry == 0;
         return is_message || fate == RAFT_GATE_DELIVER;
     }
+
     /* Finds the oldest input of the same source. */
     while (first->ops != input->ops || first->stream != input->stream) {
         first = first->after;
     }
+
     return first == input &&
            (fate == RAFT_GATE_DELIVER || (fate == RAFT_GATE_LOSE && input->can_be_lost));
 }

@@ -11,10 +11,12 @@ bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input)
         raft_gate_put(gate, input);
         return false;
     }
+
     if (gate->options.breaks->points == 0) { /* There is no breakpoint. */
         input->ops->deliver(input);
         return true;
     }
+
     return raft_gate_pass_input(gate, input);
 }
 
@@ -30,11 +32,15 @@ bool raft_gate_pass_input(struct raft_gate *gate, struct raft_gate_input *input)
                                       .peer = (raft_id)input->number,
                                       .type = RAFT_BREAK_OTHER};
     }
+
+    /* An input that a breakpoint has stopped is marked, or it would stop there again when the gate
+     * opens. */
     if (input->has_point && !input->is_checked && raft_gate_stops(gate, moment, gate->is_closed)) {
         input->is_checked = true;
         raft_gate_put(gate, input);
         return false;
     }
+
     input->ops->deliver(input);
     return true;
 }
@@ -52,6 +58,7 @@ void raft_gate_pass_timer(struct raft_gate *gate, raft_time due)
     /* A breakpoint stops a timer only once; the next attempt runs it. */
     bool is_stopped = gate->stopped_timer != due && raft_gate_stops(gate, moment, gate->is_closed);
     gate->stopped_timer = is_stopped ? due : UINT64_MAX;
+
     if (!is_stopped) {
         raft_node_run(gate->node);
     }

@@ -18,6 +18,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
                                           .is_outgoing = is_outgoing,
                                           .is_kept = input->is_kept,
                                           .due = input->due};
+
     if (input->ops != NULL) { /* Else it is an item: an entry to apply, or a message. */
         input->ops->describe(input, message);
     } else if (item->entry != 0) {
@@ -43,6 +44,7 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
     for (int kind = 0; kind < QUEUES; kind++) {
         next[kind] = gate->queues[kind].first;
     }
+
     for (; count < max; count++) {
         const struct raft_gate_input **oldest = &next[0];
         for (int kind = 1; kind < QUEUES; kind++) {
@@ -50,9 +52,11 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
                 oldest = &next[kind];
             }
         }
+
         if (*oldest == NULL) {
             break;
         }
+
         describe(*oldest, &list[count]);
         *oldest = (*oldest)->after;
     }
@@ -77,15 +81,18 @@ bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_ga
     if (has_delayed && delayed->due <= *gate->options.now) {
         input = delayed;
     }
+
     if (input != NULL) {
         describe(input, next);
         return true;
     }
+
     *next = (struct raft_gate_message){.kind = RAFT_GATE_TIMER, .due = raft_node_timer(gate->node)};
     if (has_delayed && delayed->due <= next->due) {
         next->id = delayed->id;
         next->due = delayed->due;
     }
+
     return (kinds >> RAFT_GATE_TIMER & 1) != 0 && next->due != UINT64_MAX;
 }
 
@@ -94,6 +101,7 @@ bool raft_gate_is_before(const struct raft_gate_message *one, const struct raft_
     if (one->kind != other->kind) {
         return one->kind < other->kind; /* The enum lists the kinds by priority. */
     }
+
     return one->kind == RAFT_GATE_TIMER ? one->due < other->due : one->arrived < other->arrived;
 }
 

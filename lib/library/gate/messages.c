@@ -51,6 +51,7 @@ static void check_before(struct raft_gate *gate, struct raft_gate_item *item,
         check_message(gate, RAFT_POINT_BEFORE_SEND, item, verdict);
         return;
     }
+
     check_message(gate, RAFT_POINT_BEFORE_PROCESS, item, verdict);
     if (item->packet.kind == RAFT_PACKET_CHUNK && !verdict->is_lost) {
         check_message(gate, RAFT_POINT_SNAPSHOT, item, verdict);
@@ -72,23 +73,28 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
 {
     struct raft_gate_item copy = *item; /* At a hit, the host may change the packet. */
     struct raft_gate_verdict verdict = {.is_step = gate->is_closed && item->input.id != 0};
+
     if (!item->input.is_checked) {
         check_before(gate, &copy, &verdict);
     }
+
     if (verdict.is_lost) {
         report_to_listener(gate, &copy, "lost");
         return;
     }
+
     copy.input.is_checked = true;
     copy.input.is_kept = verdict.is_kept;
     copy.input.due = verdict.delay > 0 && !verdict.is_kept ? *gate->options.now + verdict.delay : 0;
     bool waits = verdict.is_stopped || verdict.is_kept || verdict.delay > 0;
+
     if (waits) {
         report_to_listener(gate, &copy, copy.input.due != 0 ? "delayed" : "held");
         raft_gate_hold(gate, &copy);
     } else {
         transmit(gate, &copy);
     }
+
     if (verdict.is_doubled && !waits && is_outgoing(&copy)) {
         transmit(gate, &copy);
     } else if (verdict.is_doubled) { /* The copy of a received message is a separate input. */
@@ -96,6 +102,7 @@ void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item 
         second.input.id = 0; /* It gets its own id. */
         raft_gate_hold(gate, &second);
     }
+
     if (!waits) {
         struct raft_gate_verdict ignored = {.delay = 0}; /* It is too late to act on the message. */
         check_message(gate, is_outgoing(&copy) ? RAFT_POINT_AFTER_SEND : RAFT_POINT_AFTER_PROCESS,
@@ -131,6 +138,7 @@ static bool renew_request(struct raft_gate *gate, const struct raft_packet *pack
         if (item == NULL || item->packet.kind != RAFT_PACKET_REQUEST || input->is_checked) {
             continue;
         }
+
         const struct raft_request *held = &item->packet.request;
         if (held->seq == request->seq && held->read == request->read &&
             memcmp(held->client, request->client, sizeof held->client) == 0) {
@@ -146,35 +154,44 @@ static void receive_packet(void *context, const struct raft_packet *packet,
                            const struct raft_address *from)
 {
     struct raft_gate *gate = context;
+
     if (packet->kind == RAFT_PACKET_HINT) { /* It is not held: it would be outdated later. */
         if (!gate->is_closed) {
             gate->receiver(gate->receiver_context, packet, from);
         }
         return;
     }
+
     if (is_read_only(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
         gate->is_reading = true; /* send_packet() lets the reply pass too. */
         gate->receiver(gate->receiver_context, packet, from);
         gate->is_reading = false;
         return;
     }
+
     bool has_breakpoints = gate->options.breaks->points != 0;
     if (!has_breakpoints && !gate->is_closed && gate->queues[RAFT_GATE_MESSAGE].ready == 0) {
         gate->receiver(gate->receiver_context, packet, from);
         return;
     }
+
     if (gate->is_closed && renew_request(gate, packet, from)) {
         return;
     }
+
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_MESSAGE, .packet = *packet, .address = *from};
     /* Reads the Raft message in a line of a user's program, for the breakpoints. */
     raft_node_explain(gate->node, &item.packet);
+
     if (gate->is_closed || gate->queues[RAFT_GATE_MESSAGE].ready > 0) { /* Keeps the order. */
         raft_gate_hold(gate, &item);
         return;
     }
+
     raft_gate_pass_message(gate, &item);
+
+    /* The second copy of a doubled message waits in the queue, and is ready. */
     raft_gate_pass_ready(gate);
 }
 
@@ -185,10 +202,14 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     bool has_breakpoints = gate->options.breaks->points != 0;
     bool sends_at_once =
         !has_breakpoints && !gate->holds_output && gate->queues[RAFT_GATE_OUTGOING].ready == 0;
+
+    /* The reply to a read and a report of the state change nothing, so they pass a closed gate
+     * too. */
     if (sends_at_once || gate->is_reading || packet->kind == RAFT_PACKET_STATE) {
         raft_comms_send(gate->inner_comms, packet, address);
         return;
     }
+
     struct raft_gate_item item = {
         .input.kind = RAFT_GATE_OUTGOING, .packet = *packet, .address = *address};
     if (gate->holds_output || gate->queues[RAFT_GATE_OUTGOING].ready > 0) {

@@ -15,6 +15,7 @@ void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *i
     bool skips_breakpoints = item->input.is_checked || gate->is_closed;
     gate->apply_checked = skips_breakpoints ? item->entry : 0;
     gate->apply_last = gate->is_closed ? item->entry : RAFT_INDEX_MAX; /* later ones wait */
+
     raft_node_resume(gate->node);
     gate->apply_last = RAFT_INDEX_MAX;
 }
@@ -61,6 +62,7 @@ static bool may_apply(void *context, const struct raft_entry *entry)
     struct raft_gate *gate = context;
     /* Sets this callback only when needed: it makes the node ask the app for a digest. */
     gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? on_applied : NULL;
+
     bool waits = gate->holds_output || entry->index > gate->apply_last;
     bool is_hit = !waits && raft_gate_watches(gate, RAFT_POINT_BEFORE_APPLY) &&
                   entry->index != gate->apply_checked &&
@@ -68,6 +70,7 @@ static bool may_apply(void *context, const struct raft_entry *entry)
     if (!waits && !is_hit) {
         return true;
     }
+
     struct raft_gate_item *item = raft_malloc(sizeof *item);
     *item = (struct raft_gate_item){.input = {.kind = RAFT_GATE_OUTGOING, .is_checked = is_hit},
                                     .entry = entry->index};

@@ -19,6 +19,7 @@ void raft_operation_push(struct raft_operations *queue, struct raft_operation *o
     } else {
         queue->tail->next = operation;
     }
+
     queue->tail = operation;
 }
 
@@ -48,6 +49,7 @@ struct raft_operation *raft_operation_persist(uint64_t seq, const struct raft_lo
     struct raft_operation *operation = raft_malloc(sizeof *operation + bytes);
     *operation =
         (struct raft_operation){.kind = RAFT_OPERATION_PERSIST, .number = seq, .write = *write};
+
     if (bytes > 0) {
         memcpy(operation->copied, write->entries, bytes);
     }
@@ -132,6 +134,7 @@ static void describe_outcome(const struct raft_gate_input *input, struct raft_ga
         [RAFT_OPERATION_SPACE_LOW] = "the disk is full, and the log uses its reserve",
         [RAFT_OPERATION_SPACE_BACK] = "the disk has room again",
         [RAFT_OPERATION_FAILED] = "the log failed"};
+
     if (operation->kind == RAFT_OPERATION_PERSIST) {
         describe_write(&operation->write, message->text, sizeof message->text);
     } else if (operation->kind == RAFT_OPERATION_READ) {
@@ -152,11 +155,14 @@ void raft_operation_read(struct raft_operation *operation, struct raft_log *log)
                                                operation->bytes_max, operation->buffer);
         return;
     }
+
     uint64_t wanted = operation->last - operation->first + 1;
     operation->count = wanted < READ_ENTRIES_MAX ? (uint32_t)wanted : READ_ENTRIES_MAX;
     operation->entries = raft_calloc(operation->count, sizeof *operation->entries);
     operation->error = raft_log_read(log, operation->first, operation->last, operation->bytes_max,
                                      operation->entries, &operation->count, operation->buffer);
+
+    /* A failed read gives no entries. */
     if (operation->error != RAFT_OK) {
         operation->count = 0;
     }
@@ -194,6 +200,7 @@ static void deliver(struct raft_gate_input *input)
         sink->failed(sink->context, operation->error);
         break;
     }
+
     raft_operation_free(operation);
 }
 
@@ -208,12 +215,16 @@ void raft_operation_deliver(struct raft_operation *operation,
     static const struct raft_gate_input_ops ops = {
         .deliver = deliver, .drop = drop, .describe = describe_outcome};
     operation->sink = sink;
+
     /* has_point: breakpoints can stop at this input. */
     operation->input =
         (struct raft_gate_input){.ops = &ops,
                                  .kind = RAFT_GATE_OUTCOME,
                                  .has_point = operation->kind == RAFT_OPERATION_PERSIST,
                                  .number = operation->number};
+
+    /* The node never sees a read of the host, and a failed log must be reported also while the gate
+     * is closed. */
     if (operation->is_for_host || operation->kind == RAFT_OPERATION_FAILED) {
         deliver(&operation->input);
     } else {
@@ -225,6 +236,7 @@ bool raft_operation_are_small(const struct raft_operations *queue)
 {
     size_t bytes = 0;
     const struct raft_operation *at = queue->head;
+
     while (at != NULL && at->kind == RAFT_OPERATION_PERSIST && at->write.install == NULL &&
            bytes <= SMALL_BYTES_MAX) {
         for (uint32_t i = 0; i < at->write.count; i++) {
@@ -232,6 +244,7 @@ bool raft_operation_are_small(const struct raft_operations *queue)
         }
         at = at->next;
     }
+
     return at == NULL && bytes <= SMALL_BYTES_MAX;
 }
 

@@ -50,10 +50,12 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
     for (uint32_t i = 0; i < count; i++) {
         bytes += packet->message.append.entries[i].bytes;
     }
+
     struct raft_gate_item *item = bytes <= bytes_max ? malloc(bytes) : NULL;
     if (item == NULL) {
         return NULL;
     }
+
     *item = (struct raft_gate_item){.bytes = bytes, .packet = copy, .address = *address};
     uint8_t *at = (uint8_t *)&item->entries[count];
     for (uint32_t i = 0; i < count; i++) {
@@ -64,9 +66,11 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
             at += item->entries[i].bytes;
         }
     }
+
     if (count > 0) {
         item->packet.message.append.entries = item->entries;
     }
+
     if (payload != NULL && payload->bytes > 0) {
         memcpy(at, payload->data, payload->bytes);
         find_payload(&item->packet)->data = at;
@@ -77,14 +81,19 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
 void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message)
 {
     struct raft_gate_item *item = NULL;
+
+    /* The number and the size of held messages are bounded, because the network goes on sending to
+     * a frozen node. Raft tolerates the loss. */
     if (gate->queues[RAFT_GATE_OUTGOING].count + gate->queues[RAFT_GATE_MESSAGE].count <
         RAFT_GATE_HELD_MAX) {
         item = copy_packet(&message->packet, &message->address, RAFT_GATE_BYTES_MAX - gate->bytes);
     }
+
     if (item == NULL) {
         gate->lost++;
         return;
     }
+
     item->input = message->input;
     raft_gate_put(gate, &item->input);
 }
@@ -99,20 +108,25 @@ void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
 {
     const struct raft_gate_options *options = &gate->options;
     struct raft_gate_queue *queue = &gate->queues[input->kind];
+
     if (input->id == 0) {
         input->id = ++gate->id;
         input->arrived = options->clock != NULL ? options->clock(options->context) : 0;
     }
+
+    /* An input that waits again keeps its id, and so its place in the order of arrival. */
     struct raft_gate_input *before = queue->last;
     while (before != NULL && before->id > input->id) {
         before = before->before;
     }
+
     struct raft_gate_input *after = before != NULL ? before->after : queue->first;
     input->before = before;
     input->after = after;
     /* Links both neighbours to the input, or the ends of the queue where there is none. */
     *(before != NULL ? &before->after : &queue->first) = input;
     *(after != NULL ? &after->before : &queue->last) = input;
+
     queue->count++;
     if (is_ready(input)) {
         queue->ready++;
@@ -130,6 +144,7 @@ void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input)
     struct raft_gate_input *after = input->after;
     *(before != NULL ? &before->after : &queue->first) = after;
     *(after != NULL ? &after->before : &queue->last) = before;
+
     queue->count--;
     if (is_ready(input)) {
         queue->ready--;

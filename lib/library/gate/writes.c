@@ -37,6 +37,7 @@ void raft_gate_pass_call(struct raft_gate *gate, struct raft_operation *call)
         hold(gate, call, true);
         return;
     }
+
     raft_operation_call(call, gate->inner_writer);
     raft_operation_free(call);
 }
@@ -53,6 +54,8 @@ static void submit_write(struct raft_writer *writer, uint64_t seq,
                          const struct raft_log_write *write)
 {
     struct raft_gate *gate = find_gate(writer);
+
+    /* A write must not overtake a held call, so it waits behind one without a check. */
     bool has_hit = gate->held_calls == 0 && stops_before_write(gate, seq, false);
     if (gate->held_calls > 0 || has_hit) {
         hold(gate, raft_operation_persist(seq, write), has_hit);

@@ -32,6 +32,7 @@ bool raft_base64_get(struct raft_span text, void *to, size_t *bytes)
             return false;
         }
     }
+
     return sodium_base642bin(to, text.bytes / 4 * 3, text.data, text.bytes, NULL, bytes, NULL,
                              sodium_base64_VARIANT_ORIGINAL) == 0;
 }

@@ -135,6 +135,7 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
 {
     struct raft_body_schema schema = find_full_schema(packet);
     bool lacks_stamp = packet->stamp.folder == 0;
+
     if (packet->kind == RAFT_PACKET_MESSAGE && schema.count > 0 && lacks_stamp) {
         schema.count -= STAMP_FIELDS;
     } else if (packet->kind == RAFT_PACKET_STATE && lacks_stamp) {
@@ -143,6 +144,7 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
                (packet->state.commit | packet->state.commit_of_others) == 0) {
         schema.count -= COMMIT_FIELDS;
     }
+
     return schema;
 }
 
@@ -184,6 +186,7 @@ static bool decode_similar(struct raft_reader *reader, struct raft_span head,
         memcmp(reader->next, head.data, head.bytes) != 0) {
         return false;
     }
+
     *entry = *former;
     entry->data = raft_reader_take(reader, head.bytes + former->bytes) + head.bytes;
     return true;
@@ -197,13 +200,17 @@ static void decode_entries(struct raft_reader *reader, struct raft_message *mess
     target->count = raft_cursor_array(reader, entries_max);
     target->entries = entries;
     struct raft_span head = {.data = NULL}; /* the bytes of the last entry before its payload */
+
+    /* Terms begin at 1. */
     raft_term term_min = target->prev_term == 0 ? 1 : target->prev_term;
+
     for (uint32_t i = 0; i < target->count && !reader->bad; i++) {
         if (i == 0 || !decode_similar(reader, head, &entries[i - 1], &entries[i])) {
             head = (struct raft_span){reader->next, reader->left};
             decode_entry(reader, &entries[i]);
             head.bytes -= reader->left + entries[i].bytes;
         }
+
         entries[i].index = target->prev_index + 1 + i;
         raft_reader_require(reader,
                             entries[i].term >= term_min && entries[i].term <= message->term);
@@ -312,23 +319,31 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
     (void)self;
     struct raft_reader reader;
     struct raft_body_schema schema = find_full_schema(packet);
+
     raft_reader_init(&reader, body);
     packet->stamp = (struct raft_stamp){.folder = 0};
+
+    /* The header has these fields, so the body does not repeat them. */
     if (packet->kind == RAFT_PACKET_MESSAGE) {
         packet->message.from = packet->from;
         packet->message.to = packet->to;
         packet->message.id = packet->id;
     }
+
     uint32_t count = read_field_count(&reader, packet->kind, schema.count);
     for (uint32_t i = 0; i < count && i < schema.count && !reader.bad; i++) {
         decode_field(&reader, &schema.fields[i], packet, entries, entries_max);
     }
+
+    /* A later version may add fields to a STATE packet. */
     if (count > schema.count) {
         raft_cursor_skip(&reader, count - schema.count);
     }
+
     if (packet->kind == RAFT_PACKET_MESSAGE && count == schema.count) {
         raft_reader_require(&reader, packet->stamp.folder != 0); /* 0 would mean "no stamp" */
     }
+
     return raft_reader_finish(&reader) && is_possible(packet) ? RAFT_OK : RAFT_MALFORMED;
 }
 
@@ -339,6 +354,7 @@ enum raft_error raft_body_record(const struct raft_serializer *self, struct raft
     struct raft_reader reader;
     raft_reader_init(&reader, body);
     *entry = (struct raft_entry){0};
+
     raft_cursor_tuple(&reader, 4);
     entry->index = read_number(&reader);
     entry->term = read_number(&reader);
@@ -346,6 +362,7 @@ enum raft_error raft_body_record(const struct raft_serializer *self, struct raft
     struct raft_span payload = raft_cursor_bytes(&reader, RAFT_RECORD_BYTES_MAX);
     entry->data = payload.data;
     entry->bytes = (uint32_t)payload.bytes;
+
     raft_reader_require(&reader, entry->index > 0 && entry->term > 0);
     return raft_reader_finish(&reader) ? RAFT_OK : RAFT_MALFORMED;
 }
@@ -353,10 +370,12 @@ enum raft_error raft_body_record(const struct raft_serializer *self, struct raft
 static void decode_pair(struct raft_reader *reader, struct raft_pair *pair)
 {
     *pair = (struct raft_pair){.kind = RAFT_PAIR_INTEGER};
+
     raft_cursor_tuple(reader, 3);
     pair->key = raft_cursor_bytes(reader, RAFT_RECORD_BYTES_MAX);
     enum raft_body_value value =
         (enum raft_body_value)raft_cursor_uint(reader, (uint64_t)RAFT_BODY_BYTES);
+
     switch (value) {
     case RAFT_BODY_POSITIVE:
         pair->integer = (int64_t)raft_cursor_uint(reader, INT64_MAX);
@@ -381,6 +400,7 @@ enum raft_error raft_body_dict(const struct raft_serializer *self, struct raft_s
     (void)self;
     struct raft_reader reader;
     raft_reader_init(&reader, body);
+
     *count = raft_cursor_array(&reader, pairs_max);
     for (uint32_t i = 0; i < *count && !reader.bad; i++) {
         decode_pair(&reader, &pairs[i]);

@@ -22,6 +22,7 @@ uint64_t raft_cursor_uint(struct raft_reader *reader, uint64_t max)
 {
     uint8_t lead = read_lead(reader);
     uint64_t value = lead; /* A small number (fixint) is its own lead. */
+
     if (lead >= LEAD_UINT8 && lead <= LEAD_UINT64) {
         value = raft_reader_number(reader, 1U << (lead - LEAD_UINT8));
     } else if (lead >= LEAD_INT8 && lead <= LEAD_INT64) {
@@ -29,6 +30,7 @@ uint64_t raft_cursor_uint(struct raft_reader *reader, uint64_t max)
     } else {
         raft_reader_require(reader, lead <= LEAD_FIXINT_LAST);
     }
+
     raft_reader_require(reader, value <= max);
     return reader->bad ? 0 : value;
 }
@@ -44,11 +46,13 @@ uint32_t raft_cursor_array(struct raft_reader *reader, uint32_t max)
 {
     uint8_t lead = read_lead(reader);
     uint64_t count = lead & 0x0fU; /* A short array (fixarray) has its length in the lead. */
+
     if (lead == LEAD_ARRAY16 || lead == LEAD_ARRAY32) {
         count = raft_reader_number(reader, lead == LEAD_ARRAY16 ? 2 : 4);
     } else {
         raft_reader_require(reader, lead >= LEAD_FIXARRAY && lead <= LEAD_FIXARRAY_LAST);
     }
+
     raft_reader_require(reader, count <= max && count <= reader->left); /* 1 byte or more each */
     return reader->bad ? 0 : (uint32_t)count;
 }
@@ -63,11 +67,13 @@ struct raft_span raft_cursor_bytes(struct raft_reader *reader, uint32_t max)
 {
     uint8_t lead = read_lead(reader);
     uint64_t bytes = 0;
+
     if (lead >= LEAD_BIN8 && lead <= LEAD_BIN32) {
         bytes = raft_reader_number(reader, 1U << (lead - LEAD_BIN8));
     } else {
         raft_reader_require(reader, false);
     }
+
     raft_reader_require(reader, bytes <= max);
     return raft_reader_span(reader, bytes);
 }
@@ -80,6 +86,7 @@ static uint32_t skip_value(struct raft_reader *reader)
         lead == LEAD_ARRAY32) {
         return raft_cursor_array(reader, UINT32_MAX);
     }
+
     if (lead == LEAD_FALSE || lead == LEAD_TRUE) {
         (void)raft_cursor_bool(reader);
     } else if (lead >= LEAD_BIN8 && lead <= LEAD_BIN32) {
@@ -87,6 +94,7 @@ static uint32_t skip_value(struct raft_reader *reader)
     } else {
         (void)raft_cursor_uint(reader, UINT64_MAX);
     }
+
     return 0;
 }
 

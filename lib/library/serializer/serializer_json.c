@@ -38,6 +38,7 @@ static uint8_t *reserve(struct output *output, size_t bytes)
         output->full = true;
         return NULL;
     }
+
     uint8_t *at = output->data + output->used;
     output->used += bytes;
     return at;
@@ -90,6 +91,7 @@ static bool write_scalar(struct output *output, struct raft_reader *reader, uint
         *count = raft_cursor_array(reader, UINT32_MAX);
         return false;
     }
+
     if (lead == LEAD_FALSE || lead == LEAD_TRUE) {
         put_text(output, raft_cursor_bool(reader) ? "true" : "false");
     } else if (lead >= LEAD_BIN8 && lead <= LEAD_BIN32) {
@@ -109,6 +111,7 @@ static size_t msgpack_to_json(struct raft_span body, void *buffer, size_t bytes)
     uint64_t left[DEPTH_MAX]; /* missing elements of each open array */
     uint64_t count = 0;
     int depth = 0;
+
     raft_reader_init(&reader, body);
     do {
         bool is_scalar = write_scalar(&output, &reader, &count);
@@ -116,6 +119,7 @@ static size_t msgpack_to_json(struct raft_span body, void *buffer, size_t bytes)
             put_text(&output, "[");
             left[depth++] = count + 1; /* The loop below subtracts 1 at once. */
         }
+
         bool needs_comma = is_scalar; /* None follows a "[". */
         while (depth > 0 && --left[depth - 1] == 0) {
             put_text(&output, "]");
@@ -124,6 +128,7 @@ static size_t msgpack_to_json(struct raft_span body, void *buffer, size_t bytes)
         }
         put_text(&output, depth > 0 && needs_comma ? "," : "");
     } while (depth > 0 && !reader.bad);
+
     return output.full || !raft_reader_finish(&reader) ? 0 : output.used;
 }
 
@@ -143,12 +148,15 @@ static void read_number(struct raft_reader *reader, struct output *output)
     uint64_t number = 0;
     int digits = 0;
     bool begins_with_zero = peek(reader) == '0';
+
     while (peek(reader) >= '0' && peek(reader) <= '9' && !reader->bad) {
         uint64_t digit = raft_reader_number(reader, 1) - '0';
         raft_reader_require(reader, number <= (UINT64_MAX - digit) / 10);
         number = number * 10 + digit;
         digits++;
     }
+
+    /* JSON allows no 0 in front of a number. */
     raft_reader_require(reader, digits > 0 && (!begins_with_zero || digits == 1));
     put_lead(output, LEAD_UINT64, number, 8);
 }
@@ -161,6 +169,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
     struct raft_span text = raft_reader_span(reader, characters);
     size_t bytes = 0;
     raft_reader_require(reader, skip_if_next(reader, '"'));
+
     size_t header = output->used;
     put_lead(output, LEAD_BIN32, 0, 4);
     uint8_t *to = reserve(output, characters / 4 * 3);
@@ -168,6 +177,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
         raft_reader_require(reader, false);
         return;
     }
+
     output->used = header + 1 + 4 + bytes; /* type byte, length, data */
     (void)raft_bytes_put(output->data + header + 1, bytes, 4);
 }
@@ -226,11 +236,13 @@ static bool json_to_msgpack(struct raft_span text, uint8_t *scratch, struct raft
     struct output output = {.data = scratch, .room = SCRATCH_BYTES};
     struct raft_reader reader;
     struct open_arrays open_arrays = {.depth = 0};
+
     raft_reader_init(&reader, text);
     do {
         if (open_arrays.depth > 0) {
             open_arrays.count[open_arrays.depth - 1]++;
         }
+
         if (skip_if_next(&reader, '[')) {
             open_array(&reader, &output, &open_arrays);
             if (peek(&reader) != ']') {
@@ -239,9 +251,11 @@ static bool json_to_msgpack(struct raft_span text, uint8_t *scratch, struct raft
         } else {
             read_scalar(&reader, &output);
         }
+
         close_arrays(&reader, &output, &open_arrays);
         raft_reader_require(&reader, open_arrays.depth == 0 || skip_if_next(&reader, ','));
     } while (open_arrays.depth > 0 && !reader.bad && !output.full);
+
     *body = (struct raft_span){scratch, output.used};
     return !output.full && raft_reader_finish(&reader);
 }
@@ -336,6 +350,7 @@ struct raft_serializer *raft_serializer_json_create(void)
         free(scratch);
         return NULL;
     }
+
     self->base.ops = &json_ops;
     self->scratch = scratch;
     return &self->base;

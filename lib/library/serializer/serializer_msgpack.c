@@ -30,13 +30,16 @@ static int write_sink(void *context, const char *data, size_t bytes)
         sink->full = true;
         return -1;
     }
+
     char *to = sink->buffer + sink->used;
     sink->used += bytes;
     *to = *data; /* Each write has at least one byte. */
+
     if (bytes > SMALL_BYTES) {
         memcpy(to, data, bytes);
         return 0;
     }
+
     for (size_t i = 1; i < bytes; i++) {
         to[i] = data[i];
     }
@@ -80,6 +83,7 @@ static void encode_entries(msgpack_packer *packer, const struct raft_append *app
     size_t head_offset = 0;
     size_t head_bytes = 0;
     ASSERT(append->count <= RAFT_PACKET_ENTRIES_MAX);
+
     put_array(packer, append->count);
     for (uint32_t i = 0; i < append->count; i++) {
         const struct raft_entry *entry = &append->entries[i];
@@ -94,6 +98,7 @@ static void encode_entries(msgpack_packer *packer, const struct raft_append *app
             (void)msgpack_pack_bin(packer, entry->bytes);
             head_bytes = sink->used - head_offset;
         }
+
         if (entry->bytes > 0) {
             (void)write_sink(sink, entry->data, entry->bytes);
         }
@@ -135,10 +140,12 @@ static size_t encode_packet(const struct raft_serializer *self, const struct raf
     struct raft_body_schema schema = raft_body_schema(packet);
     msgpack_packer packer;
     msgpack_packer_init(&packer, &sink, write_sink);
+
     put_array(&packer, schema.count);
     for (uint32_t i = 0; i < schema.count; i++) {
         encode_field(&packer, &schema.fields[i], packet);
     }
+
     return sink.full ? 0 : sink.used;
 }
 
@@ -149,11 +156,13 @@ static size_t encode_record(const struct raft_serializer *self, const struct raf
     struct sink sink = {.buffer = buffer, .room = bytes};
     msgpack_packer packer;
     msgpack_packer_init(&packer, &sink, write_sink);
+
     put_array(&packer, 4);
     put_uint(&packer, entry->index);
     put_uint(&packer, entry->term);
     put_uint(&packer, (uint64_t)entry->type);
     put_bytes(&packer, entry->data, entry->bytes);
+
     return sink.full ? 0 : sink.used;
 }
 
@@ -185,10 +194,12 @@ static size_t encode_dict(const struct raft_serializer *self, const struct raft_
     struct sink sink = {.buffer = buffer, .room = bytes};
     msgpack_packer packer;
     msgpack_packer_init(&packer, &sink, write_sink);
+
     put_array(&packer, dict->count);
     for (uint32_t i = 0; i < dict->count; i++) {
         encode_pair(&packer, &dict->pairs[i]);
     }
+
     return sink.full ? 0 : sink.used;
 }
 

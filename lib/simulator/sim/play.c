@@ -64,17 +64,21 @@ struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
     struct raft_sim_swarm *swarm = &play->swarm;
     play->trial = *trial;
     play->choices = make_choices(trial);
+
     raft_sim_swarm_draw(swarm, play->choices, trial->nodes, trial->faults, trial->churn);
     if (trial->fast_failover) {
         raft_sim_swarm_add_hints(swarm);
     }
+
     swarm->options.seed = trial->seed;
     swarm->options.line = trial->line;
     swarm->options.line_context = trial->line_context;
     swarm->options.topics = trial->topics;
     swarm->options.without = trial->without;
+
     struct raft_sim *sim = raft_sim_create(&swarm->options);
     play->sim = sim;
+
     if ((swarm->faults >> RAFT_SIM_FAULT_START & 1) != 0) {
         raft_sim_draw_start_states(sim);
     }
@@ -82,6 +86,7 @@ struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
         raft_sim_start(sim, id);
     }
     raft_sim_start_workload(sim, &swarm->workload);
+
     play->start = raft_sim_now(sim);
     play->until = play->start + (is_cut_short(play) ? trial->stop : 4 * (trial->time / 6));
     return play;
@@ -105,10 +110,12 @@ bool raft_sim_play_step(struct raft_sim_play *play, raft_time until)
         if (raft_sim_step(play->sim, next)) {
             return true;
         }
+
         bool has_stopped = raft_sim_now(play->sim) < next; /* at a breakpoint */
         if (raft_sim_failure(play->sim) != NULL || has_stopped || next < play->until) {
             return false;
         }
+
         if (end_phase(play)) {
             return true;
         }
@@ -140,12 +147,14 @@ static struct raft_sim_choices *make_choices(const struct raft_sim_trial *trial)
     struct raft_sim_choices *choices = trial->replay != NULL
                                            ? raft_sim_choices_replay(trial->replay)
                                            : raft_sim_choices_seed(trial->seed);
+
     if (trial->record != NULL) {
         raft_sim_recording_finish(trial->record);
         trial->record->seed = trial->seed;
         raft_sim_trial_note(trial, trial->record->note, sizeof trial->record->note);
         raft_sim_choices_record(choices, trial->record);
     }
+
     return choices;
 }
 
@@ -183,6 +192,7 @@ static bool end_phase(struct raft_sim_play *play)
             play->phase = PHASE_OVER;
             return false;
         }
+
         if (has_member_faults(&play->swarm)) {
             heal(play, find_nodes_with_disk(sim), play->start + play->trial.time);
         } else {
@@ -222,6 +232,7 @@ static raft_time find_extended_timer(struct raft_sim *sim, uint64_t set)
         if ((set >> (id - 1) & 1) == 0 || process->node == NULL) {
             continue;
         }
+
         raft_node_status(process->node, &status);
         raft_time deadline = status.core.election_deadline;
         if (deadline != UINT64_MAX) {
@@ -229,6 +240,8 @@ static raft_time find_extended_timer(struct raft_sim *sim, uint64_t set)
             longest = MAX(longest, left);
         }
     }
+
+    /* A normal timer is drawn from less than two timeouts, so only a longer one is extended. */
     return longest > 2 * sim->options.election_timeout ? longest : 0;
 }
 
@@ -241,6 +254,7 @@ static void heal(struct raft_sim_play *play, uint64_t set, raft_time end)
     play->half = (end - raft_sim_now(play->sim)) / 2;
     play->phase = PHASE_WORK;
     play->until = end - play->half;
+
     raft_sim_clients_rest(play->sim, false);
     raft_sim_heal(play->sim, set);
     play->grace = find_extended_timer(play->sim, set);
@@ -257,9 +271,11 @@ static bool check_settled(struct raft_sim_play *play)
         play->until = now + (play->half + SETTLE_POLLS - 1) / SETTLE_POLLS;
         return false;
     }
+
     if (play->trial.time >= RAFT_SIM_TRIAL_US_MIN) { /* A shorter trial may not settle. */
         raft_sim_demand(sim, find_checked(sim, &play->swarm, play->set));
     }
+
     raft_time delay = now > play->end ? now - play->end : 0;
     if (raft_sim_failure(sim) != NULL || play->is_last) {
         play->phase = PHASE_OVER;
@@ -284,6 +300,7 @@ static void stop_removed(struct raft_sim *sim, const struct raft_sim_swarm *swar
     if (members == 0 || (swarm->options.pre_vote && swarm->options.check_quorum)) {
         return;
     }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if ((members >> (id - 1) & 1) == 0) {
             raft_sim_crash(sim, id, UINT32_MAX); /* All its writes reach the disk. */
@@ -307,6 +324,7 @@ static void heal_quorum(struct raft_sim_play *play, raft_time end)
     bool hangs = (swarm->faults >> RAFT_SIM_FAULT_HANG & 1) != 0 && has_time &&
                  raft_sim_choose(play->choices, stream, 2) == 1;
     raft_id leader = hangs ? raft_sim_leader(play->sim) : 0;
+
     heal(play, draw_quorum(play->sim, play->choices, leader), end);
     if (hangs) {
         raft_sim_hang(play->sim, ~play->set);
@@ -326,19 +344,23 @@ static uint64_t draw_quorum(struct raft_sim *sim, struct raft_sim_choices *choic
     raft_id ids[RAFT_NODES_MAX];
     uint32_t count = 0;
     uint64_t quorum = 0;
+
     for (uint32_t i = 0; i < nodes; i++) {
         if (((with_disk & ~avoided) >> i & 1) != 0) {
             ids[count++] = i + 1;
         }
     }
+
     for (uint32_t taken = 0; taken < count; taken++) {
         if (taken > nodes / 2 && raft_sim_can_elect(sim, quorum)) {
             return quorum;
         }
+
         uint32_t other = taken + (uint32_t)raft_sim_choose(choices, stream, count - taken);
         raft_id id = ids[other];
         ids[other] = ids[taken];
         quorum |= UINT64_C(1) << (id - 1);
     }
+
     return count > nodes / 2 && raft_sim_can_elect(sim, quorum) ? quorum : with_disk;
 }
