@@ -42,6 +42,7 @@ void raft_data_write_path(const struct raft_paths *paths)
     if (read_record(paths, recorded) && strcmp(recorded, paths->data) == 0) {
         return;
     }
+
     format_record_path(paths, path, sizeof path);
     snprintf(recorded, sizeof recorded, "%s\n", paths->data);
     /* After an error the next start retries. */
@@ -61,6 +62,7 @@ static bool is_original_there(const struct raft_paths *paths, uint64_t cluster,
     if (raft_file_is_same(recorded, paths->data)) {
         return false;
     }
+
     snprintf(path, sizeof path, "%s/cluster.json", recorded);
     enum raft_error error = raft_spec_read(path, &spec, message, sizeof message);
     return error == RAFT_PERMISSION || (error == RAFT_OK && spec.cluster == cluster);
@@ -71,15 +73,18 @@ bool raft_data_is_copy(const struct raft_paths *paths, char original[PATH_MAX])
     char path[PATH_MAX];
     char message[256];
     struct raft_spec spec;
+
     raft_paths_spec(paths, path, sizeof path);
     if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
         original[0] = 0;
         return false;
     }
+
     if (!read_record(paths, original)) {
         /* Version 0.2 wrote no data/place. Its folders are named after their cluster. */
         snprintf(original, PATH_MAX, "%.*s/%s", PATH_MAX - 72, paths->datas, spec.name);
     }
+
     return is_original_there(paths, spec.cluster, original) ||
            raft_processes_find_twin(paths, spec.cluster, original);
 }
@@ -101,6 +106,7 @@ bool raft_data_is_link(const struct raft_paths *paths, char original[PATH_MAX])
     if (!read_record(paths, original) || !raft_file_is_same(original, paths->data)) {
         return false;
     }
+
     const char *our_tail = find_tail(paths->data);
     const char *recorded_tail = find_tail(original);
     snprintf(our_prefix, sizeof our_prefix, "%.*s/", (int)(our_tail - paths->data), paths->data);
@@ -119,12 +125,15 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
                                       char *message, size_t message_bytes)
 {
     static const char *const stale[] = {"running", "ctl", "clients", "key"};
+
+    /* A node's folder that is a link would let the copy write to the data of the original. */
     DIR *folder = opendir(paths->data);
     for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
         struct stat info;
         if (!is_node_file(name) || fstatat(dirfd(folder), name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
             continue;
         }
+
         if (S_ISLNK(info.st_mode)) {
             snprintf(message, message_bytes,
                      "%s/%.64s is a link to data of the original: copy the folder again with cp "
@@ -137,11 +146,15 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
             (void)unlinkat(dirfd(folder), name, 0); /* If this fails, the node removes it. */
         }
     }
+
+    /* These files belong to the processes and clients of the original. Without `key`, the copy gets
+     * one of its own. */
     for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++) {
         char path[PATH_MAX + 16];
         snprintf(path, sizeof path, "%s/%s", paths->data, stale[i]);
         (void)unlink(path); /* It may not be there. */
     }
+
     spec->stores = raft_spec_stores(spec); /* The logs keep the id of the original. */
     spec->cluster = raft_random_system();
     return RAFT_OK;
@@ -161,14 +174,19 @@ static bool replace_by_copy(const char *path)
 {
     char temporary[PATH_MAX + 8];
     struct stat info;
+
     snprintf(temporary, sizeof temporary, "%s.new", path);
     (void)unlink(temporary); /* An interrupted attempt may have left it. */
     int from = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int to = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+
+    /* The copy is on disk before it gets the name, so a crash leaves the old file or the whole new
+     * one. */
     bool is_copied = from >= 0 && to >= 0 && fstat(from, &info) == 0 &&
                      fchown(to, info.st_uid, info.st_gid) == 0 &&
                      fchmod(to, info.st_mode & 0777) == 0 && copy_bytes(from, to) &&
                      rename(temporary, path) == 0;
+
     int saved_errno = errno;
     raft_file_close(&from);
     raft_file_close(&to);
@@ -183,15 +201,18 @@ enum raft_error raft_data_copy_hard_links(const struct raft_paths *paths, char *
                                           size_t message_bytes)
 {
     char root[PATH_MAX + 2];
+
     snprintf(root, sizeof root, "%s/", paths->data); /* The slash follows a symbolic link. */
     char *roots[] = {root, NULL};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     enum raft_error error = RAFT_OK;
+
     for (FTSENT *entry = walk != NULL ? fts_read(walk) : NULL; entry != NULL && error == RAFT_OK;
          entry = fts_read(walk)) {
         if (entry->fts_info == FTS_D && entry->fts_level == 1 && !is_node_file(entry->fts_name)) {
             (void)fts_set(walk, entry, FTS_SKIP); /* raftctl did not make this folder. */
         }
+
         if (entry->fts_info == FTS_F && entry->fts_statp->st_nlink > 1 &&
             !replace_by_copy(entry->fts_path)) {
             error = raft_error_of_errno(errno);
@@ -199,6 +220,7 @@ enum raft_error raft_data_copy_hard_links(const struct raft_paths *paths, char *
                      entry->fts_path, strerror(errno));
         }
     }
+
     if (walk != NULL) {
         fts_close(walk);
     }

@@ -24,6 +24,9 @@ bool raft_founders_can_split(const struct raft_spec *spec)
             }
         }
     }
+
+    /* The worst case: a majority of the founders is empty, and as few of them as possible are
+     * voters. */
     uint32_t needed = spec->founders_count / 2 + 1;
     uint32_t lost_voters = needed > learning_founders ? needed - learning_founders : 0;
     return founders >= needed && 2 * lost_voters <= voters;
@@ -44,10 +47,12 @@ void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUN
 {
     raft_id removed = raft_founders_find_removed(spec);
     text[0] = '\0';
+
     if (spec->founders_count == 1) { /* See node/founding/restore.c. */
         raft_text_append(text, RAFT_FOUNDERS_TEXT,
                          ". With all, a restore needs raftnode --recover");
     }
+
     if (removed != 0) {
         raft_text_append(text, RAFT_FOUNDERS_TEXT,
                          ". The founder n%u was removed, so with all, empty nodes begin no "

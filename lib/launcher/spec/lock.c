@@ -28,6 +28,7 @@ enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t 
         if (*fd < 0) {
             return raft_paths_fail("open", path, message, message_bytes);
         }
+
         if (flock(*fd, LOCK_EX | LOCK_NB) != 0) {
             int cause = errno;
             raft_file_close(fd);
@@ -35,12 +36,14 @@ enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t 
                 snprintf(message, message_bytes, "%s is held by another supervisor", path);
                 return RAFT_BUSY;
             }
+
             snprintf(message, message_bytes,
                      "cannot lock %s: %s (if it is on a network file system, let RAFTCTL_HOME name "
                      "a folder on a local disk)",
                      path, strerror(cause));
             return RAFT_IO;
         }
+
         if (is_linked(*fd)) {
             return RAFT_OK;
         }

@@ -50,6 +50,7 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
                                size_t message_bytes)
 {
     memset(paths, 0, sizeof *paths);
+
     if (!raft_paths_is_name(name)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -58,11 +59,13 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
             name, RAFT_CLUSTER_NAME_MAX);
     }
     snprintf(paths->name, sizeof paths->name, "%s", name);
+
     const char *home = read_variable("RAFTCTL_HOME");
     enum raft_error error = check_home(home, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     bool is_found = home != NULL ? set_paths_below_home(paths, home) : set_xdg_paths(paths);
     if (!is_found || !join_path(paths->run, "%s/%s", paths->runs, name) ||
         !join_path(paths->data, "%s/%s", paths->datas, name)) {
@@ -71,6 +74,7 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
                               "shorter RAFTCTL_HOME",
                               name, PATH_MAX - FILE_NAME_ROOM);
     }
+
     use_former_data_if_present(paths);
     return RAFT_OK;
 }
@@ -176,13 +180,17 @@ enum raft_error raft_paths_choose(const char *name, char *chosen, size_t bytes, 
     if (from == NULL || from[0] == 0) {
         from = read_variable("RAFTCTL_CLUSTER");
     }
+
     struct raft_paths paths;
     enum raft_error error =
         raft_paths_for(from == NULL ? "default" : from, &paths, message, message_bytes);
+
+    /* A given name is only checked. Without one, `use` may have chosen a cluster. */
     if (error != RAFT_OK || from != NULL) {
         snprintf(chosen, bytes, "%s", paths.name);
         return error;
     }
+
     return read_current(paths.current, chosen, bytes, message, message_bytes);
 }
 
@@ -191,10 +199,12 @@ static enum raft_error read_current(const char *path, char *chosen, size_t bytes
                                     size_t message_bytes)
 {
     snprintf(chosen, bytes, "default");
+
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR)) {
         return RAFT_OK;
     }
+
     char text[RAFT_CLUSTER_NAME_MAX + 3] = "";
     ssize_t got = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
     int cause = errno;
@@ -203,16 +213,19 @@ static enum raft_error read_current(const char *path, char *chosen, size_t bytes
         snprintf(message, message_bytes, "cannot read %s: %s", path, strerror(cause));
         return raft_error_of_errno(cause);
     }
+
     text[strcspn(text, "\r\n")] = 0;
     if (text[0] == 0) { /* A power cut can leave an empty file. */
         return RAFT_OK;
     }
+
     if (!raft_paths_is_name(text)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s holds no cluster name: choose one by `raftctl use "
                               "NAME` or -c",
                               path);
     }
+
     snprintf(chosen, bytes, "%s", text);
     return RAFT_OK;
 }
@@ -243,12 +256,14 @@ static enum raft_error check_home(const char *home, char *message, size_t messag
     if (home == NULL || home[0] == '/') {
         return RAFT_OK;
     }
+
     if (getcwd(here, sizeof here) == NULL) {
         return raft_text_fail(
             message, message_bytes, RAFT_IO,
             "RAFTCTL_HOME=%.64s starts at the working directory, which cannot be found: %s", home,
             strerror(errno));
     }
+
     snprintf(first, sizeof first, "%.*s", (int)strcspn(home, "/"), home);
     if (home[0] == '~' && access(first, F_OK) != 0) {
         return raft_text_fail(
@@ -265,6 +280,7 @@ static bool set_paths_below_home(struct raft_paths *paths, const char *home)
     if (home[0] != '/' && getcwd(here, sizeof here) == NULL) {
         return false;
     }
+
     const char *slash = home[0] == '/' ? "" : "/";
     return join_path(paths->runs, "%s%s%s/run", here, slash, home) &&
            join_path(paths->datas, "%s%s%s/data", here, slash, home) &&
@@ -279,10 +295,12 @@ static bool set_xdg_paths(struct raft_paths *paths)
         !join_path(paths->current, "%s/raftctl/.current", state)) {
         return false;
     }
+
     const char *runtime = read_variable("XDG_RUNTIME_DIR");
     if (runtime != NULL && runtime[0] == '/' && is_own_directory(runtime)) {
         return join_path(paths->runs, "%s/raftctl", runtime);
     }
+
     return join_path(paths->runs, "/tmp/raftctl-%u", geteuid());
 }
 
@@ -293,10 +311,12 @@ static bool find_state_directory(struct raft_paths *paths, char *state)
     if (set != NULL && set[0] == '/') {
         return join_path(state, "%s", set);
     }
+
     const char *home = read_variable("HOME");
     if (home != NULL && home[0] == '/') {
         return join_path(state, "%s/.local/state", home);
     }
+
     const struct passwd *account = getpwuid(geteuid());
     bool has_home = account != NULL && account->pw_dir != NULL && account->pw_dir[0] == '/' &&
                     is_own_directory(account->pw_dir);
@@ -304,6 +324,7 @@ static bool find_state_directory(struct raft_paths *paths, char *state)
         paths->is_temporary = true;
         return join_path(state, "/tmp/raftctl-%u/state", geteuid());
     }
+
     return join_path(paths->former, "/tmp/raftctl-%u/state/raftctl", geteuid()) &&
            join_path(state, "%s/.local/state", account->pw_dir);
 }
@@ -319,6 +340,7 @@ static void use_former_data_if_present(struct raft_paths *paths)
         !join_path(former, "%s/%s", paths->former, paths->name)) {
         return;
     }
+
     snprintf(spec, sizeof spec, "%s/cluster.json", former);
     if (access(spec, F_OK) == 0) {
         snprintf(paths->data, sizeof paths->data, "%s", former);
@@ -343,9 +365,11 @@ static enum raft_error make_directories(const char *all, const char *one, char *
         for (int tries = 0; tries < MAKE_TRIES && error == RAFT_NOT_FOUND; tries++) {
             error = make_with_parents(wanted[i], message, message_bytes);
         }
+
         if (error == RAFT_NOT_FOUND) { /* The parent exists, but nothing can be created in it. */
             error = RAFT_PERMISSION;
         }
+
         if (error == RAFT_OK) {
             bool is_shared = i == 0;
             error = secure_directory(wanted[i], is_shared, message, message_bytes);
@@ -377,22 +401,28 @@ static enum raft_error make_with_parents(const char *path, char *message, size_t
         if (*at != '/' && *at != 0) {
             continue;
         }
+
         bool is_last = *at == 0;
         *at = 0;
         int cause = mkdir(part, 0700) != 0 ? errno : 0;
+
+        /* The name exists, but leads nowhere. */
         if (cause == EEXIST && access(part, F_OK) != 0 && errno == ENOENT) {
             return raft_text_fail(message, bytes, RAFT_IO,
                                   "%s is a symbolic link to a folder that is not there", part);
         }
+
         if (cause != 0 && cause != EEXIST && access(part, F_OK) != 0) {
             snprintf(message, bytes,
                      "cannot make the directory %s: %s (RAFTCTL_HOME names another place)", part,
                      strerror(cause));
             return raft_error_of_errno(cause);
         }
+
         if (is_last) {
             return RAFT_OK;
         }
+
         if (cause == 0) {
             give_to_parent_owner(part);
         }

@@ -48,6 +48,7 @@ uint32_t raft_processes_find(const struct raft_paths *paths,
             count++;
         }
     }
+
     qsort(list, count, sizeof list[0], compare_ids);
     return count;
 }
@@ -95,6 +96,7 @@ static bool is_in_folder(pid_t pid, const char *path, const struct stat *data)
     if (slash == NULL || path[0] != '/') {
         return false;
     }
+
     snprintf(folder, sizeof folder, "/proc/%d/root%.*s", (int)pid, (int)(slash - path + 1), path);
     return stat(folder, &status) == 0 && status.st_dev == data->st_dev &&
            status.st_ino == data->st_ino;
@@ -143,8 +145,10 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
     if (!belongs_to(pid, data->st_uid) || !raft_process_words(pid, words, WORDS_BYTES)) {
         return false;
     }
+
     process->pid = (uint32_t)pid;
     process->id = 0;
+
     const char *id = find_option(words, "--id");
     const char *spec = find_option(words, "--spec");
     const char *incarnation = find_option(words, "--incarnation");
@@ -153,6 +157,7 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
         !is_forked_by_node(pid, incarnation)) {
         process->id = (raft_id)strtoul(id, NULL, 10);
     }
+
     return (process->id != 0 || is_supervisor(paths, data, pid, words)) &&
            raft_process_read_state(pid, &process->state, &process->start_ticks) &&
            process->state != 'Z'; /* zombie */
@@ -195,6 +200,7 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
             logs_to_folder(pid, &data)) {
             continue;
         }
+
         find_log(pid, folder);
         char *end = folder[0] == '/' ? strrchr(folder, '/') : folder;
         *end = 0; /* cuts the file name; "" if stderr has no path */
@@ -205,6 +211,7 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
                    spec.cluster == cluster;
         snprintf(last_folder, sizeof last_folder, "%s", folder);
     }
+
     if (!is_found) {
         folder[0] = 0;
     }
@@ -215,10 +222,12 @@ uint32_t raft_processes_end(const struct raft_paths *paths, uint32_t grace_ms)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     uint32_t count = raft_processes_find(paths, list);
+
     uint32_t supervisors = 0;
     while (supervisors < count && list[supervisors].id == 0) {
         supervisors++;
     }
+
     /* The supervisor waits for its nodes, so it gets more time than they do. */
     uint32_t left = end_processes(list, supervisors, grace_ms + KILLED_MS);
     return left + end_processes(list + supervisors, count - supervisors, grace_ms);
@@ -244,6 +253,7 @@ static uint32_t end_processes(const struct raft_cluster_process *list, uint32_t 
 {
     int pidfds[RAFT_PROCESSES_MAX] = {0};
     uint32_t opened = 0;
+
     for (uint32_t i = 0; i < count; i++) {
         int fd = raft_process_find((pid_t)list[i].pid, list[i].start_ticks);
         if (fd >= 0) {
@@ -252,11 +262,13 @@ static uint32_t end_processes(const struct raft_cluster_process *list, uint32_t 
             raft_process_signal(fd, SIGTERM);
         }
     }
+
     (void)await_ends(pidfds, opened, grace_ms);
     for (uint32_t i = 0; i < opened; i++) {
         raft_process_signal(pidfds[i], SIGKILL); /* It does nothing to one that has ended. */
     }
     uint32_t left = await_ends(pidfds, opened, KILLED_MS);
+
     for (uint32_t i = 0; i < opened; i++) {
         close(pidfds[i]);
     }

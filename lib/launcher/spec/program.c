@@ -28,10 +28,12 @@ bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_
     while (strncmp(name + dots, "./", 2) == 0 || strncmp(name + dots, "../", 3) == 0) {
         dots += (int)strcspn(name + dots, "/") + 1;
     }
+
     (void)snprintf(dots_path, sizeof dots_path, "%s/%.*s", base_dir, dots, name);
     if (name[0] != '/' && realpath(dots_path, directory) == NULL) {
         return false;
     }
+
     bool has_slash = name[0] == '/' || strcmp(directory, "/") == 0;
     return snprintf(path, PATH_MAX, "%s%s%s", directory, has_slash ? "" : "/", name + dots) <
                PATH_MAX &&
@@ -43,6 +45,7 @@ bool raft_spec_program_is_installed(const char *name)
     const char *folders = getenv("PATH");
     char path[PATH_MAX];
     struct stat status;
+
     for (const char *at = folders; at != NULL && *at != 0;) {
         size_t bytes = strcspn(at, ":");
         (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
@@ -59,22 +62,27 @@ bool raft_spec_program_append(char *line, size_t room, const char *word)
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                 "%+,-./:=@_";
     size_t used = strlen(line);
+
     bool is_plain = word[0] != 0 && strspn(word, plain) == strlen(word);
     size_t bytes = is_plain ? 0 : strlen("''");
     for (const char *letter = word; *letter != 0; letter++) {
         bytes += *letter == '\'' ? strlen("'\\''") : 1;
     }
+
     if (used + (used > 0) + bytes >= room) {
         return false;
     }
+
     char *at = line + used;
     if (used > 0) {
         *at++ = ' ';
     }
+
     if (is_plain) {
         memcpy(at, word, strlen(word) + 1);
         return true;
     }
+
     *at++ = '\'';
     for (; *word != 0; word++) {
         if (*word == '\'') { /* A quote is written as '\'' */
@@ -84,6 +92,7 @@ bool raft_spec_program_append(char *line, size_t room, const char *word)
         }
         *at++ = *word;
     }
+
     *at++ = '\'';
     *at = 0;
     return true;
@@ -147,11 +156,13 @@ bool raft_spec_program_is_same(const char *line, const char *stored)
     while (strcmp(line, stored) != 0) { /* Compares and skips one word of each. */
         size_t bytes = strcspn(stored, " ");
         snprintf(word, sizeof word, "%.*s", (int)strcspn(line, " "), line);
+
         bool is_equal = strlen(word) == bytes && strncmp(word, stored, bytes) == 0;
         if (!is_equal && (realpath(word, path) == NULL || strlen(path) != bytes ||
                           strncmp(path, stored, bytes) != 0)) {
             return false;
         }
+
         line += strlen(word) + (line[strlen(word)] != 0 ? 1 : 0);
         stored += bytes + (stored[bytes] != 0 ? 1 : 0);
     }
@@ -182,6 +193,7 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
     struct raft_words words;
     enum raft_error error = RAFT_INVALID;
     message[0] = 0;
+
     if (raft_words_split(line, &rules, &words, message, message_bytes)) {
         for (size_t i = 1; i < words.count; i++) {
             expand_recipe_file(&recipe->files, &words.words[i]);
@@ -189,6 +201,7 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
         error = raft_spec_program_make(words.words, words.count, base_dir, line, message,
                                        message_bytes);
     }
+
     for (size_t i = 1; error == RAFT_OK && i < words.count; i++) {
         char *word = words.words[i];
         /* An argument in /usr, such as a jar, is a file of the recipe's package: it is missing if
@@ -201,6 +214,7 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
                                        "there is no file %s", word);
             }
         }
+
         bool needs_shell =
             strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 || strstr(word, "=$") != NULL;
         if (needs_shell && strcmp(words.words[i - 1], "-c") != 0) { /* only a warning */
@@ -208,6 +222,7 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
                      word);
         }
     }
+
     raft_words_finish(&words);
     return error;
 }

@@ -79,6 +79,7 @@ static bool is_http_target(const char *text)
     if (method_bytes < 1 || method_bytes > 15 || text[method_bytes] != ' ') {
         return false;
     }
+
     const char *url = text + method_bytes + 1;
     bool has_scheme_or_port = strncmp(url, "http", 4) == 0 || strchr("{123456789", url[0]) != NULL;
     return has_scheme_or_port && strpbrk(url, " \t\r\n") == NULL && strchr(url, '/') != NULL;
@@ -102,6 +103,7 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
                 words.count == 0)) {
         raft_fields_complain(fields, raft_tree_find(map, "command"), "%s", why);
     }
+
     raft_words_finish(&words);
 }
 
@@ -147,14 +149,17 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
     inner.form = form;
     fields->failed = !raft_fields_read(
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
+
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
         raft_fields_complain(fields, map, "expected exactly one of http, tcp%s",
                              needed_rule != NULL ? " and command" : ", command and file");
         return;
     }
+
     /* The row of a source sets the bit 1 << source in `given`. */
     step->source = (enum raft_recipe_source)__builtin_ctz(inner.given);
     step->line = map->line;
+
     check_target(fields, map, step);
     check_step(fields, map, step, form, needed_rule);
 }
@@ -194,6 +199,7 @@ static void take_kept(struct raft_fields *fields, const struct raft_tree *map)
                            "a map such as {token: .root_token}, with at most %d names in all steps",
                            RAFT_RECIPE_KEPT_MAX);
     }
+
     for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
         struct raft_recipe_kept *kept = &recipe->kept[recipe->kept_count];
         size_t bytes = strspn(at->key, "abcdefghijklmnopqrstuvwxyz0123456789_");
@@ -225,9 +231,11 @@ static void take_sequence(struct raft_fields *fields, const struct raft_tree *va
     if (is_list && value->count > RAFT_RECIPE_STEPS_MAX) {
         raft_fields_complain(fields, value, "more than %d steps", RAFT_RECIPE_STEPS_MAX);
     }
+
     for (const struct raft_tree *at = is_list ? value->first : value; !fields->failed && at != NULL;
          at = is_list ? at->next : NULL) {
         read_step(fields, at, &sequence->steps[sequence->count++], IN_SEQUENCE, "ok");
+
         const struct raft_tree *keep = fields->failed ? NULL : raft_tree_find(at, "keep");
         if (keep != NULL && is_setup) {
             take_kept(fields, keep);
@@ -246,6 +254,7 @@ static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
     if (map->kind != RAFT_TREE_MAP || map->count > RAFT_RECIPE_PAIRS_MAX) {
         raft_fields_expect(fields, map, "a map of at most %d %s", RAFT_RECIPE_PAIRS_MAX, map->key);
     }
+
     for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
         char why[128];
         if (is_files && !raft_recipe_check_words(at->key, 0, why, sizeof why)) {
@@ -283,6 +292,7 @@ static void take_headers(struct raft_fields *fields, const struct raft_tree *map
         is_fine = at->key[0] != 0 && at->key[strspn(at->key, letters)] == 0 && bytes > 0 &&
                   is_one_line && written < (int)sizeof recipe->headers[0];
     }
+
     if (!is_fine) {
         raft_fields_complain(fields, map,
                              "expected a map such as {Authorization: TOKEN}: at most %d headers, "
@@ -367,17 +377,21 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
                                  .form = IN_FILE,
                                  .into = recipe};
     struct raft_tree *root = NULL;
+
     memset(recipe, 0, sizeof *recipe);
     snprintf(recipe->each, sizeof recipe->each, "{host}:{port}");
     recipe->join[0] = ',';
+
     enum raft_error error = raft_tree_parse(&text, &root, message, message_bytes);
     if (error == RAFT_OK && raft_fields_read(&fields, root, raft_recipe_fields)) {
         raft_recipe_check_value(&fields, raft_tree_find(root, "each"), 0);
         raft_recipe_check_value(&fields, raft_tree_find(root, "client"), 0);
     }
+
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
     recipe->reads_traffic =
         recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 && spec->program[0] != 0;
+
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;
 }
@@ -398,8 +412,10 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
     if (spec->recipe[0] == 0) {
         return spec->program[0] != 0 ? RAFT_PROGRAM_LACKS : 0;
     }
+
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     uint32_t abilities = RAFT_CAN_STORE_TEXT | (raft_spec_is_watched(spec) ? 0 : RAFT_CAN_CONTROL);
+
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
         if (recipe->has_udp || recipe->is_etcd) {
             abilities |= RAFT_CAN_LOSE;
@@ -422,6 +438,7 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
             }
         }
     }
+
     free(recipe);
     return RAFT_CAN_ALL & ~abilities;
 }

@@ -47,12 +47,15 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
         (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(
             fields, at, "%s; put the text in plain quotes if you mean that character", lookalike);
     }
+
     for (; *line < at->line && *line < sizeof spec->recipe; ++*line) {
         raft_text_append(spec->recipe, sizeof spec->recipe, "\n");
     }
+
     if (at->key != NULL) {
         append_json_string(spec, at->key, ":");
     }
+
     if (at->kind == RAFT_TREE_LIST || at->kind == RAFT_TREE_MAP) {
         int brackets = at->count == 0 ? 2 : 1; /* An empty one is closed at once. */
         raft_text_append(spec->recipe, sizeof spec->recipe, "%.*s", brackets,
@@ -74,9 +77,11 @@ static void append_tree(struct raft_fields *fields, const struct raft_tree *top,
             at = at->first;
             append_value_start(fields, at, line);
         }
+
         for (; at != top && at->next == NULL; at = at->parent) { /* Closes the finished parents. */
             raft_text_append(spec->recipe, sizeof spec->recipe, at->key != NULL ? "}" : "]");
         }
+
         if (at == top) {
             return;
         }
@@ -137,16 +142,19 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
                 {"differs", IN_CAS, "cas has"},
                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"},
                 {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas have"}};
+
     for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
         const struct raft_tree *key = raft_tree_find(step, keys[k].key);
         if (key != NULL && (keys[k].kinds & kind) == 0) {
             raft_fields_complain(fields, key, "only %s it", keys[k].names);
         }
     }
+
     const struct raft_tree *body = raft_tree_find(step, "body");
     if (body != NULL && raft_tree_find(step, "send") != NULL && !has_word(step, "send", "{body}")) {
         raft_fields_complain(fields, body, "it is not sent: write {body} in send");
     }
+
     if (kind != IN_SEQUENCE) {
         check_sends(fields, step);
     }
@@ -162,6 +170,7 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
                     {"cas", IN_CAS},
                     {"setup", IN_SEQUENCE},
                     {"after_start", IN_SEQUENCE}};
+
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i].key);
         bool is_list = step != NULL && step->kind == RAFT_TREE_LIST;
@@ -178,6 +187,7 @@ static const struct raft_tree *find_next(const struct raft_tree *at, const struc
     if (at->first != NULL) {
         return at->first;
     }
+
     while (at != top && at->next == NULL) {
         at = at->parent;
     }
@@ -196,6 +206,7 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
             if (word > at->text && word[-1] == '$') {
                 continue;
             }
+
             if (raft_recipe_find_kept(recipe, word) == NULL) {
                 raft_fields_complain(fields, at, "no step of setup keeps %.*s}",
                                      (int)strcspn(word, "} "), word);
@@ -214,6 +225,7 @@ static void check_all_vote(struct raft_fields *fields, const struct raft_tree *r
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
         has_rule |= recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0;
     }
+
     if (recipe->all_vote && !has_rule) {
         raft_fields_notice(fields, raft_tree_find(root, "all_vote"),
                            "it has no effect without a probe with the rule voters");
@@ -225,6 +237,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
 {
     struct raft_spec *spec = fields->into;
     uint32_t line = 1;
+
     snprintf(spec->recipe, sizeof spec->recipe, "{");
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         for (size_t i = 0; i < raft_recipe_fields.count; i++) {
@@ -235,21 +248,26 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
         }
     }
     raft_text_append(spec->recipe, sizeof spec->recipe, "}");
+
     if (strlen(spec->recipe) == sizeof spec->recipe - 1) {
         raft_fields_complain(fields, root, "the recipe has more than %zu bytes",
                              sizeof spec->recipe - 2);
     }
+
     if (fields->failed) {
         return;
     }
+
     fields->failed = raft_recipe_read(spec, fields->file, recipe, fields->message,
                                       fields->message_bytes) != RAFT_OK;
+
     raft_recipe_check_value(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
     check_requests(fields, root);
     check_all_vote(fields, root, recipe);
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         check_kept_words(fields, at, recipe);
     }
+
     /* The address in the file is the server's: move it to node->server. The node's own endpoints
      * belong to raftserver, on 127.0.0.1. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
@@ -258,12 +276,16 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
             raft_fields_complain(fields, raft_spec_reading_of(fields)->nodes[i],
                                  "with run, the host must be 127.0.0.1");
         }
+
         if (raft_spec_reading_of(fields)->starts[i] != NULL) {
             raft_fields_complain(fields, raft_spec_reading_of(fields)->starts[i],
                                  "a server cannot have a start state");
         }
+
         memcpy(node->server.host, node->endpoint.host, sizeof node->server.host);
         node->server.ports[0] = node->endpoint.port;
+
+        /* A port of 0 is chosen later, so it cannot clash. */
         for (uint32_t j = 0; j < i && node->server.ports[0] != 0; j++) {
             if (strcmp(node->server.host, spec->nodes[j].server.host) == 0 &&
                 node->server.ports[0] == spec->nodes[j].server.ports[0]) {
@@ -272,6 +294,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
                                      node->id, spec->nodes[j].id);
             }
         }
+
         node->endpoint = (struct raft_endpoint){.id = node->id, .host = "127.0.0.1"};
         memcpy(node->http.host, node->endpoint.host, sizeof node->http.host);
     }

@@ -82,6 +82,7 @@ static enum word read_word(const char *text, const char *at, char name[16])
     bool is_closed = bytes > 0 && at[bytes + 1] == '}';
     enum word word = PORT;
     snprintf(name, 16, "%.*s", is_closed ? (int)bytes : 0, at + 1);
+
     while (word < NO_WORD && strcmp(names[word], name) != 0) {
         word++;
     }
@@ -107,6 +108,7 @@ bool raft_recipe_marks_server(const char *program)
     struct raft_words words;
     char why[128];
     bool is_server = raft_recipe_count_ports(program) > 0;
+
     bool is_split =
         raft_words_split(program, &(struct raft_words_rules){0}, &words, why, sizeof why);
     for (size_t i = 0; is_split && i < words.count; i++) {
@@ -114,6 +116,7 @@ bool raft_recipe_marks_server(const char *program)
         const char *value = equals != NULL ? equals + 1 : words.words[i];
         is_server |= strcmp(value, "{all}") == 0 || strcmp(value, "{peers}") == 0;
     }
+
     raft_words_finish(&words);
     return is_server;
 }
@@ -137,6 +140,7 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
     why[0] = 0;
     for (const char *at = strchr(text, '{'); at != NULL && why[0] == 0; at = strchr(at + 1, '{')) {
         enum word word = read_word(text, at, name);
+
         unsigned needs = 0;
         if (word >= BODY) {
             needs = RAFT_RECIPE_IN_SEND;
@@ -145,6 +149,7 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
         } else if (word >= FOLDER) {
             needs = RAFT_RECIPE_IN_NODE;
         }
+
         if (word != NO_WORD && (place & needs) != needs) {
             const char *hint = "";
             if (word >= BODY) {
@@ -154,6 +159,7 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
             }
             snprintf(why, why_bytes, "{%s} has no meaning here%s", name, hint);
         }
+
         /* Other text in braces is allowed, unless it looks like a misspelled word. */
         bool may_be_typo = word == NO_WORD && strlen(name) > 1;
         for (int i = 0; may_be_typo && why[0] == 0 && i < NO_WORD; i++) {
@@ -182,15 +188,19 @@ static bool write_json(FILE *out, struct raft_span value, bool is_in_string)
 {
     const uint8_t *bytes = value.data;
     uint32_t code = 0;
+
+    /* JSON allows no 0 in front of a number. */
     bool is_number = has_only(value, DIGITS) && (bytes[0] != '0' || value.bytes == 1);
     if (!is_in_string && !is_number) {
         return false;
     }
+
     for (size_t i = 0, length; i < value.bytes; i += length) {
         length = raft_text_decode(bytes + i, value.bytes - i, &code);
         if (length == 0) {
             return false;
         }
+
         if (code < ' ' || code == '"' || code == '\\') {
             fprintf(out, "\\u%04x", code);
         } else {
@@ -207,15 +217,18 @@ static bool write_value(FILE *out, struct raft_span value, enum escape escape, b
     if (escape == JSON) {
         return write_json(out, value, is_in_string);
     }
+
     if (escape == PLAIN &&
         (!has_only(value, LETTERS "_-.:/+=@") || strchr("-@", bytes[0]) != NULL)) {
         return false; /* A command takes -x for an option, and curl or java @x for a file. */
     }
+
     if (escape != RAW && value.bytes > 0 &&
         (has_only(value, ".") || memmem(bytes, value.bytes, "../", 3) != NULL ||
          memmem(bytes, value.bytes, "/..", 3) != NULL)) {
         return false; /* It could leave a path, even if it is encoded: many servers decode first. */
     }
+
     for (size_t i = 0; i < value.bytes; i++) {
         bool is_kept =
             escape != PERCENT || has_only((struct raft_span){bytes + i, 1}, LETTERS "_-.");
@@ -234,6 +247,7 @@ static void write_client_text(FILE *out, struct expansion *expansion, enum word 
     if (encoded != NULL) {
         value = (struct raft_span){encoded, strlen(encoded)};
     }
+
     if (!write_value(out, value, expansion->escape, is_in_string)) {
         expansion->refused = names[word];
     }
@@ -292,6 +306,7 @@ static const char *write_node_word_or_char(FILE *out, const struct raft_spec *sp
         fputc(*at, out);
         return at + 1;
     }
+
     if (word == HOST) {
         fprintf(out, strchr(node->server.host, ':') != NULL ? "[%s]" : "%s", node->server.host);
     } else {
@@ -307,6 +322,7 @@ static const char *write_node_word_or_char(FILE *out, const struct raft_spec *sp
         }
         fprintf(out, "%u", number);
     }
+
     return at + strlen(name) + 2;
 }
 
@@ -320,6 +336,7 @@ static void write_node_list(FILE *out, const struct raft_recipe_words *words, bo
         if (node == words->node && !has_self) {
             continue;
         }
+
         fputs(join, out);
         join = words->recipe->join;
         for (const char *at = each; *at != 0;) {
@@ -341,10 +358,12 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
     ASSERT(out != NULL);
     for (const char *at = text; *at != 0;) {
         enum word word = read_word(text, at, name);
+
         if (*at == '"' && !is_escaped) {
             is_in_string = !is_in_string;
         }
         is_escaped = *at == '\\' && !is_escaped;
+
         bool is_opening = *at == '{' && (at == text || at[-1] != '$');
         const struct raft_recipe_kept *kept =
             is_opening ? raft_recipe_find_kept(words->recipe, at) : NULL;
@@ -353,10 +372,12 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             at = strchr(at, '}') + 1;
             continue;
         }
+
         if (word <= HOST || word == NO_WORD) {
             at = write_node_word_or_char(out, words->spec, words->node, text, at);
             continue;
         }
+
         at += strlen(name) + 2;
         if (word == FOLDER) {
             fputs(find_folder(words), out);
@@ -376,6 +397,7 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             write_client_text(out, expansion, word, is_in_string);
         }
     }
+
     bool is_written = fclose(out) == 0;
     ASSERT(is_written);
     return result;
@@ -417,6 +439,7 @@ static bool expand_command(struct expansion *expansion, const char *line,
         while (rest != NULL && command->count < RAFT_WORDS_MAX) {
             command->words[command->count++] = raft_strdup(strsep(&rest, is_list ? " " : ""));
         }
+
         if (rest != NULL) {
             snprintf(message, message_bytes, "the command has more than %d words", RAFT_WORDS_MAX);
             is_fine = false;
@@ -424,8 +447,10 @@ static bool expand_command(struct expansion *expansion, const char *line,
             snprintf(message, message_bytes, "an argument of the command would exceed 128 KiB");
             is_fine = false;
         }
+
         free(text);
     }
+
     raft_words_finish(&given);
     return is_fine;
 }
@@ -437,15 +462,20 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     char name[16];
     const char *first = text + strspn(text, " \r\n");
     bool is_one_word = read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0;
+
     if (strncmp(text, "{setup.", strlen("{setup.")) == 0) {
         return has_length && strchr(text, '}') == text + strlen(text) - 1 ? RAW : PLAIN;
     }
+
     if (is_one_word) {
         return has_length ? RAW : PLAIN;
     }
+
+    /* A text that begins with a word such as {key} also begins with a brace, but is no JSON. */
     if (*first != 0 && strchr("{[\"", *first) != NULL && read_word(text, first, name) == NO_WORD) {
         return JSON;
     }
+
     bool is_form = is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL;
     return is_form ? PERCENT : PLAIN;
 }
@@ -457,6 +487,7 @@ static void expand_http(struct expansion *expansion, const char *line,
     char url[RAFT_RECIPE_TEXT_BYTES + 16];
     size_t bytes = strcspn(line, " ");
     const char *rest = line + bytes + 1;
+
     snprintf(request->method, sizeof request->method, "%.*s", (int)bytes, line);
     snprintf(url, sizeof url, "%s%s", strncmp(rest, "http", 4) == 0 ? "" : "http://{host}:", rest);
     expansion->escape = PERCENT;
@@ -479,6 +510,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     struct expansion expansion = {.words = words};
     bool is_http = step->source == RAFT_RECIPE_HTTP;
     memset(request, 0, sizeof *request);
+
     if (has_shared_reply(step)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -487,16 +519,19 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
             "put {random} into it, or take the installed recipe with up --fresh --like nats",
             step->line);
     }
+
     if (step->source == RAFT_RECIPE_COMMAND &&
         !expand_command(&expansion, step->target, &request->command, message, message_bytes)) {
         return RAFT_INVALID;
     }
+
     if (step->body[0] != 0) {
         bool has_length = is_http || strstr(step->send, "{bytes}") != NULL;
         expansion.escape = choose_escape(step->body, has_length, is_http);
         request->is_json = expansion.escape == JSON;
         request->data = expand(&expansion, step->body, &request->data_bytes);
     }
+
     if (step->send[0] != 0) {
         char *body = request->data;
         expansion.random = raft_random_system();
@@ -505,16 +540,19 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         request->data = expand(&expansion, step->send, &request->data_bytes);
         free(body);
     }
+
     if (is_http) {
         expand_http(&expansion, step->target, request);
     } else {
         request->target = raft_recipe_text(words, step->target);
     }
+
     if (expansion.kept != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "{setup.%s} (line %u) is not kept yet, or cannot be passed safely",
                               expansion.kept, step->line);
     }
+
     if (expansion.refused != NULL) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -522,6 +560,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
             "lists under Placeholders what it may have",
             expansion.refused, step->line);
     }
+
     return RAFT_OK;
 }
 
@@ -539,14 +578,17 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     char *name = raft_recipe_text(words, words->recipe->files.list[i].name);
     char *text = raft_recipe_text(words, words->recipe->files.list[i].text);
     snprintf(path, PATH_MAX, "%s/%s", words->folder, name);
+
     /* Creates the parent folders. */
     for (char *at = path + strlen(words->folder); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
         *at = 0;
         (void)mkdir(path, 0700); /* If it fails, the file cannot be written. */
     }
+
     bool is_written =
         access(path, F_OK) == 0 ||
         raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE);
+
     free(name);
     free(text);
     return is_written;
@@ -566,18 +608,21 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     struct raft_words command = {.count = 0};
     char path[PATH_MAX];
     *line = raft_calloc(LINE_BYTES, 1);
+
     snprintf(path, sizeof path, "%s", words->folder);
     bool is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
     if (is_fine && uses_shared_folder(words)) {
         raft_recipe_shared_path(words->folder, "", path);
         is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
     }
+
     for (uint32_t i = 0; is_fine && i < words->recipe->files.count; i++) {
         is_fine = write_file(words, i, path);
     }
     if (!is_fine) {
         return raft_paths_fail("make", path, message, message_bytes);
     }
+
     for (int k = 0, tries = 0; words->spec->program[0] != 0 && k < RAFT_SPEC_SERVER_PORTS; k++) {
         uint16_t port = words->node->server.ports[k];
         while (!raft_reserve_is_free(port)) {
@@ -588,12 +633,14 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
             (void)poll(NULL, 0, PORT_PAUSE_MS); /* A signal may shorten the pause. */
         }
     }
+
     snprintf(message, message_bytes, "the command is too long"); /* if the loop below fails */
     is_fine = expand_command(&(struct expansion){.words = words}, words->spec->program, &command,
                              message, message_bytes);
     for (size_t i = 0; is_fine && i < command.count; i++) {
         is_fine = raft_spec_program_append(*line, LINE_BYTES, command.words[i]);
     }
+
     raft_words_finish(&command);
     return is_fine ? RAFT_OK : RAFT_INVALID;
 }

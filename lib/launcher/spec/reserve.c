@@ -26,6 +26,7 @@ static int bind_stream(const union raft_socket_address *address, bool may_reuse)
                      setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes) == 0) &&
                     bind(fd, &address->any, raft_endpoint_bytes(address)) == 0 &&
                     set_reuse(fd, false);
+
     if (!is_bound) {
         raft_file_close(&fd);
     }
@@ -49,12 +50,15 @@ enum raft_error raft_reserve_port(enum raft_reserve what, const struct raft_endp
     if (what == RAFT_RESERVE_UDP) {
         return raft_comms_socket_hold(endpoint, fd, message, message_bytes);
     }
+
     *fd = -1;
     raft_endpoint_text(endpoint, text, sizeof text);
+
     if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
         snprintf(message, message_bytes, "%s is no numeric address", text);
         return RAFT_INVALID;
     }
+
     *fd = reserve_stream(&address);
     if (*fd < 0) {
         enum raft_error error = errno == EADDRINUSE ? RAFT_BUSY : raft_error_of_errno(errno);
@@ -62,6 +66,7 @@ enum raft_error raft_reserve_port(enum raft_reserve what, const struct raft_endp
                  strerror(errno));
         return error;
     }
+
     return RAFT_OK;
 }
 

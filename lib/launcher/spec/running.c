@@ -45,10 +45,12 @@ void raft_running_find(const struct raft_paths *paths, struct raft_running *runn
         (void)find_recorded_table(paths, running); /* This process has the table open. */
         return;
     }
+
     if (read_record(paths, running) &&
         (find_recorded_table(paths, running) || find_by_processes(paths, running))) {
         return;
     }
+
     memset(running, 0, sizeof *running);
     snprintf(running->run, sizeof running->run, "%s", paths->run);
     if (!find_by_processes(paths, running)) {
@@ -97,10 +99,13 @@ enum raft_error raft_running_write(const struct raft_paths *paths,
                  "table %" PRIu64 " %" PRIu64 "\nrun %s\nsockets %s\n",
                  (uint64_t)data.st_dev, (uint64_t)data.st_ino, running->pid, running->start_ticks,
                  running->device, running->inode, running->run, running->sockets);
+
+        /* The file need not be durable: after a reboot no process of it runs. */
         if (raft_file_replace(path, (struct raft_span){text, strlen(text)}, 0)) {
             return RAFT_OK;
         }
     }
+
     return raft_paths_fail("write", path, message, message_bytes);
 }
 
@@ -153,11 +158,13 @@ static bool is_locked_after_wait(const char *path)
     uint64_t deadline = raft_clock_ms() + END_MS;
     (void)inotify_add_watch(watched.fd, path, IN_CLOSE_WRITE); /* Without it the loop polls. */
     bool is_taken = is_locked(path, O_RDONLY);
+
     while (is_taken && raft_clock_ms() < deadline) {
         (void)poll(&watched, 1, POLL_MS);
         discard_events(watched.fd);
         is_taken = is_locked(path, O_RDONLY);
     }
+
     raft_file_close(&watched.fd);
     return is_taken;
 }
@@ -175,6 +182,7 @@ enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *
 {
     DIR *files = has_visible_node(paths) ? NULL : opendir(paths->data);
     enum raft_error error = RAFT_OK;
+
     for (const char *name; (name = raft_file_next(&files)) != NULL;) {
         char path[PATH_MAX + NAME_MAX + sizeof "//owner.lock"];
         snprintf(path, sizeof path, "%s/%s/owner.lock", paths->data, name);
@@ -196,10 +204,12 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
     if (is_shared_with_original(paths, path)) {
         (void)unlink(path); /* removes only this folder's hard link */
     }
+
     enum raft_error error = raft_running_lock(paths, lock, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     /* Processes may remain without the lock: a supervisor that is ending, one of an older version,
      * or the keeper of a killed node (process/keeper.h). Waits for them. */
     uint64_t deadline = raft_clock_ms() + END_MS;
@@ -209,10 +219,12 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
         (void)poll(&ending, 1, pidfd >= 0 ? raft_clock_left_ms(deadline) : 0);
         raft_file_close(&pidfd);
     }
+
     error = raft_processes_find(paths, list) != 0
                 ? raft_text_fail(message, message_bytes, RAFT_BUSY, "its process %u is alive",
                                  list[0].pid)
                 : raft_running_check_stores(paths, message, message_bytes);
+
     if (error != RAFT_OK) {
         raft_file_close(lock);
     }
@@ -238,6 +250,7 @@ static bool await_unlock(const struct raft_paths *paths, const char *path)
     bool is_free = false;
     bool is_over = lock < 0 || !is_watched;
     uint64_t deadline = raft_clock_ms() + AWAIT_MS;
+
     while (!is_over) {
         is_free = flock(lock, LOCK_EX | LOCK_NB) == 0;
         is_over = is_free || has_ready_supervisor(paths) || raft_clock_ms() >= deadline;
@@ -245,6 +258,7 @@ static bool await_unlock(const struct raft_paths *paths, const char *path)
             discard_events(watched.fd);
         }
     }
+
     raft_file_close(&lock);
     raft_file_close(&watched.fd);
     return is_free;
@@ -255,6 +269,7 @@ enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, cha
 {
     char path[PATH_MAX];
     enum raft_error error;
+
     raft_paths_lock(paths, path, sizeof path);
     do {
         error = raft_lock_take(path, lock, message, message_bytes);
@@ -270,6 +285,7 @@ static bool read_numbers(const char *line, const char *key, uint64_t *first, uin
     if (strncmp(line, key, bytes) != 0) {
         return false;
     }
+
     *first = strtoull(line + bytes, &end, 10);
     *second = strtoull(end, NULL, 10);
     return true;
@@ -291,6 +307,7 @@ static void fix_moved_sockets(const struct raft_paths *paths, struct raft_runnin
     if (access(path, F_OK) == 0) {
         return;
     }
+
     snprintf(path, sizeof path, "%.*s/ctl", PATH_MAX - 8, paths->data);
     if (access(path, F_OK) == 0) {
         snprintf(running->sockets, sizeof running->sockets, "%s", paths->data);
@@ -307,11 +324,13 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
     uint64_t device = 0;
     uint64_t inode = 0;
     memset(running, 0, sizeof *running);
+
     snprintf(path, sizeof path, "%.*s/running", PATH_MAX - 16, paths->data);
     FILE *file = stat(paths->data, &data) == 0 ? fopen(path, "re") : NULL;
     if (file == NULL) {
         return false;
     }
+
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = 0;
         (void)(read_numbers(line, "data ", &device, &inode) || /* Unknown lines are ignored. */
@@ -321,8 +340,11 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
         read_path(line, "sockets ", running->sockets);
     }
     fclose(file);
+
     running->pid = (uint32_t)pid;
     fix_moved_sockets(paths, running);
+
+    /* A copy of the folder has this file too, but another device or inode. */
     return device == (uint64_t)data.st_dev && inode == (uint64_t)data.st_ino &&
            running->run[0] == '/' && running->sockets[0] == '/';
 }
@@ -338,6 +360,7 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
         (uint64_t)table.st_ino == running->inode) {
         return true;
     }
+
     running->table[0] = 0;
     return raft_process_state(running->pid, running->start_ticks) != 0 &&
            find_table_descriptor((pid_t)running->pid, running->table, sizeof running->table);
@@ -351,14 +374,18 @@ static bool find_table_of_process(struct raft_running *running, uint32_t pid)
     char *path = running->table;
     bool has_descriptor =
         find_table_descriptor((pid_t)pid, path, sizeof running->table) && access(path, F_OK) == 0;
+
+    /* A path in /proc is a descriptor of another process, and does not name the run folder. */
     bool option_exists = raft_processes_option(pid, "--table", option_path, sizeof option_path) &&
                          strncmp(option_path, "/proc/", strlen("/proc/")) != 0 &&
                          access(option_path, F_OK) == 0;
+
     if (option_exists && (!has_descriptor || raft_file_is_same(option_path, path))) {
         snprintf(path, sizeof running->table, "%s", option_path);
         snprintf(running->run, sizeof running->run, "%.*s", (int)(strrchr(path, '/') - path), path);
         return true;
     }
+
     if (!has_descriptor) {
         path[0] = '\0';
     }
@@ -378,6 +405,7 @@ static bool find_default_table(struct raft_running *running, uint32_t pid)
     bool is_of_supervisor =
         error == RAFT_VERSION ||
         (error == RAFT_OK && raft_shm_cluster_read(shm, &cluster) && cluster.supervisor_pid == pid);
+
     raft_shm_close(&shm);
     if (!is_of_supervisor) {
         path[0] = '\0';
@@ -395,10 +423,12 @@ static bool find_by_processes(const struct raft_paths *paths, struct raft_runnin
     for (uint32_t i = 0; i < count && !is_found; i++) {
         is_found = find_table_of_process(running, list[i].pid);
     }
+
     /* The nodes of a supervisor of version 0.1 may all be down. */
     if (!is_found && count > 0 && list[0].pid != (uint32_t)getpid()) {
         is_found = find_default_table(running, list[0].pid);
     }
+
     /* Version 0.1 wrote no record, and has its sockets in the run folder. */
     if (is_found && running->pid == 0) {
         snprintf(control, sizeof control, "%.*s/ctl", PATH_MAX - 8, paths->data);
@@ -447,10 +477,12 @@ bool raft_running_is_left(const struct raft_paths *paths)
     if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
         return false;
     }
+
     snprintf(path, sizeof path, "%.*s/table", PATH_MAX - 8, paths->run);
     bool is_left = raft_shm_open(path, false, &shm, message, sizeof message) == RAFT_OK &&
                    raft_shm_cluster_read(shm, &cluster) && cluster.cluster == spec.cluster &&
                    !is_in_use(shm, path, &cluster);
+
     raft_shm_close(&shm);
     return is_left;
 }
@@ -471,6 +503,7 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
     snprintf(folder, sizeof folder, "/proc/%d/fd", (int)pid);
     DIR *descriptors = opendir(folder);
     bool is_found = false;
+
     /* The loop always runs to the end, where raft_file_next() closes the folder. */
     for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
         ssize_t got =

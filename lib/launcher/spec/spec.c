@@ -111,14 +111,17 @@ static const char *find_http_problem(const struct raft_spec *spec,
     if (node->http.port == 0) {
         return NULL;
     }
+
     if (!is_host(&node->http)) {
         return "http_host: expected an IPv4 or IPv6 address, or a host name";
     }
+
     bool is_loopback = raft_endpoint_parse(&node->http, &address) == RAFT_OK &&
                        raft_endpoint_is_loopback(&address);
     if (!is_loopback && spec->http_token[0] == 0) {
         return "http_host: an address beyond this machine's loopback wants an http_token";
     }
+
     return NULL;
 }
 
@@ -173,11 +176,13 @@ static const char *find_node_problem(const struct raft_spec *spec,
     if (spec->transport == RAFT_TRANSPORT_TCP && is_same_endpoint(&node->endpoint, &node->http)) {
         return "http_port: expected another one than for the other nodes";
     }
+
     const char *problem = find_http_problem(spec, node);
     for (const struct raft_spec_node *other = spec->nodes; problem == NULL && other < node;
          other++) {
         problem = find_clash(spec->transport, node, other);
     }
+
     return problem;
 }
 
@@ -255,12 +260,14 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
     if (problem != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", problem);
     }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         problem = find_node_problem(spec, &spec->nodes[i]);
         if (problem != NULL) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "nodes[%u].%s", i, problem);
         }
     }
+
     if (!are_founders_ascending(spec)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "founders: expected 1 to 63 ascending ids");

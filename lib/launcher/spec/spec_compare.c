@@ -41,17 +41,20 @@ static uint64_t hash_start(uint64_t hash, const struct raft_start_state *start)
     hash = raft_hash_u64(hash, start->term);
     hash = raft_hash_u64(hash, start->voted_for);
     hash = raft_hash_u64(hash, start->peers_count);
+
     for (uint32_t i = 0; i < start->peers_count; i++) {
         hash = raft_hash_u64(hash, start->peers[i].id);
         hash = raft_hash_u64(hash, start->peers[i].next);
         hash = raft_hash_u64(hash, start->peers[i].match);
     }
+
     hash = raft_hash_u64(hash, start->entries_count);
     for (size_t i = 0; i < start->entries_count; i++) {
         hash = raft_hash_u64(hash, start->entries[i].term);
         hash = raft_hash_u64(hash, start->entries[i].bytes);
         hash = raft_hash_bytes(hash, start->entries[i].command, start->entries[i].bytes);
     }
+
     return hash;
 }
 
@@ -64,6 +67,7 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
     uint64_t hash =
         raft_hash_u64(RAFT_HASH_SEED, file->given & ~(uint32_t)(RAFT_SPEC_GIVEN_HTTP_OPEN |
                                                                 RAFT_SPEC_GIVEN_DISK_FAULTS));
+
     hash = hash_text(hash, spec->name);
     hash = hash_text(hash, spec->app);
     hash = hash_text(hash, spec->timing);
@@ -74,53 +78,66 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
     hash = raft_hash_u64(hash, file->without_http);
     hash = raft_hash_u64(hash, (uint64_t)spec->pre_vote << 2 | (uint64_t)spec->check_quorum << 1 |
                                    (uint64_t)spec->restart_crash);
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         hash = raft_hash_u64(hash, spec->nodes[i].id);
         hash = hash_endpoint(hash, &spec->nodes[i].endpoint);
         hash = hash_endpoint(hash, &spec->nodes[i].http);
         hash = hash_start(hash, &file->starts[i]);
     }
+
     /* Newer settings count only if they are given, so that older files keep their digest. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].name[0] != 0) {
             hash = hash_text(raft_hash_u64(hash, spec->nodes[i].id), spec->nodes[i].name);
         }
     }
+
     if ((file->given & (RAFT_SPEC_GIVEN_LEASE_READS | RAFT_SPEC_GIVEN_SNAPSHOT_EVERY)) != 0) {
         hash = raft_hash_u64(hash, (uint64_t)spec->snapshot_every << 1 | spec->lease_reads);
     }
+
     if ((file->given & RAFT_SPEC_GIVEN_APPEND_MAX) != 0) {
         hash = raft_hash_u64(hash, spec->append_max);
     }
+
     if ((file->given & RAFT_SPEC_GIVEN_TRANSPORT) != 0) {
         hash = raft_hash_u64(hash, spec->transport);
     }
+
     if ((file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0) {
         hash = hash_text(hash, spec->program);
         hash = hash_text(hash, spec->program_fields);
         hash = hash_text(hash, spec->program_folder);
         hash = raft_hash_u64(hash, spec->program_real_time);
     }
+
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         hash = hash_text(hash, spec->faults[i].links);
         for (uint32_t q = 0; q < RAFT_LINK_QUALITY_COUNT; q++) {
             hash = raft_hash_u64(hash, spec->faults[i].link.quality[q]);
         }
     }
+
     for (uint32_t i = 0; spec->recipe[0] != 0 && i < spec->nodes_count; i++) {
         const struct raft_spec_server *server = &spec->nodes[i].server;
         hash = raft_hash_bytes(hash_text(hash, server->host), server->ports, sizeof server->ports);
     }
+
     if (spec->proto[0] != 0) {
         hash = hash_text(hash, spec->proto);
     }
+
     hash = hash_recipe(hash, spec);
+
     if (spec->election_timeout_max != 0) {
         hash = raft_hash_u64(hash, spec->election_timeout_max);
     }
+
     if (spec->fast_failover) {
         hash = raft_hash_u64(hash, RAFT_SPEC_GIVEN_FAST_FAILOVER);
     }
+
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 
@@ -139,13 +156,16 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
     uint32_t given = (file->given | (file->is_course ? given_by_course : 0)) & compared;
     static char stored_text[RAFT_SPEC_PROGRAM_BYTES];
     static char file_text[RAFT_SPEC_PROGRAM_BYTES];
+
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
         const struct raft_fields_row *row = &raft_spec_fields.rows[i];
         if ((row->given & given & ~ignored) == 0) {
             continue;
         }
+
         raft_fields_show(row, stored, stored_text, sizeof stored_text);
         raft_fields_show(row, spec, file_text, sizeof file_text);
+
         /* The keys `program` and `run` both set this member. If it is empty, the program may be on
          * the command line. */
         bool is_program = row->offset == offsetof(struct raft_spec, program);
@@ -155,6 +175,7 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
         if (is_same_program || strcmp(stored_text, file_text) == 0) {
             continue;
         }
+
         if (row->given == RAFT_SPEC_GIVEN_TOKEN) { /* a secret */
             snprintf(text, bytes, "another http_token");
         } else {
@@ -163,12 +184,14 @@ static bool differs_in_settings(const struct raft_spec_file *file, const struct 
         }
         return true;
     }
+
     if ((given & RAFT_SPEC_GIVEN_TIMING) == 0 ||
         (spec->election_timeout == stored->election_timeout &&
          spec->election_timeout_max == stored->election_timeout_max &&
          spec->heartbeat_interval == stored->heartbeat_interval)) {
         return false;
     }
+
     snprintf(text, bytes, "timing %s, not timing %s", raft_timing_text(stored, stored_text),
              raft_timing_text(spec, file_text));
     return true;
@@ -201,6 +224,7 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
         snprintf(text, bytes, "%u node%s, not %u", stored->nodes_count,
                  stored->nodes_count == 1 ? "" : "s", spec->nodes_count);
     }
+
     for (uint32_t i = 0; text[0] == 0 && i < spec->nodes_count; i++) {
         const struct raft_spec_node *wanted = &spec->nodes[i];
         const struct raft_spec_node *node = raft_spec_find(stored, wanted->id);
@@ -208,11 +232,13 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
             snprintf(text, bytes, "no node n%u", wanted->id);
             continue;
         }
+
         if (wanted->name[0] != 0 && strcmp(wanted->name, node->name) != 0) {
             snprintf(text, bytes, "n%u with %s%s, not the name %s", wanted->id,
                      node->name[0] != 0 ? "the name " : "no name", node->name, wanted->name);
             continue;
         }
+
         for (int k = 0; k < RAFT_SPEC_SERVER_PORTS; k++) {
             uint16_t port = wanted->server.ports[k];
             if (port != 0 && port != node->server.ports[k]) {
@@ -220,10 +246,12 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
                          port);
             }
         }
+
         struct raft_endpoint endpoint = wanted->endpoint;
         if (endpoint.port == 0 && (file->with_host >> i & 1) != 0) {
             endpoint.port = node->endpoint.port; /* Only the host is compared. */
         }
+
         if (is_elsewhere(&endpoint, &node->endpoint)) {
             describe_endpoint_difference(node->id, "", &node->endpoint, &endpoint, text, bytes);
         } else if ((file->without_http >> i & 1) != 0 && node->http.port != 0) {
@@ -243,20 +271,24 @@ bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft
         return differs_in_settings(file, stored, RAFT_SPEC_GIVEN_FOUNDING | RAFT_SPEC_GIVEN_COPIES,
                                    text, bytes);
     }
+
     if ((file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 &&
         hash_recipe(1, &file->spec) != hash_recipe(1, stored)) {
         snprintf(text, bytes, "%s recipe, not the same", stored->recipe[0] != 0 ? "another" : "no");
         return true;
     }
+
     if (differs_in_settings(file, stored, UINT32_MAX, text, bytes) ||
         differs_in_nodes(file, stored, text, bytes)) {
         return true;
     }
+
     if ((file->given & RAFT_SPEC_GIVEN_FAULTS) != 0 &&
         !raft_spec_faults_are_equal(&file->spec, stored)) {
         snprintf(text, bytes, "other faults");
         return true;
     }
+
     if (file->has_starts) { /* A start state has an effect on a new cluster only. */
         snprintf(text, bytes, "other start states");
     }

@@ -33,10 +33,12 @@ static bool find_slots(void *context, const char *target, uint64_t *slots)
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         roster.ids[i] = spec->nodes[i].id;
     }
+
     const struct raft_target_set set = raft_target_read(target, &roster);
     if (set.problem == RAFT_TARGET_MALFORMED || set.problem == RAFT_TARGET_BACKWARDS) {
         return false;
     }
+
     if (set.problem == RAFT_TARGET_NO_NODE) {
         bool is_id = set.wrong.first != 0 && set.wrong.first != RAFT_TARGET_ABSENT;
         if (!is_id && !raft_spec_is_node_name(set.wrong.text)) {
@@ -44,10 +46,12 @@ static bool find_slots(void *context, const char *target, uint64_t *slots)
         }
         raft_text_format(reading->missing, sizeof reading->missing, "%s", set.wrong.text);
     }
+
     *slots = set.later ? RAFT_FAULT_LATER_BIT : 0;
     for (uint64_t left = set.nodes; left != 0; left &= left - 1) {
         *slots |= UINT64_C(1) << spec->nodes[__builtin_ctzll(left)].slot;
     }
+
     reading->sides++;
     return true;
 }
@@ -66,6 +70,8 @@ bool raft_spec_links_are_fine(const char *text)
     static const struct raft_spec empty;
     struct link_reading reading = {.spec = &empty};
     (void)read_links(&reading, text, &(struct raft_fault){.id = 0}); /* It has no links. */
+
+    /* Without nodes there is no link, so the text is judged by its two sides having been read. */
     return strlen(text) < RAFT_SPEC_LINKS_BYTES && reading.sides == 2;
 }
 
@@ -85,12 +91,14 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
         struct raft_fault fault = {.id = 0};
         char unknown_name[RAFT_SPEC_LINKS_BYTES];
         bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, unknown_name);
+
         if (unknown_name[0] != 0) {
             return raft_text_fail(
                 message, message_bytes, RAFT_INVALID,
                 "faults[%u].link: there is no node %s in this cluster (it has n1..n%u)", i,
                 unknown_name, spec->nodes_count);
         }
+
         if (!has_link) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID,
                                   "faults[%u].link: there is no link between two nodes in %s", i,

@@ -25,6 +25,7 @@ static void resolve_timing(struct raft_fields *fields, const struct raft_tree *r
         is_cluster_file ? raft_tree_find(root, "election_timeout_ms") : NULL;
     const struct raft_tree *heartbeat =
         is_cluster_file ? raft_tree_find(root, "heartbeat_ms") : NULL;
+
     if (name != NULL && (election != NULL || heartbeat != NULL)) {
         raft_fields_complain(fields, name, "give timing or %s, not both",
                              election != NULL ? election->key : heartbeat->key);
@@ -68,10 +69,12 @@ static void resolve_program_folder(struct raft_fields *fields, const struct raft
     if (spec->program_folder[0] == 0) {
         return;
     }
+
     raft_spec_find_folder(fields->file, folder);
     bool is_absolute = spec->program_folder[0] == '/';
     (void)snprintf(path, sizeof path, "%s%s%s", is_absolute ? "" : folder, is_absolute ? "" : "/",
                    spec->program_folder);
+
     if (realpath(path, folder) != NULL) {
         (void)snprintf(spec->program_folder, sizeof spec->program_folder, "%s", folder);
     } else if (spec->program[0] != 0) {
@@ -89,6 +92,7 @@ static void resolve_proto(struct raft_fields *fields, const struct raft_tree *ro
     if (spec->proto[0] == 0 || fields->failed) {
         return;
     }
+
     raft_spec_find_folder(fields->file, folder);
     if (!raft_spec_find_file(folder, value->text, spec->proto)) {
         raft_fields_expect(fields, value, "a .proto file that exists, relative to this one");
@@ -104,16 +108,20 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     const struct raft_tree *program = raft_tree_find(root, "program");
     char folder[PATH_MAX];
     char why[256];
+
     resolve_proto(fields, root);
     if (run != NULL && program != NULL) {
         raft_fields_complain(fields, program, "give run or program, not both");
     }
+
     if (spec->program[0] == 0 || fields->failed) {
         return;
     }
+
     if (run != NULL) {
         program = run;
     }
+
     raft_spec_find_folder(fields->file, folder);
     enum raft_error error =
         raft_spec_program_settle(folder, recipe, spec->program, why, sizeof why);
@@ -123,9 +131,11 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
                              has_hint ? recipe->package : "");
         return;
     }
+
     if (why[0] != 0) {
         raft_fields_notice(fields, program, "%s", why);
     }
+
     resolve_program_folder(fields, root);
 }
 
@@ -148,18 +158,23 @@ static void complete_course(struct raft_spec *spec)
 {
     uint64_t hash = RAFT_HASH_SEED;
     snprintf(spec->app, sizeof spec->app, "queue");
+
     if (spec->timing[0] == '\0') {
         snprintf(spec->timing, sizeof spec->timing, "fast");
         (void)raft_spec_timing("fast", &spec->election_timeout, &spec->heartbeat_interval);
     }
+
+    /* The course expects Raft as in the paper. */
     spec->pre_vote = false;
     spec->check_quorum = false;
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         hash = raft_hash_bytes(hash, node->endpoint.host, strlen(node->endpoint.host) + 1);
         hash = raft_hash_u64(hash, node->http.port);
         hash = raft_hash_u64(hash, node->endpoint.port);
     }
+
     spec->cluster = hash;
     snprintf(spec->name, sizeof spec->name, "config-%08x", (unsigned)(hash >> 32));
 }
@@ -183,8 +198,10 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     if (!raft_fields_read(fields, root, raft_spec_fields)) {
         return;
     }
+
     file->given = fields->given;
     resolve_timing(fields, root);
+
     struct raft_recipe *recipe = raft_calloc(1, sizeof *recipe);
     bool is_server =
         (file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 || raft_recipe_marks_server(file->spec.program);
@@ -193,10 +210,12 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     }
     resolve_program(fields, root, recipe);
     free(recipe);
+
     set_founders(&file->spec);
     if (file->is_course) {
         complete_course(&file->spec);
     }
+
     for (uint32_t i = 0; !fields->failed && i < file->spec.nodes_count; i++) {
         reading->node = &file->spec.nodes[i];
         reading->start = &file->starts[i];
@@ -206,16 +225,21 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
         }
         file->has_starts = file->has_starts || raft_start_is_given(reading->start);
     }
+
+    /* The digest is taken before the start states are adjusted, and their elections are checked
+     * after that. */
     if (!fields->failed) {
         raft_spec_check_file(fields, root);
         raft_spec_check_file_faults(fields);
         file->digest = raft_spec_file_hash(file); /* of the start states as they were written */
         raft_start_settle(file->starts, file->spec.nodes_count);
     }
+
     if (!fields->failed) {
         raft_spec_check_elections(fields);
         drop_starts_of_program(fields, root);
     }
+
     /* Without a program, the folder serves `up -- PROGRAM`. It is resolved after the digest, which
      * covers it as it was written. */
     if (!fields->failed && file->spec.program[0] == 0) {
@@ -238,17 +262,21 @@ static enum raft_error load(const char *path, enum expected expected, struct raf
                                  .into = &file->spec,
                                  .context = &reading};
     struct raft_tree *root = NULL;
+
     memset(file, 0, sizeof *file);
     file->spec.pre_vote = true;
     file->spec.check_quorum = true;
+
     enum raft_error error = raft_tree_read(path, &root, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     file->is_course = expected == COURSE_FILE || raft_tree_find(root, "addresses") != NULL;
     reading.has_hosts = expected == HOSTS_FILE && !file->is_course;
     fields.is_lenient = file->is_course;
     fields.form = file->is_course ? IN_COURSE : IN_FILE;
+
     read_root(&fields, root);
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : RAFT_OK;

@@ -125,23 +125,27 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_spec_node *node = &reading->file->spec.nodes[i];
+
     if (!reading->has_hosts && !is_loopback(&node->endpoint)) {
         raft_fields_complain(fields, find_node_field(reading, i, "ip", "host"),
                              "expected an address of this machine alone (127.0.0.1 or ::1), got "
                              "%s: raftctl up starts nodes only here, see raftctl-hosts(7)",
                              node->endpoint.host);
     }
+
     if (!is_loopback(&node->http) && reading->file->spec.http_token[0] == 0) {
         raft_fields_complain(fields, find_node_field(reading, i, "ip", "http"),
                              "%s can be reached by others: give an http_token, or 127.0.0.1",
                              node->http.host);
     }
+
     for (const struct raft_tree *at = reading->nodes[i]->first; at != NULL; at = at->next) {
         bool may_have_more_ports = reading->file->spec.recipe[0] != 0 || reading->file->is_course;
         if (!may_have_more_ports && strncmp(at->key, "port", 4) == 0 && at->key[4] != 0) {
             raft_fields_complain(fields, at, "only a server has more ports, and run is missing");
         }
     }
+
     check_shared_port(fields, i, i);
     for (uint32_t j = 0; !fields->failed && j < i; j++) {
         check_pair(fields, i, j);
@@ -156,15 +160,18 @@ static void check_settings(struct raft_fields *fields, const struct raft_tree *r
     if (spec->fast_failover && !spec->pre_vote) {
         raft_fields_complain(fields, raft_tree_find(root, "fast_failover"), "needs pre_vote: true");
     }
+
     if (spec->lease_reads && !spec->check_quorum) {
         raft_fields_complain(fields, raft_tree_find(root, "lease_reads"),
                              "reads by lease want check_quorum: true");
     }
+
     if (spec->http_token[0] != 0 && spec->http_token[strlen(spec->http_token) - 1] == ' ') {
         raft_fields_notice(fields, raft_tree_find(root, "http_token"),
                            "it ends with a blank, which HTTP drops, so each request would be "
                            "refused: remove the blank");
     }
+
     if (spec->http_open && spec->http_token[0] != 0) {
         raft_fields_complain(fields, raft_tree_find(root, "http_open"),
                              "contradicts http_token, which every request must bring");
@@ -194,6 +201,7 @@ static void check_peer_indexes(struct raft_fields *fields, uint32_t i)
         raft_fields_notice(fields, where,
                            "next_index and match_index are ignored without the role leader");
     }
+
     for (uint32_t p = 0; p < start->peers_count; p++) {
         const struct raft_start_peer *peer = &start->peers[p];
         const struct raft_spec_node *node = raft_spec_find(&file->spec, peer->id);
@@ -234,6 +242,7 @@ static raft_index find_excess_term(const struct raft_start_state *start)
         if (k == 0 || start->entries[k].term != start->entries[k - 1].term) {
             terms++;
         }
+
         if (terms > RAFT_START_TERMS_MAX) {
             return k;
         }
@@ -249,28 +258,34 @@ static void check_and_complete_start(struct raft_fields *fields, uint32_t i)
     const struct raft_tree *where = reading->starts[i];
     const struct raft_tree *term = raft_tree_find(where, "term");
     bool has_campaigned = start->role == RAFT_START_LEADER || start->role == RAFT_START_CANDIDATE;
+
     if (term == NULL) {
         start->term = raft_start_last_term(start);
     } else if (start->term < raft_start_last_term(start)) {
         raft_fields_expect(fields, term, "at least %llu, the term of the last entry",
                            (unsigned long long)raft_start_last_term(start));
     }
+
     if (has_campaigned && start->term == 0) {
         raft_fields_complain(fields, term != NULL ? term : where, "a %s has a term of at least 1",
                              raft_start_role_name(start->role));
     }
+
     if (has_campaigned && start->voted_for != 0 && start->voted_for != start->id) {
         raft_fields_complain(fields, raft_tree_find(where, "voted_for"),
                              "a %s has voted for itself", raft_start_role_name(start->role));
     }
+
     if (start->voted_for != 0 && start->term == 0) {
         raft_fields_complain(fields, raft_tree_find(where, "voted_for"),
                              "there is no vote in term 0");
     }
+
     if (find_excess_term(start) != 0) {
         raft_fields_complain(fields, find_entry(reading, i, find_excess_term(start)),
                              "more than %d terms in one log", RAFT_START_TERMS_MAX);
     }
+
     if (has_campaigned) {
         start->voted_for = start->id;
     }
@@ -294,6 +309,7 @@ static void check_pair_of_logs(struct raft_fields *fields, uint32_t i, uint32_t 
         if (term != earlier->entries[k].term) {
             continue;
         }
+
         if (!is_same_command(&start->entries[k], &earlier->entries[k])) {
             raft_fields_complain(fields, find_entry(reading, i, k),
                                  "the entry of term %llu at this index is another one in n%u "
@@ -301,6 +317,7 @@ static void check_pair_of_logs(struct raft_fields *fields, uint32_t i, uint32_t 
                                  term, earlier->id, find_entry(reading, j, k)->line);
             return;
         }
+
         if (k > common) {
             raft_fields_complain(fields, find_entry(reading, i, k),
                                  "n%u has this entry of term %llu too (line %u), so all before it "
@@ -353,18 +370,23 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
 {
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     const struct raft_spec *spec = &reading->file->spec;
+
     check_settings(fields, root);
     for (uint32_t i = 0; !fields->failed && reading->nodes[i] != NULL && i < spec->nodes_count;
          i++) {
         set_default_http_port(reading->file, i);
         check_addresses(fields, i);
     }
+
+    /* Each start state is completed first, because the comparisons below need the terms and votes
+     * of all. */
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
         if (reading->starts[i] != NULL) {
             check_and_complete_start(fields, i);
             check_one_leader_per_term(fields, i);
         }
     }
+
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
         if (reading->starts[i] != NULL) {
             for (uint32_t j = 0; j < i; j++) {
@@ -400,6 +422,7 @@ void raft_spec_check_elections(struct raft_fields *fields)
     /* In an "open" term, a majority could still elect a second leader; 0 = there is none. */
     raft_term term = raft_start_find_open_term(starts, count);
     raft_id leader = raft_start_leader(starts, count, term);
+
     for (uint32_t i = 0; term != 0 && !fields->failed && i < count; i++) {
         if (starts[i].term <= term && starts[i].voted_for != leader) {
             raft_fields_complain(
@@ -410,6 +433,7 @@ void raft_spec_check_elections(struct raft_fields *fields)
                 (unsigned long long)term, leader, starts[i].id);
         }
     }
+
     /* Not for a config.json: a course exercise has a leader whose only follower has a newer log. */
     for (uint32_t i = 0; !fields->failed && !reading->file->is_course && i < count; i++) {
         if (starts[i].role == RAFT_START_LEADER) {

@@ -19,6 +19,7 @@ static void read_link(struct raft_fields *fields, const struct raft_tree *value)
         raft_fields_expect(fields, value, LINK_WANTED);
         return;
     }
+
     snprintf(fault->links, sizeof fault->links, "%s",
              strcasecmp(value->text, "all") == 0 ? "*" : value->text);
 }
@@ -67,11 +68,13 @@ void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *v
         raft_fields_expect(fields, value, "a list of faults");
         return;
     }
+
     if (value->count > RAFT_SPEC_FAULTS_MAX) {
         raft_fields_complain(fields, value, "expected at most %d faults, got %u",
                              RAFT_SPEC_FAULTS_MAX, value->count);
         return;
     }
+
     raft_spec_reading_of(fields)->faults = value;
     for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
         struct raft_spec_fault *fault = &spec->faults[spec->faults_count++];
@@ -83,6 +86,7 @@ void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *v
                                  "delay: 80ms");
         }
     }
+
     fields->into = spec;
     fields->given |= RAFT_SPEC_GIVEN_FAULTS;
 }

@@ -25,25 +25,30 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
         value->kind == RAFT_TREE_TEXT && allows_name
             ? raft_spec_find_name(&reading->file->spec, value->text)
             : NULL;
+
     if (reading->file->is_course) {
         struct raft_fields_range range = {0, RAFT_NODES_MAX - 1,
                                           .what = "the number of an address, from 0"};
         *id = raft_fields_number(fields, value, range, &number) ? (raft_id)number + 1 : 0;
         return *id != 0;
     }
+
     if (value->kind == RAFT_TREE_TEXT && digits[0] == 'n') {
         digits++;
     }
+
     if (named != NULL) {
         *id = named->id;
         return true;
     }
+
     if ((value->kind != RAFT_TREE_TEXT && value->kind != RAFT_TREE_INTEGER) ||
         !raft_fields_digits(digits, ID_MAX, &number) || number == 0) {
         raft_fields_expect(fields, value, "a node's id (2 or n2, up to 1000000000)%s",
                            allows_name ? " or its name" : "");
         return false;
     }
+
     *id = (raft_id)number;
     return true;
 }
@@ -64,18 +69,23 @@ static void take_host(struct raft_fields *fields, const struct raft_tree *value)
     static const char scheme[] = "http://";
     struct raft_endpoint parsed = {.port = 1}; /* any valid port: only the host is checked */
     union raft_socket_address address;
+
     bool is_url = strncmp(value->text, scheme, sizeof scheme - 1) == 0;
     const char *text = value->text + (is_url ? sizeof scheme - 1 : 0);
     size_t bytes = is_url ? strcspn(text, "/") : strlen(text);
     bool has_no_path = text[bytes] == 0 || text[bytes + 1] == 0; /* a last "/" may follow */
+
+    /* A URL has an IPv6 address in brackets. */
     if (is_url && text[0] == '[' && text[bytes - 1] == ']') {
         text++;
         bytes -= 2;
     }
+
     snprintf(parsed.host, sizeof parsed.host, "%.*s", (int)bytes, text);
     if (strcmp(parsed.host, "localhost") == 0) {
         snprintf(parsed.host, sizeof parsed.host, "127.0.0.1");
     }
+
     if (value->kind != RAFT_TREE_TEXT || !has_no_path || bytes >= sizeof parsed.host ||
         (raft_endpoint_parse(&parsed, &address) != RAFT_OK &&
          !is_allowed_host_name(fields, parsed.host))) {
@@ -85,6 +95,7 @@ static void take_host(struct raft_fields *fields, const struct raft_tree *value)
                                : "a numeric IPv4 or IPv6 address, or localhost");
         return;
     }
+
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
     memcpy(reading->node->endpoint.host, parsed.host, sizeof parsed.host);
     reading->file->with_host |= UINT64_C(1) << (reading->node - reading->file->spec.nodes);
@@ -185,9 +196,11 @@ static void set_defaults(struct raft_spec_node *node, uint32_t i)
     if (node->id == 0) {
         node->id = i > 0 ? node[-1].id + 1 : 1;
     }
+
     node->slot = i;
     node->endpoint.id = node->id;
     node->http.id = node->id;
+
     if (node->endpoint.host[0] == 0) {
         snprintf(node->endpoint.host, sizeof node->endpoint.host, "127.0.0.1");
     }
@@ -207,6 +220,7 @@ static void take_list(struct raft_fields *fields, const struct raft_tree *list)
         (void)raft_fields_read(fields, at, raft_spec_node_fields); /* the loop ends on an error */
         set_defaults(reading->node, i);
     }
+
     fields->into = &reading->file->spec;
     fields->given |= RAFT_SPEC_GIVEN_NODES;
 }
@@ -219,16 +233,19 @@ void raft_spec_take_nodes(struct raft_fields *fields, const struct raft_tree *va
         take_list(fields, value);
         return;
     }
+
     if (value->kind == RAFT_TREE_LIST) {
         raft_fields_complain(fields, value, "expected 1 to %d nodes, got %u", RAFT_NODES_MAX,
                              value->count);
         return;
     }
+
     const struct raft_fields_range range = {
         1, RAFT_NODES_MAX, "a number of nodes 1..63 or a list of them", .names_max = true};
     if (!raft_fields_number(fields, value, range, &count)) {
         return;
     }
+
     spec->nodes_count = (uint32_t)count;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         set_defaults(&spec->nodes[i], i);
@@ -243,11 +260,13 @@ void raft_spec_take_addresses(struct raft_fields *fields, const struct raft_tree
         raft_fields_expect(fields, value, "a list of addresses");
         return;
     }
+
     if (value->count < 1 || value->count > RAFT_NODES_MAX) {
         raft_fields_complain(fields, value, "expected 1 to %d addresses, got %u", RAFT_NODES_MAX,
                              value->count);
         return;
     }
+
     take_list(fields, value);
     for (uint32_t i = 0; i < value->count; i++) {
         struct raft_spec_node *node = &reading->file->spec.nodes[i];

@@ -21,9 +21,11 @@ static void take_vote(struct raft_fields *fields, const struct raft_tree *value)
     if (value->kind == RAFT_TREE_NULL || !raft_spec_take_id(fields, value, &id)) {
         return; /* null: no vote */
     }
+
     if (raft_spec_find(&reading->file->spec, id) == NULL) {
         raft_fields_expect(fields, value, "a node of this file");
     }
+
     reading->start->voted_for = id;
 }
 
@@ -35,6 +37,7 @@ static struct raft_start_peer *find_or_add_peer(struct raft_start_state *start, 
             return &start->peers[i];
         }
     }
+
     ASSERT(start->peers_count < RAFT_NODES_MAX);
     start->peers[start->peers_count] = (struct raft_start_peer){.id = id};
     return &start->peers[start->peers_count++];
@@ -61,6 +64,7 @@ static void take_progress_list(struct raft_fields *fields, const struct raft_tre
                              spec->nodes_count - 1, spec->nodes_count == 2 ? "" : "s", list->count);
         return;
     }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (&spec->nodes[i] != reading->node) {
             take_progress_of(fields, at, spec->nodes[i].id);
@@ -131,10 +135,12 @@ static void take_entry(struct raft_fields *fields, const struct raft_tree *value
     if (is_map && !raft_fields_read(fields, value, ROWS(entry_rows))) {
         return;
     }
+
     const struct raft_tree *term_value = is_map ? raft_tree_find(value, "term") : value;
     if (!raft_fields_number(fields, term_value, range, &term)) {
         return;
     }
+
     raft_term previous_term = raft_start_last_term(start);
     if (term < previous_term) {
         raft_fields_expect(fields, term_value,
@@ -142,6 +148,7 @@ static void take_entry(struct raft_fields *fields, const struct raft_tree *value
                            (unsigned long long)previous_term);
         return;
     }
+
     uint8_t *encoded = raft_malloc(RAFT_SPEC_COMMAND_BYTES_MAX);
     const struct raft_tree *command = raft_tree_find(value, "command");
     size_t bytes = command != NULL ? raft_spec_take_command(fields, command, encoded) : 0;
@@ -159,6 +166,7 @@ static void take_log(struct raft_fields *fields, const struct raft_tree *value)
             fields->form == IN_COURSE ? "" : ": terms (1, 1, 4) or {term: 1, command: ...}");
         return;
     }
+
     for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
         take_entry(fields, at);
     }

@@ -64,6 +64,7 @@ static void choose_transport(const struct raft_spec_options *options, struct raf
         bool is_tcp = strcmp(options->transport, raft_transport_name(RAFT_TRANSPORT_TCP)) == 0;
         spec->transport = is_tcp ? RAFT_TRANSPORT_TCP : RAFT_TRANSPORT_UDP;
     }
+
     for (uint32_t i = 0; was_udp && spec->transport == RAFT_TRANSPORT_TCP && i < spec->nodes_count;
          i++) {
         struct raft_spec_node *node = &spec->nodes[i];
@@ -86,9 +87,11 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     if (options->recipe != NULL) {
         snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
     }
+
     if (spec->recipe[0] == 0 && raft_recipe_marks_server(spec->program)) {
         snprintf(spec->recipe, sizeof spec->recipe, "{}");
     }
+
     for (uint32_t i = 0; spec->recipe[0] != 0 && i < spec->nodes_count; i++) {
         if (spec->nodes[i].server.host[0] == 0) {
             snprintf(spec->nodes[i].server.host, sizeof spec->nodes[i].server.host, "127.0.0.1");
@@ -161,6 +164,7 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
                                     .without_http =
                                         options->file != NULL ? options->file->without_http : 0,
                                     .sockets = options->sockets};
+
     enum raft_error error = raft_spec_fill(options, spec, message, message_bytes);
     spec->founded = raft_random_system() | 1; /* never 0, which means "not set" */
     return error == RAFT_OK ? raft_spec_complete(spec, &ports, message, message_bytes) : error;

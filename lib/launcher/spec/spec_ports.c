@@ -46,6 +46,7 @@ static enum raft_error reserve(enum raft_reserve what, const struct raft_endpoin
     if (endpoint->port == 0) {
         return RAFT_OK;
     }
+
     ASSERT(sockets->count < RAFT_SPEC_SOCKETS_MAX);
     int *fd = &sockets->fds[sockets->count];
     enum raft_error error = raft_reserve_port(what, endpoint, fd, message, message_bytes);
@@ -85,12 +86,14 @@ static uint16_t draw_port(struct raft_random *random)
     const char *path = getenv("RAFTCTL_PORT_COUNTER");
     uint64_t number = raft_random_below(random, PORT_COUNT);
     struct stat file;
+
     int fd = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666) : -1;
     if (fd >= 0 && fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && write(fd, "..", 2) == 2) {
         struct raft_random start;
         raft_random_seed(&start, file.st_ino);
         number = raft_random_below(&start, PORT_COUNT) + (uint64_t)lseek(fd, 0, SEEK_CUR);
     }
+
     raft_file_close(&fd);
     return (uint16_t)(PORT_FIRST + number % PORT_COUNT);
 }
@@ -107,6 +110,7 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
     bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
     struct raft_random random;
     enum raft_error error = RAFT_BUSY;
+
     raft_random_seed(&random, raft_random_system());
     for (int i = 0; error == RAFT_BUSY && i < PORT_TRIES; i++) {
         uint16_t port = draw_port(&random);
@@ -114,20 +118,25 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
         if (is_port_in_spec(spec, port) || is_port_in_spec(spec, http_port)) {
             continue;
         }
+
         node->endpoint.port = given.endpoint.port != 0 ? given.endpoint.port : port;
         if (needs_http) { /* With UDP the first try uses the number of the node's UDP port. */
             node->http.port = i == 0 && !is_tcp ? node->endpoint.port : http_port;
         }
+
         error = given.endpoint.port != 0 ? RAFT_OK
                                          : reserve(transport_socket_kind(spec), &node->endpoint,
                                                    sockets, message, message_bytes);
         if (error == RAFT_OK && needs_http) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, message, message_bytes);
         }
+
+        /* A failed try gives back what it has reserved. */
         while (error != RAFT_OK && sockets->count > count_before) {
             close(sockets->fds[--sockets->count]);
         }
     }
+
     if (error != RAFT_OK) {
         *node = given;
     }
@@ -141,10 +150,12 @@ static void set_ports_from_base(struct raft_spec *spec, const struct raft_spec_p
     struct raft_spec_node *node = &spec->nodes[i];
     bool has_http = (ports->without_http >> i & 1) == 0;
     bool follows_http_ports = has_http && spec->transport == RAFT_TRANSPORT_TCP;
+
     if (node->endpoint.port == 0) {
         node->endpoint.port =
             (uint16_t)(ports->base_port + i + (follows_http_ports ? spec->nodes_count : 0));
     }
+
     if (node->http.port == 0 && has_http) {
         node->http.port = (uint16_t)(ports->base_port + i);
     }
@@ -163,6 +174,8 @@ static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
 {
     struct raft_random random;
     raft_random_seed(&random, raft_random_system());
+
+    /* A given port gets one try. */
     for (int i = 0; i < (given != 0 ? 1 : PORT_TRIES); i++) {
         uint16_t port = given != 0 ? given : draw_port(&random);
         if (!is_port_in_spec(spec, port) && raft_reserve_is_free(port)) {
@@ -190,6 +203,7 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
     uint32_t suffix = k > 0 ? k + 1 : 0; /* the 2 of {port2}; "%.0u" prints nothing for 0 */
     bool runs_here = spec->program[0] != 0;
     enum raft_error error = RAFT_OK;
+
     *port = 0; /* Otherwise is_port_in_spec() would find this very port. */
     if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_needed(spec, k))) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
@@ -207,6 +221,7 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
                                      "make a cluster with other ports",
                                      node->id, given);
     }
+
     if (*port == 0) {
         *port = (uint16_t)given; /* Also after an error: `up` tries again. */
     }
@@ -230,10 +245,12 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
             uint32_t from_base = base != 0 ? base + i : 0;
             error = give_server_port(spec, &spec->nodes[i], k, from_base, message, message_bytes);
         }
+
         if (base != 0) {
             base += SERVER_PORT_STEP;
         }
     }
+
     free(recipe);
     return error;
 }
@@ -251,11 +268,13 @@ static enum raft_error reserve_given_ports(struct raft_spec *spec,
         if (ports->base_port != 0 && spec->recipe[0] == 0) {
             set_ports_from_base(spec, ports, i);
         }
+
         error =
             reserve(transport_socket_kind(spec), &node->endpoint, sockets, reason, sizeof reason);
         if (error == RAFT_OK) {
             error = reserve(RAFT_RESERVE_HTTP, &node->http, sockets, reason, sizeof reason);
         }
+
         if (error != RAFT_OK) {
             snprintf(message, message_bytes,
                      "n%u: %s; choose another %s, or leave it out to get "
@@ -278,34 +297,42 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
                  ports->base_port, spec->nodes_count);
         return RAFT_INVALID;
     }
+
     spec->has_own_ports = ports->base_port != 0;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         spec->has_own_ports |= node->endpoint.port != 0 || node->http.port != 0;
     }
+
     if (spec->recipe[0] != 0) {
         error = give_server_ports(spec, ports->base_port, message, message_bytes);
     }
+
     if (error == RAFT_OK) {
         error = reserve_given_ports(spec, ports, &sockets, message, message_bytes);
     }
+
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         bool wants_http = (ports->without_http >> i & 1) == 0;
         if (!wants_http) {
             memset(&node->http, 0, sizeof node->http);
         }
+
         if (node->endpoint.port != 0 && (!wants_http || node->http.port != 0)) {
             continue;
         }
+
         error = choose_ports(spec, node, wants_http, &sockets, reason, sizeof reason);
         if (error != RAFT_OK) {
             snprintf(message, message_bytes, "n%u: no free port was found: %s", node->id, reason);
         }
     }
+
     if (error == RAFT_OK) {
         error = raft_spec_check(spec, message, message_bytes);
     }
+
     if (error != RAFT_OK || ports->sockets == NULL) {
         raft_spec_sockets_close(&sockets);
     } else {
@@ -337,12 +364,14 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                  spec->name, spec->nodes_count);
         return RAFT_LIMIT;
     }
+
     raft_spec_node_init(&node, spec->next_id, raft_spec_free_slot(spec));
     node.member = RAFT_SPEC_NEW;
     if (choose_ports(spec, &node, true, sockets, message, message_bytes) != RAFT_OK) {
         snprintf(message, message_bytes, "no free port on 127.0.0.1 was found");
         return RAFT_LIMIT;
     }
+
     spec->nodes[spec->nodes_count++] = node;
     spec->next_id++;
     *id = node.id;

@@ -38,6 +38,7 @@ static size_t encode_kv(const struct words *words, uint8_t *command)
     } else {
         return 0;
     }
+
     return raft_kv_encode(&kv, command, RAFT_SPEC_COMMAND_BYTES_MAX);
 }
 
@@ -50,10 +51,12 @@ static size_t encode_bank(const struct words *words, uint8_t *command)
     } else if (!is_word(words->verb, "credit")) {
         return 0;
     }
+
     if (words->first.data == NULL || words->rest.data != NULL ||
         !raft_fields_digits(words->first.data, INT64_MAX, &amount) || amount == 0) {
         return 0;
     }
+
     bank.amount = (int64_t)amount;
     return raft_bank_encode(&bank, command, RAFT_SPEC_COMMAND_BYTES_MAX);
 }
@@ -70,6 +73,7 @@ static size_t encode_queue(const struct words *words, uint8_t *command)
     } else {
         return 0;
     }
+
     return raft_queue_encode(&queue, command, RAFT_SPEC_COMMAND_BYTES_MAX);
 }
 
@@ -122,10 +126,12 @@ static size_t encode_words(struct raft_fields *fields, const struct raft_tree *v
         }
         bytes = syntaxes[syntax].encode(&words, command);
     }
+
     if (bytes == 0) {
         raft_fields_expect(fields, value, "a command of the app %s: %s", syntaxes[syntax].app,
                            syntaxes[syntax].wanted);
     }
+
     raft_words_finish(&split);
     return bytes;
 }
@@ -159,6 +165,7 @@ static size_t encode_http_request(struct raft_fields *fields, const struct raft_
     if (is_message) {
         queue.op = has_value(value, "method", "GET") ? RAFT_QUEUE_GET : RAFT_QUEUE_PUT;
     }
+
     bool is_valid_endpoint = is_message || has_value(value, "endpoint", "topic");
     bool is_valid_method = queue.op == RAFT_QUEUE_GET || has_value(value, "method", "PUT");
     if (!is_valid_endpoint || !is_valid_method || body == NULL) {
@@ -167,15 +174,18 @@ static size_t encode_http_request(struct raft_fields *fields, const struct raft_
                              "with its endpoint, method and body");
         return 0;
     }
+
     const struct raft_tree *topic = find_text(fields, body, "topic");
     const struct raft_tree *message =
         queue.op == RAFT_QUEUE_PUT ? find_text(fields, body, "message") : NULL;
     if (fields->failed) {
         return 0;
     }
+
     queue.topic = (struct raft_span){topic->text, topic->bytes};
     queue.message = message != NULL ? (struct raft_span){message->text, message->bytes}
                                     : (struct raft_span){NULL, 0};
+
     size_t bytes = raft_queue_encode(&queue, command, RAFT_SPEC_COMMAND_BYTES_MAX);
     if (bytes == 0) {
         raft_fields_complain(fields, value, "a topic has 1..%d bytes and a message at most %d",

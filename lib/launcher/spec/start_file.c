@@ -25,12 +25,14 @@ static void add_entry(struct raft_json *log, const struct raft_start_entry *entr
         raft_json_add_integer(log, NULL, (int64_t)entry->term);
         return;
     }
+
     char *hex = raft_malloc(2 * entry->bytes + 1);
     for (size_t i = 0; i < entry->bytes; i++) {
         hex[2 * i] = digits[entry->command[i] >> 4];
         hex[2 * i + 1] = digits[entry->command[i] & 15];
     }
     hex[2 * entry->bytes] = 0;
+
     struct raft_json *json = raft_json_add_object(log, NULL);
     raft_json_add_integer(json, "term", (int64_t)entry->term);
     raft_json_add_string(json, "command", hex);
@@ -43,10 +45,12 @@ enum raft_error raft_start_write(const char *path, const struct raft_start_state
     const struct raft_fields_rows schema_only = {rows, 1};
     struct raft_json *json = raft_fields_write(schema_only, IN_STORE, NULL);
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
+
     for (uint32_t i = 0; i < count; i++) {
         if (!raft_start_is_given(&states[i])) {
             continue;
         }
+
         struct raft_json *node = raft_fields_write(raft_start_fields, IN_STORE, &states[i]);
         struct raft_json *log = raft_json_add_array(node, "log");
         for (size_t k = 0; k < states[i].entries_count; k++) {
@@ -54,6 +58,7 @@ enum raft_error raft_start_write(const char *path, const struct raft_start_state
         }
         raft_json_add(nodes, NULL, node);
     }
+
     return raft_stored_write(path, &json, message, message_bytes);
 }
 
@@ -68,23 +73,28 @@ static bool read_entry(const struct raft_tree *value, struct raft_start_state *s
         value->kind == RAFT_TREE_MAP ? raft_tree_find(value, "term") : value;
     raft_term previous_term = count > 0 ? state->entries[count - 1].term : 0;
     uint64_t number = 0;
+
     if (term == NULL || !raft_fields_digits(term->text, state->term, &number) || number == 0 ||
         number < previous_term) {
         return false;
     }
+
     if (command == NULL) {
         return raft_start_append(state, number, NULL, 0);
     }
+
     if (command->bytes == 0 || command->bytes % 2 != 0 ||
         strspn(command->text, digits) != command->bytes) {
         return false;
     }
+
     size_t bytes = command->bytes / 2;
     uint8_t *decoded = raft_malloc(bytes);
     for (size_t i = 0; i < bytes; i++) {
         decoded[i] = (uint8_t)((strchr(digits, command->text[2 * i]) - digits) * 16 +
                                (strchr(digits, command->text[2 * i + 1]) - digits));
     }
+
     bool is_added = raft_start_append(state, number, decoded, bytes);
     free(decoded);
     return is_added;
@@ -101,6 +111,7 @@ static void read_log(struct raft_fields *fields, const struct raft_tree *node)
             return;
         }
     }
+
     for (uint32_t i = 0; i < state->peers_count; i++) {
         const struct raft_start_peer *peer = &state->peers[i];
         if (peer->match > state->entries_count || peer->next > state->entries_count + 1) {
@@ -133,6 +144,7 @@ enum raft_error raft_start_read(const char *path, raft_id id, struct raft_start_
     const struct raft_fields_rows all = {rows, sizeof rows / sizeof rows[0]};
     *state = (struct raft_start_state){.id = id};
     enum raft_error error = raft_stored_read(path, all, state, message, message_bytes);
+
     if (error != RAFT_OK) {
         raft_start_finish(state);
         state->id = id;

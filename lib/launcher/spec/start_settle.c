@@ -25,11 +25,13 @@ raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count,
         if (states[i].role == RAFT_START_LEADER && states[i].term == term) {
             return states[i].id;
         }
+
         if (term != 0 && raft_start_last_term(&states[i]) == term &&
             (leader == NULL || states[i].entries_count > leader->entries_count)) {
             leader = &states[i];
         }
     }
+
     return leader != NULL ? leader->id : 0;
 }
 
@@ -55,10 +57,12 @@ void raft_start_settle(struct raft_start_state *states, uint32_t count)
         if (is_leader_or_candidate(&states[i]) || states[i].term > led) {
             continue;
         }
+
         if (states[i].term < led) {
             states[i].term = led;
             states[i].voted_for = 0; /* the vote was for an older term */
         }
+
         if (states[i].voted_for == 0) {
             states[i].voted_for = leader;
         }
@@ -73,10 +77,12 @@ static bool has_refused(const struct raft_start_state *voter, const struct raft_
     if (voter->id == leader->id || voter->term != leader->term) {
         return false;
     }
+
     size_t count = leader->entries_count; /* of its log when it was elected */
     while (count > 0 && leader->entries[count - 1].term == leader->term) {
         count--;
     }
+
     const struct raft_last when_elected = {count, count > 0 ? leader->entries[count - 1].term : 0};
     const struct raft_last voter_last = {voter->entries_count, raft_start_last_term(voter)};
     return voter->voted_for != leader->id ||
@@ -96,6 +102,7 @@ raft_id raft_start_find_refusal(const struct raft_start_state *states, uint32_t 
             refused++;
         }
     }
+
     bool may_have_majority = 2 * (count - refused) > count;
     return may_have_majority ? 0 : first;
 }
@@ -105,11 +112,13 @@ raft_term raft_start_find_open_term(const struct raft_start_state *states, uint3
     raft_term led = find_led_term(states, count);
     raft_id leader = raft_start_leader(states, count, led);
     uint32_t may_vote = 0;
+
     for (uint32_t i = 0; i < count; i++) {
         bool has_voted_for_leader = states[i].term == led && states[i].voted_for == leader;
         if (states[i].term <= led && !has_voted_for_leader) {
             may_vote++;
         }
     }
+
     return led > 0 && 2 * may_vote > count ? led : 0;
 }

@@ -23,6 +23,7 @@ bool raft_start_append(struct raft_start_state *state, raft_term term, const voi
     if (state->entries_count == RAFT_START_ENTRIES_MAX) {
         return false;
     }
+
     state->entries = raft_array_reserve(state->entries, &state->entries_room,
                                         state->entries_count + 1, sizeof *state->entries);
     struct raft_start_entry *entry = &state->entries[state->entries_count++];
@@ -39,6 +40,7 @@ void raft_start_finish(struct raft_start_state *state)
     if (state == NULL) {
         return;
     }
+
     for (size_t i = 0; i < state->entries_count; i++) {
         free(state->entries[i].command);
     }
@@ -54,9 +56,11 @@ void raft_start_text(const struct raft_start_state *state, char *text, size_t by
         text, bytes, "%s of term %" PRIu64,
         raft_start_role_name(state->role == RAFT_START_NONE ? RAFT_START_FOLLOWER : state->role),
         state->term);
+
     if (state->voted_for != 0) {
         raft_text_append(text, bytes, ", voted for n%u", state->voted_for);
     }
+
     raft_text_append(text, bytes, count == 0 ? ", empty log" : ", log of %zu %s (terms", count,
                      count == 1 ? "entry" : "entries");
     for (size_t i = 0; i < count && i < TERMS_SHOWN; i++) {

@@ -25,6 +25,7 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
                                  .into = into};
     struct raft_tree *root = NULL;
     char *contents = NULL;
+
     enum raft_error error = raft_input_read(path, RAFT_STORED_BYTES_MAX, &contents, &text.bytes,
                                             message, message_bytes);
     if (error == RAFT_OK) {
@@ -32,9 +33,11 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
         error = raft_tree_parse(&text, &root, message, message_bytes);
         free(contents);
     }
+
     if (error == RAFT_OK && !raft_fields_read(&fields, root, rows)) {
         error = RAFT_CORRUPT;
     }
+
     raft_tree_free(&root);
     return error == RAFT_MALFORMED || error == RAFT_TOO_LARGE ? RAFT_CORRUPT : error;
 }
@@ -44,18 +47,22 @@ enum raft_error raft_stored_write(const char *path, struct raft_json **json, cha
 {
     char *text = NULL;
     size_t bytes = 0;
+
     FILE *file = open_memstream(&text, &bytes);
     ASSERT(file != NULL);
     raft_json_print(*json, file, true);
     raft_json_free(json);
+
     int code = fclose(file) != 0 ? ENOMEM : 0;
     if (bytes > RAFT_STORED_BYTES_MAX) {
         code = EFBIG; /* too large to be read again */
     }
+
     if (code == 0 && !raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
         code = errno;
     }
     free(text);
+
     if (code != 0) {
         snprintf(message, message_bytes, "cannot write %s: %s", path, strerror(code));
         return code == EFBIG ? RAFT_TOO_LARGE : raft_error_of_errno(code);
@@ -86,10 +93,12 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
     char why[256];
     /* The defaults for a file that lacks these fields. */
     *spec = (struct raft_spec){.pre_vote = true, .check_quorum = true};
+
     enum raft_error error = raft_stored_read(path, raft_spec_fields, spec, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     fill_implied_fields(spec);
     if (raft_spec_check(spec, why, sizeof why) != RAFT_OK) {
         snprintf(message, message_bytes, "%s: %s", path, why);
@@ -112,6 +121,7 @@ enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, 
                                   texts[i]);
         }
     }
+
     struct raft_json *json = raft_fields_write(raft_spec_fields, IN_STORE, spec);
     return raft_stored_write(path, &json, message, message_bytes);
 }

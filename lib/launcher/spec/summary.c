@@ -31,9 +31,11 @@ static bool is_interpreter(const char *name)
 void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT])
 {
     raft_text_format(text, RAFT_SUMMARY_TEXT, "%s", count > 0 ? skip_folders(words[0]) : "");
+
     if (!is_interpreter(text)) {
         return;
     }
+
     for (size_t i = 1; i < count; i++) {
         if (words[i][0] == '-' || strcmp(words[i - 1], "-cp") == 0) {
             continue;
@@ -51,10 +53,12 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
     struct raft_spec spec;
     char path[PATH_MAX];
     char why[256];
+
     raft_paths_spec(paths, path, sizeof path);
     if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
         return summary;
     }
+
     if (!raft_spec_is_foreign(&spec)) {
         raft_text_format(summary.program, sizeof summary.program, RAFT_SUMMARY_OWN);
         raft_text_format(
@@ -67,11 +71,13 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
         }
         return summary;
     }
+
     struct raft_words words = {.count = 0};
     if (raft_words_split(spec.program, &(struct raft_words_rules){0}, &words, why, sizeof why)) {
         raft_summary_program((const char *const *)words.words, words.count, summary.program);
     }
     raft_words_finish(&words);
+
     /* Other programs have their own timers, of which raftctl's default says nothing. */
     if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0) {
         raft_text_format(summary.timing, sizeof summary.timing,

@@ -18,6 +18,7 @@ static bool take_time(const char **at, raft_time *time)
     if (**at == '0' || !raft_text_digits(at, &ms) || ms > TIME_MS_MAX) {
         return false;
     }
+
     *at += strspn(*at, " ");
     *time = ms * MS;
     return true;
@@ -29,9 +30,11 @@ static bool take_range(const char **at, struct raft_spec *spec)
     if (!take_time(at, &spec->election_timeout)) {
         return false;
     }
+
     if (**at != '-') {
         return true;
     }
+
     (*at)++;
     return take_time(at, &spec->election_timeout_max) &&
            spec->election_timeout_max >= spec->election_timeout &&
@@ -53,12 +56,15 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
     if (is_name) {
         return RAFT_OK;
     }
+
     bool is_valid = take_range(&at, spec);
     spec->heartbeat_interval = raft_timing_default_heartbeat(spec->election_timeout);
+
     if (is_valid && *at == '/') {
         at++;
         is_valid = take_time(&at, &spec->heartbeat_interval);
     }
+
     if (!is_valid || *at != 0) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -66,10 +72,12 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
             "; 150-300/75 sets the heartbeat too",
             text);
     }
+
     if (spec->election_timeout < 2 * spec->heartbeat_interval) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "timing %s: the timeout must be at least twice the heartbeat", text);
     }
+
     return RAFT_OK;
 }
 

@@ -98,10 +98,12 @@ static void replace_in_recipe(struct raft_spec *spec, const char *key, struct ra
         raft_json_free(&value);
         return;
     }
+
     struct raft_json *former = raft_json_take(recipe, key);
     if (value != NULL) {
         raft_json_add(recipe, key, value);
     }
+
     char *text = raft_json_text(recipe);
     snprintf(spec->recipe, sizeof spec->recipe, "%s", text);
     free(text);
@@ -122,6 +124,7 @@ static void renew_nodes(struct raft_spec *spec)
             spec->next_id = former.id + 1;
         }
     }
+
     spec->nodes_count = count;
     spec->founders_count = count;
 }
@@ -149,6 +152,7 @@ static enum raft_error set_quality(struct raft_spec *spec, enum raft_link_qualit
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "expected %s",
                               raft_link_quality_wanted(quality));
     }
+
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         spec->faults[i].link.quality[quality] = 0;
         if (raft_link_is_shaped(&spec->faults[i].link)) {
@@ -156,6 +160,7 @@ static enum raft_error set_quality(struct raft_spec *spec, enum raft_link_qualit
         }
     }
     spec->faults_count = kept;
+
     if (!raft_link_is_shaped(&added.link)) {
         return RAFT_OK;
     }
@@ -163,6 +168,7 @@ static enum raft_error set_quality(struct raft_spec *spec, enum raft_link_qualit
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "a cluster has at most %d faults", RAFT_SPEC_FAULTS_MAX);
     }
+
     spec->faults[spec->faults_count++] = added;
     return RAFT_OK;
 }
@@ -203,7 +209,10 @@ static enum raft_error read_field(struct raft_spec *spec, const struct raft_tree
                                  .form = IN_FILE,
                                  .into = &file->spec,
                                  .context = &reading};
+
     file->spec = *spec;
+
+    /* A new list replaces the old one. The readers would append to it. */
     if (raft_tree_find(root, "faults") != NULL) {
         memset(file->spec.faults, 0, sizeof file->spec.faults);
         file->spec.faults_count = 0;
@@ -212,17 +221,21 @@ static enum raft_error read_field(struct raft_spec *spec, const struct raft_tree
         memset(file->spec.nodes, 0, sizeof file->spec.nodes);
         file->spec.nodes_count = 0;
     }
+
     if (raft_fields_read(&fields, root, raft_spec_fields)) {
         *spec = file->spec;
         renew_nodes(spec);
     }
+
     if (!fields.failed && fields.given == RAFT_SPEC_GIVEN_RECIPE) {
         fields.file = "the value";
         set_recipe_key(&fields, root, spec);
     }
+
     if ((fields.given & RAFT_SPEC_GIVEN_TIMING) != 0) {
         snprintf(spec->timing, sizeof spec->timing, "%s", RAFT_TIMING_CUSTOM);
     }
+
     free(file);
     return fields.failed ? RAFT_INVALID : RAFT_OK;
 }
@@ -232,38 +245,46 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
 {
     const struct raft_fields_row *row = find_row(field);
     enum raft_link_quality quality;
+
     if (raft_link_quality_parse(field, &quality)) {
         return set_quality(spec, quality, value, message, message_bytes);
     }
+
     if (row != NULL && !has_effect(spec, row)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID, "%s does not change how these nodes run%s", field,
             kind_of_nodes(spec) == SERVERS ? ": a server has its settings in run or files" : "");
     }
+
     if (strcmp(field, "timing") == 0) {
         return raft_timing_read(value, spec, message, message_bytes);
     }
+
     if (strcmp(field, "pre_vote") == 0) {
         /* The default range of timeouts depends on it. Keep the range, in whole milliseconds. */
         spec->election_timeout_max = raft_timing_longest(spec) / 1000 * 1000;
         snprintf(spec->timing, sizeof spec->timing, "%s", RAFT_TIMING_CUSTOM);
     }
+
     size_t room = strlen(field) + strlen(value) + sizeof ": ";
     char *line = raft_malloc(room);
     snprintf(line, room, "%s: %s", field, value);
     const struct raft_tree_text text = {.name = "the value", .text = line, .bytes = room - 1};
     struct raft_tree *root = NULL;
+
     enum raft_error error = raft_tree_parse(&text, &root, message, message_bytes);
     if (error == RAFT_OK && (root->count != 1 || raft_tree_find(root, field) == NULL)) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID,
                                "expected one field and its value");
     }
+
     if (error == RAFT_OK) {
         error = read_field(spec, root, message, message_bytes);
     }
     if (error == RAFT_OK && (strcmp(field, "program") == 0 || strcmp(field, "run") == 0)) {
         error = settle_program(spec, message, message_bytes);
     }
+
     raft_tree_free(&root);
     free(line);
     return error;
@@ -277,9 +298,11 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->program_real_time = false;
     spec->recipe[0] = 0;
     spec->proto[0] = 0;
+
     if (server == NULL) {
         return;
     }
+
     struct raft_spec *former = raft_malloc(sizeof *former);
     *former = *spec;
     *spec = *server;
@@ -289,6 +312,7 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->faults_count = former->faults_count;
     memcpy(spec->nodes, former->nodes, sizeof spec->nodes);
     memcpy(spec->faults, former->faults, sizeof spec->faults);
+
     raft_variant_begin(spec);
     free(former);
 }
@@ -323,10 +347,13 @@ enum raft_error raft_variant_make(const struct raft_spec *variant, const char *n
     const struct raft_spec_options options = {
         .name = name, .file = file, .restart_crash = variant->restart_crash};
     file->spec = *variant;
+
+    /* The description is checked for sharing before any port is chosen. */
     enum raft_error error = raft_spec_fill(&options, spec, message, message_bytes);
     if (error == RAFT_OK && find_sharing(spec) != NULL) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", find_sharing(spec));
     }
+
     if (error == RAFT_OK) {
         error = raft_spec_make(&options, spec, message, message_bytes);
     }
@@ -348,6 +375,7 @@ static void add_server(struct raft_json *settings, const struct raft_spec *spec)
     raft_json_add_bytes(settings, "program", spec->program, bytes);
     snprintf(text, sizeof text, "digest %08x", digest_of(spec->program + bytes));
     raft_json_add_string(settings, "arguments", text);
+
     struct raft_json *recipe = parse_recipe(spec);
     if (recipe != NULL) {
         char *sorted = raft_json_text_sorted(recipe);
@@ -362,9 +390,11 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
 {
     struct raft_json *settings = raft_json_object();
     char text[RAFT_SPEC_PROGRAM_BYTES];
+
     raft_json_add_string(settings, "program", "raftctl"); /* A program or server replaces it. */
     snprintf(text, sizeof text, "%u", spec->nodes_count);
     raft_json_add_string(settings, "nodes", text);
+
     snprintf(text, sizeof text, "%" PRIu64, spec->election_timeout / 1000);
     if (kind_of_nodes(spec) == OWN) {
         raft_text_append(text, sizeof text, "-%" PRIu64, raft_timing_longest(spec) / 1000);
@@ -373,6 +403,7 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
         add_server(settings, spec);
     }
     raft_json_add_string(settings, "election_timeout_ms", text);
+
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
         const struct raft_fields_row *row = &raft_spec_fields.rows[i];
         bool is_left_out = (row->given & (RAFT_SPEC_GIVEN_SEED | RAFT_SPEC_GIVEN_RECIPE)) != 0 ||
@@ -380,6 +411,7 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
         if (is_left_out || row->bytes == 0 || !is_in_files(row) || !has_effect(spec, row)) {
             continue;
         }
+
         raft_fields_show(row, spec, text, sizeof text);
         if (text[0] != 0) {
             raft_json_add_string(settings, row->name, text);
