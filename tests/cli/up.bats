@@ -130,6 +130,14 @@ teardown() { cluster_down; }
   run -4 raftctl status
 }
 
+@test "up does not wait for a long election timeout" {
+  run -0 raftctl up 3 -d --timing 600000/50 # A new cluster elects a leader at once.
+  assert_output --partial "leader n"
+  raftctl down
+  run -0 raftctl up -d
+  assert_output --partial "the election timeout is long, so up does not wait for a leader"
+}
+
 @test "up warns that a program gets no start states" {
   echo 'nodes: [{start: {term: 1}}]' > "$RAFTCTL_HOME/starts.yaml"
   run -1 raftctl up -d -f "$RAFTCTL_HOME/starts.yaml" -- false

@@ -28,6 +28,7 @@ static inline void adjust(struct raft_node_options *options)
     options->folder = FOLDER;
     options->founded = wanted.founded;
     options->founding = wanted.founding;
+    options->founds_late = wanted.founds_late;
     options->founder = wanted.founder;
     options->others = wanted.others;
     options->copies = wanted.copies;

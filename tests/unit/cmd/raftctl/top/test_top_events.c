@@ -264,6 +264,16 @@ static void test_result_opens_a_page_only_over_the_normal_screen(void **state)
     top_results_take(&tf_model, TF_NOW, &put);
     assert_string_equal(tf_model.waiting, "");
     assert_string_equal(tf_model.prompt.result, "ended by Esc (exit 143)");
+
+    /* A write that has its own event gets a line too only if a freeze may have held it. */
+    put = (struct top_outcome){"put a b",           true,          .is_beside = true,
+                               .is_unfrozen = true, .output = "x", .result.has_seq = true};
+    uint64_t lines = tf_model.log.order;
+    top_results_take(&tf_model, TF_NOW, &put);
+    assert_int_equal(tf_model.log.order, lines);
+    put.is_unfrozen = false;
+    top_results_take(&tf_model, TF_NOW, &put);
+    assert_int_equal(tf_model.log.order, lines + 1);
 }
 
 static int finish(void **state)

@@ -89,6 +89,7 @@ static void test_named_keys(void **state)
     EXPECT_KEYS("\033[1~\033[7~\033[8~\033[F\033[2~", "<home><home><end><end>");
     EXPECT_KEYS("\033Oq\033OM", "1<13>"); /* the keypad */
     EXPECT_KEYS("\033[I\033[O", "<focus in><focus out>");
+    EXPECT_KEYS("\033[3\r~\033\033[A", "<delete><up>"); /* stray control characters */
 }
 
 /* The j after each sequence must be recognized as a key. */
@@ -103,12 +104,14 @@ static void test_unknown_sequences_do_nothing(void **state)
     EXPECT_KEYS("\033[97;5uj", "j");                       /* Ctrl-a in kitty's protocol */
     EXPECT_KEYS("\033[<0;12;3mj", "j");                    /* a button of the mouse is released */
     EXPECT_KEYS("\033[<0;12Mj\033[<0;1;2;3Mj", "jj");      /* not a report of it */
+    EXPECT_KEYS("\033[<0<;1;2Mj\033O<Aj", "jj");           /* '<' in a wrong place */
     EXPECT_KEYS("\033[M xXj", "j");                        /* the mouse in X10's protocol */
     EXPECT_KEYS("\033[M \303\205\303\206j", "j");          /* far to the right, mode 1005 */
     EXPECT_KEYS("\033[[Aj", "j");                          /* F1 on Linux's console */
     EXPECT_KEYS("\033OPj", "j");                           /* F1 elsewhere */
     EXPECT_KEYS("\033]11;rgb:1e1e/1e1e/1e1e\033\\j", "j"); /* the background */
     EXPECT_KEYS("\033]11;rgb:1e1e/1e1e/1e1e\007j", "j");   /* the same, ended by BEL */
+    EXPECT_KEYS("\033\\j", "j");                           /* only the end of a string */
     EXPECT_KEYS("\033P>|XTerm(390)\033\\j", "j");          /* its version */
     EXPECT_KEYS("\033_Gi=1;OK\033\\\033^x\033\\\033Xx\033\\j", "j"); /* APC, PM, SOS */
     EXPECT_KEYS("\302\23324;80Rj\302\235x\302\234j", "jj"); /* CSI, OSC and ST as one character */
@@ -217,6 +220,7 @@ static void test_bracketed_paste(void **state)
     EXPECT_KEYS("\033[200~\r\n put a b \r\rkill n1\nkill n2\r\n\033[201~", "{ put a b +2}");
     EXPECT_KEYS("\033[200~a\033[31mb\003c\td\033[20x\0z\033[201~", "{a[31mbc d[20xz}");
     EXPECT_KEYS("\033[200~\033[201~", "{}");
+    EXPECT_KEYS("\033[200~a\n \n\033[201~", "{a}");
     EXPECT_KEYS("\033[201~j", "j");
     EXPECT_KEYS("\033[200~never closed", "{never closed}");
     char keys[64] = "";

@@ -238,12 +238,16 @@ static void test_messages(void **state)
     expect_message(raft, "RequestVote reply", "term 4, vote refused");
     raft.vote_reply = (struct raft_vote_reply){.granted = true, .pre = true};
     expect_message(raft, "PreVote reply", "would vote for it");
+    raft.append_reply.hint_term = RAFT_UNREAD;
+    expect_message(raft, "RequestVote reply", "term 4, vote -");
     raft = tf_append(false);
     expect_message(raft, "AppendEntries", "term 7, 1 entry after index 48213");
     raft.append.count = 0;
     expect_message(raft, "heartbeat", "term 7");
     raft = tf_append(true);
     expect_message(raft, "AppendEntries reply", "term 7, accepted up to index 48214");
+    raft.append_reply.index = 0;
+    expect_message(raft, "AppendEntries reply", "term 7, accepted");
     raft.append_reply.ok = false;
     expect_message(raft, "AppendEntries reply", "term 7, rejected");
     raft.append_reply.hint_term = RAFT_UNREAD;
@@ -265,6 +269,11 @@ static void test_faults(void **state)
     (void)state;
     tf_begin(4);
     expect_faults(1, "");
+    tf_node(1)->overdue = true; /* It is shown only if there is nothing else. */
+    expect_faults(1, "hears no leader");
+    tf_node(1)->cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_TOLD, .text = "no disk"};
+    expect_faults(1, "no disk");
+    tf_node(1)->cause.kind = RAFT_SHM_CAUSE_NONE;
     tf_cut(1, 2, 1);
     tf_model.view.faults.list[2] = (struct raft_fault){.id = 3};
     tf_model.view.faults.list[2].row[2] = 1; /* n3 to n1 only */

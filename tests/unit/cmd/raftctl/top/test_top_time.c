@@ -129,6 +129,12 @@ static void test_held_selection(void **state)
     expect_run('.', "step --message");
     expect_nothing('j');
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
+
+    /* After a thaw no message can wait, so any normal key goes back to the nodes. */
+    tf_begin(5);
+    tf_model.mode = TOP_MODE_HELD;
+    expect_run('f', "freeze");
+    assert_int_equal(tf_model.mode, TOP_MODE_NODES);
 }
 
 /* A finished write is no message, but it waits too. */
@@ -145,6 +151,12 @@ static void test_other_inputs_are_counted(void **state)
                         "no message waits, but writes or requests do; . processes one");
     char *text = tf_draw(100, 30);
     assert_non_null(strstr(text, "0 messages and 1 other input wait"));
+    free(text);
+
+    tf_model.details.held_count = 1;
+    tf_model.details.held_more = tf_model.details.held_others = 0;
+    text = tf_draw(100, 30);
+    assert_non_null(strstr(text, " 1 message waits "));
     free(text);
 }
 
@@ -294,6 +306,9 @@ static void test_session(void **state)
     tf_model.view.term++;
     top_session_add(&session, &(struct top_outcome){"put a b", .is_beside = true}, &tf_model);
     assert_string_equal(session.text, "freeze\n! get b\nfreeze\n");
+    memset(&session, 0, sizeof session);
+    run_line(&session, "\t;a", 1, 0); /* A semicolon ends a step only before a blank. */
+    assert_string_equal(session.text, "! ;a\n");
     for (int i = 0; i < 40000; i++) {
         run_line(&session, "freeze", 0, 0);
     }

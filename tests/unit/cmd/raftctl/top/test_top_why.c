@@ -305,6 +305,34 @@ static void test_pre_votes_are_not_votes(void **state)
     free(screen);
 }
 
+static void expect_on_screen(const char *words)
+{
+    tf_update();
+    char *screen = tf_draw(200, 60);
+    if (strstr(screen, words) == NULL) {
+        fail_msg("\"%s\" is missing in\n%s", words, screen);
+    }
+    free(screen);
+}
+
+static void test_candidacies_that_have_ended(void **state)
+{
+    (void)state;
+    begin_leaderless(5);
+    ask(1, true, 2, 2);
+    tf_model.elections.list[tf_model.elections.count - 1].end = 1;
+    expect_on_screen("n1 asked. Would vote: n1 n2.");
+
+    /* n3 has voted for another node, but was not seen to refuse. */
+    begin_leaderless(5);
+    ask(1, false, 3, 3);
+    struct raft_candidacy *lost = &tf_model.elections.list[tf_model.elections.count - 1];
+    lost->end = 1;
+    lost->answers[lost->answers_count - 1].answer = RAFT_ANSWER_NONE;
+    vote(3, 2);
+    expect_on_screen("n1 lost. Yes: n1. For another: n3.");
+}
+
 /* n1 has entries of term 6 that n3, the leader of term 7, will overwrite. */
 static void test_entries_that_go(void **state)
 {
@@ -337,12 +365,19 @@ static int finish(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_leader),          cmocka_unit_test(test_too_few_nodes),
-        cmocka_unit_test(test_high_numbers),    cmocka_unit_test(test_partition),
-        cmocka_unit_test(test_disks),           cmocka_unit_test(test_sides),
-        cmocka_unit_test(test_failed_check),    cmocka_unit_test(test_frozen),
-        cmocka_unit_test(test_election),        cmocka_unit_test(test_answers_on_their_way),
-        cmocka_unit_test(test_split_vote),      cmocka_unit_test(test_pre_votes_are_not_votes),
+        cmocka_unit_test(test_leader),
+        cmocka_unit_test(test_too_few_nodes),
+        cmocka_unit_test(test_high_numbers),
+        cmocka_unit_test(test_partition),
+        cmocka_unit_test(test_disks),
+        cmocka_unit_test(test_sides),
+        cmocka_unit_test(test_failed_check),
+        cmocka_unit_test(test_frozen),
+        cmocka_unit_test(test_election),
+        cmocka_unit_test(test_answers_on_their_way),
+        cmocka_unit_test(test_split_vote),
+        cmocka_unit_test(test_pre_votes_are_not_votes),
+        cmocka_unit_test(test_candidacies_that_have_ended),
         cmocka_unit_test(test_entries_that_go),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
