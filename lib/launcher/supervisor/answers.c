@@ -168,6 +168,53 @@ static void start_again(struct raft_supervisor *supervisor, struct raft_client_r
     }
 }
 
+/* Returns whether the request fails if one of its nodes has left the cluster. */
+static bool needs_members(const struct raft_client_request *request)
+{
+    return request->goal != RAFT_GOAL_DOWN && request->goal != RAFT_GOAL_NONE &&
+           request->want != RAFT_SPEC_GONE;
+}
+
+/* The answer tells the client what has happened in spite of the failure. */
+static struct raft_json *render_failure(const struct raft_client_request *request)
+{
+    /* A change of the members outlasts the deadline. */
+    if (request->goal == RAFT_GOAL_MEMBER) {
+        return raft_control_fail(request->verb, EXIT_UNKNOWN,
+                                 "%s; the change may still be completed (see raftctl member ls)",
+                                 request->refused);
+    }
+
+    bool has_other_nodes = (request->slots & ~request->failed) != 0;
+    if (request->signal != 0 && has_other_nodes) {
+        return raft_control_fail(request->verb, EXIT_FALSE, "%s; the other nodes got the signal",
+                                 request->refused);
+    }
+
+    return raft_control_fail(request->verb, EXIT_FALSE, "%s", request->refused);
+}
+
+static struct raft_json *render_answer(struct raft_supervisor *supervisor,
+                                       const struct raft_client_request *request)
+{
+    struct raft_json *answer;
+    if (request->refused[0] == 0) {
+        answer = raft_control_ok(request->seq);
+    } else {
+        answer = render_failure(request);
+        raft_json_add_count(answer, "seq", request->seq);
+    }
+
+    if (request->is_add) {
+        raft_json_add_integer(answer, "id", request->ids[0]);
+    }
+    raft_json_add(answer, "nodes", render_nodes(supervisor, request));
+    if (request->cut_deadline != 0) {
+        raft_json_add(answer, "lost", raft_request_render_cut(supervisor, request));
+    }
+    return answer;
+}
+
 /* Returns the answer if the request is finished, else NULL. */
 static struct raft_json *finish_request(struct raft_supervisor *supervisor,
                                         struct raft_client_request *request)
@@ -176,70 +223,39 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
         return NULL;
     }
 
-    if (request->restart && supervisor->leaving) {
-        return raft_control_fail("restart", EXIT_FALSE, "cluster %s is going down",
-                                 supervisor->spec.name);
-    }
-
     if (request->restart) {
+        if (supervisor->leaving) {
+            return raft_control_fail("restart", EXIT_FALSE, "cluster %s is going down",
+                                     supervisor->spec.name);
+        }
         start_again(supervisor, request);
     }
-    if (!is_finished(supervisor, request)) { /* Checks again, because a start may fail at once. */
+
+    /* Checks again, because a start may fail at once. */
+    if (!is_finished(supervisor, request)) {
         return NULL;
     }
 
-    /* Only a request that needs its nodes fails because one has left or ended. */
-    bool may_be_gone = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
-                       request->want == RAFT_SPEC_GONE;
     for (uint32_t i = 0; i < request->count; i++) {
-        if (!may_be_gone && raft_members_find(supervisor, request->ids[i]) == RAFT_SPEC_GONE) {
+        raft_id id = request->ids[i];
+        if (needs_members(request) && raft_members_find(supervisor, id) == RAFT_SPEC_GONE) {
             return raft_control_fail(request->verb, EXIT_FALSE, "n%u was removed from the cluster",
-                                     request->ids[i]);
+                                     id);
         }
-        raft_request_fail_if_ended(request, raft_child_find(supervisor, request->ids[i]));
+        raft_request_fail_if_ended(request, raft_child_find(supervisor, id));
     }
 
     raft_ports_advise(supervisor, request);
 
-    bool is_ok = request->refused[0] == 0;
-
     /* A node that was made for this request does not stay if it has not started. */
-    char why[RAFT_CHILD_TEXT];
-    if (request->is_add && !is_ok &&
-        raft_members_remove(supervisor, request->ids[0], why, sizeof why) != RAFT_OK) {
-        raft_request_fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
+    if (request->is_add && request->refused[0] != 0) {
+        char why[RAFT_CHILD_TEXT];
+        if (raft_members_remove(supervisor, request->ids[0], why, sizeof why) != RAFT_OK) {
+            raft_request_fail_node(request, raft_child_find(supervisor, request->ids[0]), why);
+        }
     }
 
-    /* Tell the client what has happened in spite of the failure. */
-    bool is_partly_sent = request->signal != 0 && (request->slots & ~request->failed) != 0;
-    bool goes_on = request->goal == RAFT_GOAL_MEMBER; /* A change outlasts the deadline. */
-    const char *rest = "";
-    if (goes_on) {
-        rest = "; the change may still be completed (see raftctl member ls)";
-    } else if (is_partly_sent) {
-        rest = "; the other nodes got the signal";
-    }
-
-    struct raft_json *answer;
-    if (is_ok) {
-        answer = raft_control_ok(request->seq);
-    } else {
-        answer = raft_control_fail(request->verb, goes_on ? EXIT_UNKNOWN : EXIT_FALSE, "%s%s",
-                                   request->refused, rest);
-    }
-
-    if (!is_ok) {
-        raft_json_add_count(answer, "seq", request->seq);
-    }
-    if (request->is_add) {
-        raft_json_add_integer(answer, "id", request->ids[0]);
-    }
-    raft_json_add(answer, "nodes", render_nodes(supervisor, request));
-    if (request->cut_deadline != 0) {
-        raft_json_add(answer, "lost", raft_request_render_cut(supervisor, request));
-    }
-
-    return answer;
+    return render_answer(supervisor, request);
 }
 
 void raft_requests_answer(struct raft_supervisor *supervisor)

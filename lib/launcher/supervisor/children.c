@@ -332,25 +332,46 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
     raft_child_deliver(supervisor, child, RAFT_SERVICE_EXITED);
 }
 
+/* Returns whether the node's program has not run at all. Then `failure` says why. */
+static bool has_not_run(const struct raft_supervisor *supervisor, const struct raft_child *child)
+{
+    if (child->process.pid == 0) {
+        return true;
+    }
+
+    /* The adapter exits with this code if it could not start the user's program. */
+    return supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG &&
+           child->failure[0] != 0;
+}
+
+/* Writes how a process has ended, and whether that was expected. */
+static void describe_exit(const struct raft_child *child, char *text, size_t bytes)
+{
+    char exit[RAFT_CHILD_TEXT];
+    raft_child_exit_text(child, exit, sizeof exit);
+    snprintf(text, bytes, "%s", exit);
+    if (child->failure[0] != 0) {
+        raft_text_append(text, bytes, ": %s", child->failure);
+    }
+
+    bool is_failed_start = child->ready_since == 0 && child->exit_signal == 0;
+    if (child->is_killed_by_break) {
+        raft_text_append(text, bytes, " (by a breakpoint)");
+    } else if (!raft_child_is_end_wanted(child) && !is_failed_start) {
+        raft_text_append(text, bytes, " (unexpected)");
+    }
+}
+
 /* Writes the event of an exit or a failed start, and decides whether the node starts again. */
 static void note_exit(struct raft_supervisor *supervisor, struct raft_child *child)
 {
-    char text[2 * RAFT_CHILD_TEXT + 64];
     bool was_asked = raft_child_is_end_wanted(child);
 
-    /* The adapter exits with this code if the program did not start; `failure` says why. */
-    bool is_adapter_code =
-        supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG;
-    bool was_spawned = child->process.pid != 0;
-    if (!was_spawned || (is_adapter_code && child->failure[0] != 0)) {
+    char text[2 * RAFT_CHILD_TEXT + 64];
+    if (has_not_run(supervisor, child)) {
         snprintf(text, sizeof text, "did not start: %s", child->failure);
     } else {
-        char exit[RAFT_CHILD_TEXT];
-        bool is_failed_start = child->ready_since == 0 && child->exit_signal == 0;
-        raft_child_exit_text(child, exit, sizeof exit);
-        const char *remark = was_asked || is_failed_start ? "" : " (unexpected)";
-        snprintf(text, sizeof text, "%s%s%s%s", exit, child->failure[0] != 0 ? ": " : "",
-                 child->failure, child->is_killed_by_break ? " (by a breakpoint)" : remark);
+        describe_exit(child, text, sizeof text);
     }
 
     child->ended = raft_shm_wall(supervisor->shm);
@@ -360,13 +381,13 @@ static void note_exit(struct raft_supervisor *supervisor, struct raft_child *chi
     child->process.pid = 0;
     child->process.start_ticks = 0;
 
-    /* A wrong configuration or corrupt data would end the next process too. */
-    bool is_permanent =
-        child->exit_code == RAFT_SHM_EXIT_CONFIG || child->exit_code == RAFT_SHM_EXIT_CORRUPT;
-
     if (supervisor->leaving) {
         return;
     }
+
+    /* A wrong configuration or corrupt data would end the next process too. */
+    bool is_permanent =
+        child->exit_code == RAFT_SHM_EXIT_CONFIG || child->exit_code == RAFT_SHM_EXIT_CORRUPT;
     if (!was_asked && supervisor->spec.restart_crash && !is_permanent) {
         child->next_event = RAFT_SERVICE_CRASHED;
     } else if (child->end_asked && child->desired_up) {

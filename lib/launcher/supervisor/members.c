@@ -329,31 +329,39 @@ static bool lower_index_after_restore(const struct raft_supervisor *supervisor, 
     return may_be_restored;
 }
 
-/* Finds the newest configuration that a running node reports as committed and that is not joint,
- * with its index and that node's slot. Returns false if none is newer than the one in cluster.json.
- * An equal index counts too in two cases. After a restore, it may be another configuration. In a
- * watched cluster, watch_hosts() must run again: a watcher may be missing, or a host may have
- * become silent. */
+/* Returns whether a node reports a configuration that is committed and not joint. */
+static bool has_settled_config(const struct raft_shm_node *record)
+{
+    return record->config_committed != 0 && raft_config_is_valid(&record->config) &&
+           !raft_config_is_joint(&record->config);
+}
+
+/* Finds the newest settled configuration of the running nodes, with its index and that node's slot.
+ * Returns false if none is newer than the one in cluster.json. */
 static bool find_committed(const struct raft_supervisor *supervisor, struct raft_config *config,
                            raft_index *index, uint32_t *slot)
 {
-    bool is_found = false;
     *index = supervisor->spec.members_index;
     bool may_be_restored = lower_index_after_restore(supervisor, index);
 
+    /* After a restore, an equal index may be another configuration. In a watched cluster,
+     * watch_hosts() must run again: a watcher may be missing, or a host may have become silent. */
+    bool takes_equal_index = may_be_restored || raft_spec_is_watched(&supervisor->spec);
+
+    bool is_found = false;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         struct raft_shm_node record;
-        if (!read_record(supervisor, child, &record) || record.config_committed == 0 ||
-            (may_be_restored && record.leader == 0)) {
+        if (!read_record(supervisor, child, &record) || !has_settled_config(&record)) {
             continue;
         }
 
-        bool is_recent = record.config_index > *index ||
-                         (record.config_index == *index &&
-                          (may_be_restored || raft_spec_is_watched(&supervisor->spec)));
-        if (is_recent && raft_config_is_valid(&record.config) &&
-            !raft_config_is_joint(&record.config)) {
+        /* A node that knows no leader may still have the configuration from before the restore. */
+        if (may_be_restored && record.leader == 0) {
+            continue;
+        }
+
+        if (record.config_index > *index || (record.config_index == *index && takes_equal_index)) {
             *config = record.config;
             *index = record.config_index;
             *slot = child->slot;

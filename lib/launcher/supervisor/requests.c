@@ -211,18 +211,70 @@ static void cancel_restarts(struct raft_supervisor *supervisor, const struct raf
     }
 }
 
+/* Signals or starts one node. The caller stops the nodes, because it stops them all at once. */
+static void begin_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
+                       struct raft_child *child)
+{
+    if (!request->restart && is_at_goal(request->goal, child)) {
+        request->already |= UINT64_C(1) << child->slot;
+    }
+
+    if (request->signal != 0) {
+        signal_node(supervisor, request, child);
+    } else if (request->goal == RAFT_GOAL_UP) {
+        raft_child_start(supervisor, child);
+    }
+
+    bool stays_down = request->goal == RAFT_GOAL_DOWN && !request->restart;
+    if (stays_down && !raft_request_has_failed(request, child)) {
+        cancel_restarts(supervisor, child);
+    }
+}
+
+/* Returns how long a request may wait for its nodes. 0: it needs no limit, because the wait ends by
+ * itself. timeout_ms is that of the client; 0 = not given. */
+static uint64_t choose_wait_ms(const struct raft_spec *spec,
+                               const struct raft_client_request *request, uint64_t timeout_ms)
+{
+    /* A second signal may undo a pause or a resume. */
+    if (raft_request_is_about_pause(request)) {
+        return SIGNAL_MS;
+    }
+
+    /* A process may catch the signal. */
+    if (request->signal != 0 && request->signal != SIGKILL) {
+        return timeout_ms != 0 ? timeout_ms : RAFT_STOP_MS;
+    }
+
+    /* Only a user's program or a node with a held disk may never become ready. */
+    if (spec->program[0] == 0 && !spec->disk_faults) {
+        return 0;
+    }
+
+    /* The timeout of a restart is the grace period of its stop. The start comes after that. */
+    if (request->restart) {
+        return timeout_ms + BUILD_MS;
+    }
+
+    if (request->goal == RAFT_GOAL_UP) {
+        return timeout_ms != 0 ? timeout_ms : BUILD_MS;
+    }
+    return 0;
+}
+
 /* Begins start, stop, restart, kill, pause or resume. Returns an error, or NULL to answer later. */
 static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
                                      struct raft_client_request *request,
                                      const struct raft_json *json)
 {
-    int64_t timeout = raft_json_integer(json, "timeout_ms", 0);
     struct raft_json *error = read_nodes(supervisor, request, json);
     if (error != NULL) {
         return error;
     }
 
-    if (timeout < 0 || (request->signal == SIGKILL && !read_signal(request, json))) {
+    int64_t timeout_ms = raft_json_integer(json, "timeout_ms", 0);
+    bool is_kill = request->signal == SIGKILL;
+    if (timeout_ms < 0 || (is_kill && !read_signal(request, json))) {
         return raft_control_fail(request->verb, EXIT_USAGE, "no such signal or timeout");
     }
 
@@ -236,36 +288,16 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
 
     request->seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = 0; i < request->count; i++) {
-        struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (!request->restart && is_at_goal(request->goal, child)) {
-            request->already |= UINT64_C(1) << child->slot;
-        }
-        if (request->signal != 0) {
-            signal_node(supervisor, request, child);
-        } else if (request->goal == RAFT_GOAL_UP) {
-            raft_child_start(supervisor, child);
-        }
-        if (request->goal == RAFT_GOAL_DOWN && !request->restart &&
-            !raft_request_has_failed(request, child)) {
-            cancel_restarts(supervisor, child);
-        }
+        begin_node(supervisor, request, raft_child_find(supervisor, request->ids[i]));
     }
 
     if (request->signal == 0 && request->goal == RAFT_GOAL_DOWN) {
-        raft_children_stop(supervisor, request->slots, (uint64_t)timeout);
+        raft_children_stop(supervisor, request->slots, (uint64_t)timeout_ms);
     }
 
-    /* Sets a deadline where the wait could be endless: a process may catch a signal or get a second
-     * one that undoes it, and a user's program or a node with a held disk may never become ready.
-     */
-    if (raft_request_is_about_pause(request)) {
-        request->deadline = raft_clock_ms() + SIGNAL_MS;
-    } else if (request->signal != 0 && request->signal != SIGKILL) {
-        request->deadline = raft_clock_ms() + (timeout != 0 ? (uint64_t)timeout : RAFT_STOP_MS);
-    } else if ((supervisor->spec.program[0] != 0 || supervisor->spec.disk_faults) &&
-               (request->restart || request->goal == RAFT_GOAL_UP)) {
-        uint64_t start_ms = request->restart || timeout == 0 ? BUILD_MS : 0;
-        request->deadline = raft_clock_ms() + (uint64_t)timeout + start_ms;
+    uint64_t wait_ms = choose_wait_ms(&supervisor->spec, request, (uint64_t)timeout_ms);
+    if (wait_ms != 0) {
+        request->deadline = raft_clock_ms() + wait_ms;
     }
     return NULL;
 }

@@ -57,65 +57,106 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
                 service.ended);
 }
 
-/* A raftnode may start with an empty store if a majority of the voters, or one of two, has the
- * entries. A user's program may not: it has forgotten its votes, and could vote twice in a term. */
+/* The stores that a cluster still has. */
+struct store_count {
+    uint32_t voters;
+    uint32_t intact;    /* voters that have their store and may vote */
+    raft_id with_store; /* any node with a store, an intact one if possible; 0 = none */
+};
+
+static struct store_count count_stores(const struct raft_supervisor *supervisor)
+{
+    struct store_count count = {0};
+    for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
+        const struct raft_spec_node *node = &supervisor->spec.nodes[i];
+        bool is_voter = node->member == RAFT_SPEC_VOTER;
+        if (is_voter) {
+            count.voters++;
+        }
+
+        if (!has_store(supervisor, node->id)) {
+            continue;
+        }
+
+        bool is_intact = !lacks_vote(supervisor, node);
+        if (is_intact || count.with_store == 0) {
+            count.with_store = node->id;
+        }
+        if (is_intact && is_voter) {
+            count.intact++;
+        }
+    }
+
+    return count;
+}
+
+static bool has_intact_majority(const struct store_count *count)
+{
+    return 2 * count->intact > count->voters;
+}
+
+static bool may_start_empty(const struct raft_spec *spec, const struct store_count *count)
+{
+    /* A user's program has forgotten its votes, and could vote twice in a term. */
+    if (raft_spec_is_foreign(spec)) {
+        return false;
+    }
+
+    /* A commit needs both of two voters, so each has all committed entries. */
+    if (count->voters == 2 && count->intact == 1) {
+        return true;
+    }
+
+    return has_intact_majority(count);
+}
+
+/* Writes into child->failure what is gone, and what the user can do. */
+static void explain_lost_store(const struct raft_supervisor *supervisor, struct raft_child *child,
+                               const struct store_count *count)
+{
+    char *text = child->failure;
+    const size_t bytes = sizeof child->failure;
+    bool is_program = raft_spec_is_foreign(&supervisor->spec);
+    const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
+    char shown[120]; /* The rest of the failure needs room. */
+    raft_text_format(shown, sizeof shown, "%s/n%u", supervisor->paths.data, child->id);
+
+    if (has_intact_majority(count)) { /* a user's program */
+        raft_text_format(
+            text, bytes,
+            "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);
+    } else if (count->intact > 0) {
+        raft_text_format(text, bytes,
+                         "its store is gone, and only %u of %u voters have theirs: put %s back%s",
+                         count->intact, count->voters, shown, recover);
+    } else if (count->with_store != 0) {
+        raft_text_format(
+            text, bytes,
+            "the data of all voters is gone, but n%u has a store: keep it. Put %s and the "
+            "others back%s",
+            count->with_store, shown, recover);
+    } else {
+        raft_text_format(
+            text, bytes,
+            "the stores of all nodes are gone: put %s and the others back (is their disk "
+            "mounted?), or begin anew: raftctl down, then up --fresh",
+            shown);
+    }
+}
+
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
-    const struct raft_spec *spec = &supervisor->spec;
-    uint32_t voters = 0;
-    uint32_t intact = 0;    /* voters that have their store and may vote */
-    raft_id with_store = 0; /* any node with a store; an intact one if possible */
     if (has_store(supervisor, child->id)) {
         return false;
     }
 
     raft_members_copy(supervisor); /* A recovery or a loss changes the voters without a command. */
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        const struct raft_spec_node *node = &spec->nodes[i];
-        bool is_there = has_store(supervisor, node->id);
-        bool is_intact = is_there && !lacks_vote(supervisor, node);
-        if (is_intact || (is_there && with_store == 0)) {
-            with_store = node->id;
-        }
-        if (node->member == RAFT_SPEC_VOTER) {
-            voters++;
-        }
-        if (node->member == RAFT_SPEC_VOTER && is_intact) {
-            intact++;
-        }
-    }
-
-    bool is_program = raft_spec_is_foreign(spec);
-    bool has_all_writes = 2 * intact > voters || (voters == 2 && intact == 1);
-    if (has_all_writes && !is_program) {
+    const struct store_count count = count_stores(supervisor);
+    if (may_start_empty(&supervisor->spec, &count)) {
         return false;
     }
 
-    const char *recover = is_program ? "" : ", or recover: see raftctl-troubleshooting(7)";
-    char shown[120]; /* The rest of the failure needs room. */
-    raft_text_format(shown, sizeof shown, "%s/n%u", supervisor->paths.data, child->id);
-    if (2 * intact > voters) { /* a user's program */
-        raft_text_format(
-            child->failure, sizeof child->failure,
-            "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);
-    } else if (intact > 0) {
-        raft_text_format(child->failure, sizeof child->failure,
-                         "its store is gone, and only %u of %u voters have theirs: put %s back%s",
-                         intact, voters, shown, recover);
-    } else if (with_store != 0) {
-        raft_text_format(
-            child->failure, sizeof child->failure,
-            "the data of all voters is gone, but n%u has a store: keep it. Put %s and the "
-            "others back%s",
-            with_store, shown, recover);
-    } else {
-        raft_text_format(
-            child->failure, sizeof child->failure,
-            "the stores of all nodes are gone: put %s and the others back (is their disk "
-            "mounted?), or begin anew: raftctl down, then up --fresh",
-            shown);
-    }
-
+    explain_lost_store(supervisor, child, &count);
     return true;
 }
 
