@@ -315,33 +315,61 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
     }
 }
 
+/* Handles a key that acts on the selected message. */
+static void act_on_held(struct top_model *model, const struct top_key *row,
+                        struct top_request *request)
+{
+    /* The mode does not change: on the nodes, a repeated x would stop one. */
+    if (!top_model_can_choose(model)) {
+        snprintf(model->notice, sizeof model->notice, "no message waits (Esc: back to the nodes)");
+        return;
+    }
+
+    if (model->readonly) {
+        top_request_refuse(model, row->command, "not run: --readonly disables this key");
+    } else if (row->act == TOP_ACT_EDIT) {
+        open_command(model, row);
+    } else {
+        top_request_command(model, row->command, request);
+    }
+}
+
+/* Selects the next or the previous message. If there are none, goes back to the nodes. */
+static void move_in_held(struct top_model *model, int step)
+{
+    if (top_model_can_choose(model)) {
+        top_model_choose_held(model, (int64_t)model->held_place + step);
+    } else {
+        model->mode = TOP_MODE_NODES;
+    }
+}
+
 /* Handles the keys for the selected message, and the normal keys that need no selected node. */
 static void press_held(struct top_model *model, uint32_t key, struct top_request *request)
 {
-    const struct top_key *row = top_held_key_find(key);
-    const struct top_key *normal_row = top_key_find(key);
-    bool is_empty = !top_model_can_choose(model);
-    bool moves =
-        normal_row && (normal_row->act == TOP_ACT_MOVE_DOWN || normal_row->act == TOP_ACT_MOVE_UP);
+    if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q') {
+        model->mode = TOP_MODE_NODES;
+        return;
+    }
 
-    if (is_empty && !row && !top_model_is_frozen(model)) { /* No message can wait any more. */
+    const struct top_key *normal = top_key_find(key);
+    if (normal && (normal->act == TOP_ACT_MOVE_DOWN || normal->act == TOP_ACT_MOVE_UP)) {
+        move_in_held(model, normal->act == TOP_ACT_MOVE_DOWN ? 1 : -1);
+        return;
+    }
+
+    const struct top_key *row = top_held_key_find(key);
+    if (row) {
+        act_on_held(model, row, request);
+        return;
+    }
+
+    /* No message can wait any more. */
+    if (!top_model_can_choose(model) && !top_model_is_frozen(model)) {
         model->mode = TOP_MODE_NODES;
     }
 
-    if (key == TOP_KEY_ESCAPE || key == TOP_KEY_TAB || key == 'q' || (is_empty && moves)) {
-        model->mode = TOP_MODE_NODES;
-    } else if (is_empty && row) { /* Stays here: on the nodes, a repeated x would stop one. */
-        snprintf(model->notice, sizeof model->notice, "no message waits (Esc: back to the nodes)");
-    } else if (moves) {
-        int step = normal_row->act == TOP_ACT_MOVE_DOWN ? 1 : -1;
-        top_model_choose_held(model, (int64_t)model->held_place + step);
-    } else if (row && model->readonly) {
-        top_request_refuse(model, row->command, "not run: --readonly disables this key");
-    } else if (row && row->act == TOP_ACT_EDIT) {
-        open_command(model, row);
-    } else if (row) {
-        top_request_command(model, row->command, request);
-    } else if (normal_row && !needs_node(normal_row)) {
+    if (normal && !needs_node(normal)) {
         press_nodes(model, key, request);
     } else {
         say_key_is_unused(model, key, "has no effect on a message (Esc: back to the nodes)");

@@ -201,34 +201,57 @@ static bool parse_typed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *k
 
 /* -- sequences --------------------------------------------------------------------------------- */
 
-static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+static void begin_sequence(struct top_keyboard *keyboard, enum top_keyboard_state state,
+                           bool is_ss3)
 {
-    bool is_string = byte != 0 && strchr("]P_^X", byte); /* OSC, DCS, APC, PM, SOS */
-    if (byte == ESC) {
-        return false;
-    }
+    keyboard->state = state;
+    keyboard->is_ss3 = is_ss3;
+    keyboard->ends_at_pause = true;
+    keyboard->is_unknown = false;
+    keyboard->is_mouse = false;
+    keyboard->number = 0;
+    keyboard->has_separator = false;
+    keyboard->last = 0;
+}
 
-    if (byte == '[' || byte == 'O' || is_string) {
-        keyboard->state = is_string ? TOP_KEYBOARD_STRING : TOP_KEYBOARD_CONTROL;
-        keyboard->is_ss3 = byte == 'O';
-        keyboard->ends_at_pause = true;
-        keyboard->is_unknown = false;
-        keyboard->is_mouse = false;
-        keyboard->number = 0;
-        keyboard->has_separator = false;
-        keyboard->last = 0;
-        return false;
-    }
-
-    /* A key with Alt. If it is not ASCII, parse_typed() reads its other bytes and drops it. */
+/* A terminal sends Alt+x as ESC x. */
+static bool parse_alt(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+{
     keyboard->state = TOP_KEYBOARD_TYPED;
+    *key = TOP_KEY_ALT + byte;
+
+    /* If the character is not ASCII, parse_typed() reads its other bytes and drops it. */
     keyboard->drops_character = byte >= UTF8_LEAD_FIRST;
     keyboard->character[0] = byte;
     keyboard->character_bytes = keyboard->drops_character ? 1 : 0;
 
-    *key = TOP_KEY_ALT + byte;
-    bool ends_string = keyboard->in_string || byte == '\\';
-    return !ends_string && byte > ' ' && byte < DEL;
+    /* This is the end of a string, and no key. */
+    if (keyboard->in_string || byte == '\\') {
+        return false;
+    }
+
+    return byte > ' ' && byte < DEL;
+}
+
+static bool parse_escape(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+{
+    switch (byte) {
+    case ESC:
+        return false;
+    case '[': /* CSI */
+    case 'O': /* SS3 */
+        begin_sequence(keyboard, TOP_KEYBOARD_CONTROL, byte == 'O');
+        return false;
+    case ']': /* OSC */
+    case 'P': /* DCS */
+    case '_': /* APC */
+    case '^': /* PM */
+    case 'X': /* SOS */
+        begin_sequence(keyboard, TOP_KEYBOARD_STRING, false);
+        return false;
+    default:
+        return parse_alt(keyboard, byte, key);
+    }
 }
 
 /* These bytes end every sequence, so that an incomplete one cannot block the keys. */
@@ -275,37 +298,55 @@ static uint32_t key_without_parameters(const struct top_keyboard *keyboard, uint
     return is_keypad ? byte - 0x40U : 0;
 }
 
+/* ESC [ < 0 ; 12 ; 5 M is a click with the left button in column 12 of row 5, counted from 1. */
+static bool finish_mouse_report(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
+{
+    const uint32_t *report = keyboard->report;
+    keyboard->mouse = (struct top_mouse){report[0], (int)report[1] - 1, (int)report[2] - 1};
+    *key = TOP_KEY_MOUSE;
+
+    bool has_all_numbers = keyboard->place == 2;
+    return byte == 'M' && has_all_numbers; /* 'M' = pressed, 'm' = released */
+}
+
+/* ESC [ 5 ~ is Page Up. */
+static bool finish_numbered(struct top_keyboard *keyboard, uint32_t *key)
+{
+    if (keyboard->number == PASTE_BEGIN_NUMBER) {
+        begin_paste(keyboard, TOP_KEYBOARD_BRACKETED);
+        return false;
+    }
+
+    *key = key_of_number(keyboard->number);
+    return *key != 0;
+}
+
 static bool finish_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     bool is_csi = !keyboard->is_ss3;
     bool is_bare = keyboard->ends_at_pause; /* no parameter, or rxvt's '$' has ended them */
     keyboard->state = TOP_KEYBOARD_TYPED;
 
-    if (keyboard->is_mouse && !keyboard->is_unknown) {
-        const uint32_t *report = keyboard->report;
-        keyboard->mouse = (struct top_mouse){report[0], (int)report[1] - 1, (int)report[2] - 1};
-        *key = TOP_KEY_MOUSE;
-        bool has_all_numbers = keyboard->place == 2;
-        return byte == 'M' && has_all_numbers; /* 'M' = pressed, 'm' = released */
-    }
-
     if (keyboard->is_unknown) {
         return false;
     }
 
+    if (keyboard->is_mouse) {
+        return finish_mouse_report(keyboard, byte, key);
+    }
+
+    if (is_csi && byte == '~') {
+        return finish_numbered(keyboard, key);
+    }
+
+    /* An old mouse report has three more characters, a Linux console function key one. */
     if (is_csi && is_bare && (byte == 'M' || byte == '[')) {
-        /* An old mouse report has three more characters, a Linux console function key one. */
         keyboard->state = TOP_KEYBOARD_SKIPPED;
         keyboard->skip = byte == 'M' ? 3 : 1;
         return false;
     }
 
-    if (is_csi && byte == '~' && keyboard->number == PASTE_BEGIN_NUMBER) {
-        begin_paste(keyboard, TOP_KEYBOARD_BRACKETED);
-        return false;
-    }
-
-    *key = is_csi && byte == '~' ? key_of_number(keyboard->number) : key_of_final_byte(byte);
+    *key = key_of_final_byte(byte);
     if (*key == 0 && is_bare) {
         *key = key_without_parameters(keyboard, byte);
     }
@@ -325,6 +366,20 @@ static void parse_mouse_report(struct top_keyboard *keyboard, uint8_t byte)
     }
 }
 
+/* Reads a byte of the "3;5" in ESC [ 3 ; 5 ~, which is Ctrl+Delete. Keeps only the first number. */
+static void parse_parameter(struct top_keyboard *keyboard, uint8_t byte)
+{
+    if (byte >= '0' && byte <= '9') {
+        if (!keyboard->has_separator && keyboard->number < 1000) {
+            keyboard->number = keyboard->number * 10 + byte - '0';
+        }
+    } else if (byte == ';' || byte == ':') {
+        keyboard->has_separator = true;
+    } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
+        keyboard->is_unknown = true;
+    }
+}
+
 static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key)
 {
     if (byte == ESC || is_cancel(byte)) {
@@ -335,21 +390,15 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
         return finish_control(keyboard, byte, key);
     }
 
-    if (keyboard->is_mouse && byte != '<') {
-        parse_mouse_report(keyboard, byte);
-    } else if (byte == '<' && keyboard->ends_at_pause && !keyboard->is_ss3) {
+    bool is_first_of_csi = keyboard->ends_at_pause && !keyboard->is_ss3;
+    if (byte == '<' && is_first_of_csi) {
         keyboard->is_mouse = true;
         keyboard->place = 0;
         memset(keyboard->report, 0, sizeof keyboard->report);
-    } else if (byte >= '0' && byte <= '9') {
-        bool extends_number = !keyboard->has_separator && keyboard->number < 1000;
-        if (extends_number) {
-            keyboard->number = keyboard->number * 10 + byte - '0';
-        }
-    } else if (byte == ';' || byte == ':') {
-        keyboard->has_separator = true;
-    } else if (byte >= ' ' && byte < FINAL_BYTE_FIRST) {
-        keyboard->is_unknown = true;
+    } else if (keyboard->is_mouse && byte != '<') {
+        parse_mouse_report(keyboard, byte);
+    } else {
+        parse_parameter(keyboard, byte);
     }
 
     /* rxvt ends a key with Shift by '$', but other sequences go on after it. Only a pause tells
@@ -439,37 +488,58 @@ static void begin_paste(struct top_keyboard *keyboard, enum top_keyboard_state s
     keyboard->paste = (struct top_paste){0};
 }
 
+static void end_pasted_line(struct top_paste *paste)
+{
+    paste->is_line_over = true;
+
+    /* The line was blank, and the text has not begun. */
+    if (paste->lines == 0) {
+        paste->length = 0;
+        paste->text[0] = '\0';
+    }
+}
+
+/* Adds a character to the text, unless its first line that is not blank has ended. */
+static void keep_pasted(struct top_paste *paste, char character)
+{
+    if (paste->lines > 1 || (paste->lines == 1 && paste->is_line_over)) {
+        return;
+    }
+
+    if (paste->length + 1 >= sizeof paste->text) {
+        paste->is_cut = true;
+        return;
+    }
+
+    paste->text[paste->length++] = character;
+    paste->text[paste->length] = '\0';
+}
+
 /* Adds a byte. Keeps only the first line that is not blank, without control characters. */
 static void add_pasted(struct top_paste *paste, uint8_t byte)
 {
     if (byte == '\r' || byte == '\n') {
-        paste->is_line_over = true;
-        if (paste->lines == 0) {
-            paste->length = 0; /* Removes leading blank lines. */
-        }
-        paste->text[paste->length] = '\0';
+        end_pasted_line(paste);
         return;
     }
 
-    bool is_blank = byte <= ' ' || byte == DEL;
-    if (!is_blank && (paste->lines == 0 || paste->is_line_over)) {
-        if (paste->lines < UINT32_MAX) {
-            paste->lines++;
-        }
-        paste->is_line_over = false;
-    }
-
-    bool is_kept = paste->lines == 0 || (paste->lines == 1 && !paste->is_line_over);
-    if (!is_kept || (is_blank && byte != ' ' && byte != '\t')) {
+    if (byte == ' ' || byte == '\t') {
+        keep_pasted(paste, ' ');
         return;
     }
 
-    if (paste->length + 1 < sizeof paste->text) {
-        paste->text[paste->length++] = byte == '\t' ? ' ' : (char)byte;
-        paste->text[paste->length] = '\0';
-    } else {
-        paste->is_cut = true;
+    if (byte < ' ' || byte == DEL) {
+        return;
     }
+
+    /* A line counts from its first visible character on. */
+    bool begins_line = paste->lines == 0 || paste->is_line_over;
+    if (begins_line && paste->lines < UINT32_MAX) {
+        paste->lines++;
+    }
+    paste->is_line_over = false;
+
+    keep_pasted(paste, (char)byte);
 }
 
 /* True if another closing bracket follows: then this one is part of the pasted text. */

@@ -292,14 +292,39 @@ static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
     }
 }
 
+/* Returns what a key does in the present mode. */
+static const struct top_key *find_key(const struct top_model *model, uint32_t key)
+{
+    const struct top_key *row = model->mode == TOP_MODE_HELD ? top_held_key_find(key) : NULL;
+    return row != NULL ? row : top_key_find(key);
+}
+
+static void draw_hints(const struct top_model *model, struct top_pen *pen, bool has_tags)
+{
+    for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
+        const struct top_key *key = find_key(model, hint->key);
+        if (model->readonly && key->changes) {
+            continue;
+        }
+
+        /* The line says that the keys act on the tagged nodes, and these two do not. */
+        if (has_tags && (key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD)) {
+            continue;
+        }
+
+        const char *reversal = model->simulated ? NULL : top_request_reversal(model, key);
+        draw_hint(pen, hint->key, reversal != NULL ? reversal : hint->name);
+    }
+}
+
 void top_line_keys(const struct top_model *model, struct top_frame *frame, int y)
 {
     bool is_held = model->mode == TOP_MODE_HELD;
     struct top_pen right = top_pen_at(frame, frame->width - (int)sizeof "? help  q detach", y);
     struct top_pen pen = top_pen_at(frame, 1, y);
-    char tagged[TOP_COMMAND_BYTES];
     pen.end = right.x - 2;
 
+    char tagged[TOP_COMMAND_BYTES];
     bool has_tags = !is_held && top_model_targets(model, tagged, sizeof tagged);
     if (has_tags) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
@@ -307,19 +332,7 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
         draw_hint(&pen, TOP_KEY_ESCAPE, "untag");
     }
 
-    for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
-        const struct top_key *key = is_held ? top_held_key_find(hint->key) : NULL;
-        if (key == NULL) {
-            key = top_key_find(hint->key);
-        }
-
-        bool is_forbidden = model->readonly && key->changes;
-        bool ignores_tags = key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD;
-        if (!is_forbidden && !(has_tags && ignores_tags)) {
-            const char *reversal = model->simulated ? NULL : top_request_reversal(model, key);
-            draw_hint(&pen, hint->key, reversal != NULL ? reversal : hint->name);
-        }
-    }
+    draw_hints(model, &pen, has_tags);
 
     draw_hint(&right, '?', "help");
     draw_hint(&right, 'q', is_held ? "back" : "detach");

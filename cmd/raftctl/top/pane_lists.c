@@ -92,37 +92,50 @@ uint32_t top_pane_messages_first(const struct top_model *model, const struct top
     return top_layout_first(box, count, top_model_can_choose(model) ? 0 : count);
 }
 
-void top_pane_messages(const struct top_model *model, struct top_frame *frame,
-                       const struct top_box *box)
+/* Example: "2 messages and 1 other input wait". */
+static void write_held_title(const struct top_details *details, char *title, size_t bytes)
 {
-    const struct top_details *details = &model->details;
-    bool has_focus = model->mode == TOP_MODE_HELD;
+    uint64_t count = details->held_count + details->held_more;
+    snprintf(title, bytes, "%" PRIu64 " message%s", count, count == 1 ? "" : "s");
+
+    uint64_t others = details->held_others;
+    if (others > 0) {
+        raft_text_append(title, bytes, " and %" PRIu64 " other input%s wait", others,
+                         others == 1 ? "" : "s");
+    } else {
+        raft_text_append(title, bytes, " wait%s", count == 1 ? "s" : "");
+    }
+}
+
+static void draw_messages_border(const struct top_model *model, struct top_frame *frame,
+                                 const struct top_box *box)
+{
     char title[96] = "Newest messages";
     char timer[64] = "";
-
     if (top_model_is_frozen(model) || model->simulated) {
-        uint64_t count = details->held_count + details->held_more;
-        uint64_t others = details->held_others;
-        snprintf(title, sizeof title, "%" PRIu64 " message%s", count, count == 1 ? "" : "s");
-        if (others > 0) {
-            raft_text_append(title, sizeof title, " and %" PRIu64 " other input%s", others,
-                             others == 1 ? "" : "s");
-        }
-        raft_text_append(title, sizeof title, " wait%s", count == 1 && others == 0 ? "s" : "");
+        write_held_title(&model->details, title, sizeof title);
         write_timer(&model->view, timer, sizeof timer);
     }
 
+    bool has_focus = model->mode == TOP_MODE_HELD;
     top_pane_border(frame, box, title, has_focus);
     top_pane_note(frame, box, true, timer);
     if (top_model_can_choose(model) && model->mode != TOP_MODE_MORE) {
         top_pane_note(frame, box, false, has_focus ? "Esc: back" : "Tab: choose");
     }
+}
 
+void top_pane_messages(const struct top_model *model, struct top_frame *frame,
+                       const struct top_box *box)
+{
+    draw_messages_border(model, frame, box);
+
+    const struct top_details *details = &model->details;
     uint32_t place = top_pane_messages_first(model, box);
     for (int row = 0; row < box->rows - TOP_BORDER_ROWS && place < details->held_count; row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
-        top_pen_text(&pen, TOP_CYAN | TOP_BOLD,
-                     has_focus && place == model->held_place ? "> " : "  ");
+        bool is_selected = model->mode == TOP_MODE_HELD && place == model->held_place;
+        top_pen_text(&pen, TOP_CYAN | TOP_BOLD, is_selected ? "> " : "  ");
         draw_message(model, &details->held[place++], &pen);
     }
 }

@@ -52,38 +52,64 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     }
 }
 
-/* Draws a candidate, and the nodes that are for it and those that are not. A node that has voted
- * for another one may never have got the request, so it is a "no" only if it was seen to refuse. */
+/* Where a node stands towards a candidate. */
+enum stance { STANCE_YES, STANCE_NO, STANCE_FOR_ANOTHER, STANCE_UNKNOWN };
+
+static enum stance find_stance(const struct raft_candidacy *candidacy,
+                               const struct raft_view_node *node)
+{
+    enum raft_answer answer = raft_elections_vote(candidacy, node);
+    if (answer == RAFT_ANSWER_NONE) {
+        return STANCE_UNKNOWN;
+    }
+
+    if (answer != RAFT_ANSWER_REFUSED) {
+        return STANCE_YES;
+    }
+
+    /* A node that has voted for another one may never have got the request, so it is a "no" only if
+     * it was seen to refuse. */
+    const struct raft_answered *seen =
+        raft_elections_answer(candidacy, node->id, !candidacy->has_requested_votes);
+    return seen != NULL && seen->answer == RAFT_ANSWER_REFUSED ? STANCE_NO : STANCE_FOR_ANOTHER;
+}
+
+static const char *describe_outcome(const struct raft_candidacy *candidacy)
+{
+    if (candidacy->is_elected) {
+        return "won";
+    }
+
+    if (candidacy->end == 0) {
+        return "asks";
+    }
+    return candidacy->has_requested_votes ? "lost" : "asked";
+}
+
+/* Draws a candidate, and the nodes that are for it and those that are not. */
 static void draw_candidacy(const struct top_model *model, const struct raft_candidacy *candidacy,
                            struct top_flow *flow)
 {
-    char voters[3][RAFT_SIDES_TEXT] = {"", "", ""}; /* yes, no, for another */
-    char text[sizeof voters + 64];
+    static const char *const vote_labels[STANCE_UNKNOWN] = {"Yes:", "No:", "For another:"};
+    static const char *const pre_vote_labels[STANCE_UNKNOWN] = {"Would vote:", "Would not:", ""};
+    const char *const *labels = candidacy->has_requested_votes ? vote_labels : pre_vote_labels;
 
+    char voters[STANCE_UNKNOWN][RAFT_SIDES_TEXT] = {"", "", ""};
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
-        enum raft_answer answer = raft_elections_vote(candidacy, node);
-        const struct raft_answered *seen =
-            raft_elections_answer(candidacy, node->id, !candidacy->has_requested_votes);
-        size_t against = seen != NULL && seen->answer == RAFT_ANSWER_REFUSED ? 1 : 2;
-        if (answer != RAFT_ANSWER_NONE) {
-            raft_text_append(voters[answer == RAFT_ANSWER_REFUSED ? against : 0], sizeof voters[0],
-                             " n%u", node->id);
+        enum stance stance = find_stance(candidacy, node);
+        if (stance != STANCE_UNKNOWN) {
+            raft_text_append(voters[stance], sizeof voters[0], " n%u", node->id);
         }
     }
 
-    const char *ended = candidacy->has_requested_votes ? "lost" : "asked";
-    const char *unelected = candidacy->end == 0 ? "asks" : ended;
-    snprintf(text, sizeof text, "n%u %s.", candidacy->id,
-             candidacy->is_elected ? "won" : unelected);
+    char text[sizeof voters + 64];
+    snprintf(text, sizeof text, "n%u %s.", candidacy->id, describe_outcome(candidacy));
     top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
 
-    /* The labels for pre-votes, then for votes. */
-    static const char *const labels[2][3] = {{"Would vote:", "Would not:", ""},
-                                             {"Yes:", "No:", "For another:"}};
-    for (size_t i = 0; i < 3; i++) {
-        snprintf(text, sizeof text, "%s%s.", labels[candidacy->has_requested_votes][i], voters[i]);
-        top_flow_text(flow, TOP_PLAIN, voters[i][0] != '\0' ? text : "");
+    for (enum stance stance = STANCE_YES; stance < STANCE_UNKNOWN; stance++) {
+        snprintf(text, sizeof text, "%s%s.", labels[stance], voters[stance]);
+        top_flow_text(flow, TOP_PLAIN, voters[stance][0] != '\0' ? text : "");
     }
 
     top_flow_break(flow);

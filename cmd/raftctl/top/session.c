@@ -122,36 +122,65 @@ static void begin_line(struct top_session *session, const char *line, const stru
     session->term = view->term;
 }
 
+/* Returns the quote that is open after this character; 0 = none. */
+static char follow_quote(char quote, char character)
+{
+    if (quote == 0 && (character == '\'' || character == '"')) {
+        return character;
+    }
+
+    if (character == quote) {
+        return 0;
+    }
+    return quote;
+}
+
+/* Writes one step in the syntax of a script, and returns where the step ends. */
+static const char *add_step(struct top_session *session, const char *step)
+{
+    const char *at = step;
+    char quote = 0;
+    while (*at != '\0') {
+        if (quote == 0 && ends_step(at)) {
+            break;
+        }
+
+        /* A script does not expand a variable in single quotes. */
+        size_t name_bytes = quote != '\'' ? add_variable(session, step, at) : 0;
+        if (name_bytes > 0) {
+            at += name_bytes;
+            continue;
+        }
+
+        quote = follow_quote(quote, *at);
+        raft_text_append(session->text, sizeof session->text, "%s%c",
+                         needs_escape(*at, quote) ? "\\" : "", *at);
+        at++;
+    }
+
+    return at;
+}
+
+/* Skips the blanks and semicolons between two steps. */
+static const char *find_next_step(const char *at)
+{
+    while (*at == ' ' || *at == '\t' || (*at == ';' && ends_step(at))) {
+        at++;
+    }
+    return at;
+}
+
 /* Writes one line for each of the first `count` steps of a command line: "kill n3; start n3". If
  * the last of them has failed, it begins with "! ". */
 static void add_steps(struct top_session *session, const char *line, size_t count, bool has_failed)
 {
     const char *at = line;
     for (size_t i = 1; i <= count; i++) {
-        char quote = 0;
-        while (*at != '\0' && (*at == ' ' || *at == '\t' || ends_step(at))) {
-            at++;
+        if (has_failed && i == count) {
+            raft_text_append(session->text, sizeof session->text, "! ");
         }
 
-        raft_text_append(session->text, sizeof session->text, "%s",
-                         has_failed && i == count ? "! " : "");
-
-        for (const char *step = at; *at != '\0' && (quote != 0 || !ends_step(at)); at++) {
-            size_t name_bytes = quote != '\'' ? add_variable(session, step, at) : 0;
-            if (name_bytes > 0) {
-                at += name_bytes - 1;
-                continue;
-            }
-
-            if (quote == 0 && (*at == '\'' || *at == '"')) {
-                quote = *at;
-            } else if (*at == quote) {
-                quote = 0;
-            }
-            raft_text_append(session->text, sizeof session->text, "%s%c",
-                             needs_escape(*at, quote) ? "\\" : "", *at);
-        }
-
+        at = add_step(session, find_next_step(at));
         raft_text_append(session->text, sizeof session->text, "\n");
     }
 }

@@ -86,20 +86,36 @@ static bool is_shown_by_caption(const struct top_model *model, const struct top_
            strcmp(outcome->command + length - (sizeof end - 1), end) == 0;
 }
 
-/* Shows the result of a command. A command "beside" (is_beside) has waited in the background.
- * If another command runs at its end, the prompt goes on showing that one. */
+/* Puts the result of a command on the prompt line and into the list of events. */
+static void note_result(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
+{
+    /* A command with a seq has its own event. One that a freeze held gets a line anyway. */
+    bool was_held = outcome->is_beside && !outcome->is_unfrozen;
+    bool has_event = outcome->result.has_seq && !was_held;
+
+    top_model_ran(model, real, outcome->command);
+    if (outcome->was_killed) {
+        top_model_result(model, real, outcome->exit_code, has_event, "ended by Esc", "");
+    } else {
+        top_model_result(model, real, outcome->exit_code, has_event, outcome->output,
+                         outcome->result.error);
+    }
+}
+
+/* Returns whether to ask the user to repeat a refused command with --force. */
+static bool may_offer_force(const struct top_model *model, const struct top_outcome *outcome)
+{
+    bool is_one_command = strchr(outcome->command, ';') == NULL;
+    return model->mode == TOP_MODE_NODES && outcome->result.can_force && is_one_command;
+}
+
+/* Shows the result of a command. A command "beside" (is_beside) has waited in the background. */
 static void show_end(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
 {
-    const char *output = outcome->output;
     struct top_prompt prompt_before = model->prompt;
-    top_model_ran(model, real, outcome->command);
+    note_result(model, real, outcome);
 
-    /* A command with a seq has its own event. One that a freeze held gets a line anyway. */
-    bool has_event = outcome->result.has_seq && (!outcome->is_beside || outcome->is_unfrozen);
-    top_model_result(model, real, outcome->exit_code, has_event,
-                     outcome->was_killed ? "ended by Esc" : output,
-                     outcome->was_killed ? "" : outcome->result.error);
-
+    /* Another command runs meanwhile, and the prompt goes on showing that one. */
     if (outcome->is_beside && prompt_before.state == TOP_RUN_RUNNING) {
         model->prompt = prompt_before;
     }
@@ -109,15 +125,15 @@ static void show_end(struct top_model *model, uint64_t real, const struct top_ou
         return;
     }
 
-    bool is_normal_screen = model->mode == TOP_MODE_NODES;
-    if (top_model_is_step(outcome->command) && outcome->exit_code == 0) {
-        return; /* The events show it. */
+    /* The events show what a step has done. */
+    bool is_done = outcome->exit_code == EXIT_DONE;
+    if (is_done && top_model_is_step(outcome->command)) {
+        return;
     }
 
-    bool is_one_command = strchr(outcome->command, ';') == NULL;
-    if (is_normal_screen && outcome->result.can_force && is_one_command) {
+    if (may_offer_force(model, outcome)) {
         top_model_ask_force(model, outcome->command, outcome->output);
-    } else if (outcome->exit_code == EXIT_DONE && has_several_lines(output)) {
+    } else if (is_done && has_several_lines(outcome->output)) {
         show_lines(model, outcome);
     }
 }

@@ -154,11 +154,40 @@ static void advise(const struct top_model *model, enum raft_reason_kind kind, st
     }
 }
 
+static void explain_gone(const struct top_model *model, struct top_why *why)
+{
+    if (raft_view_can(&model->view, RAFT_CAN_CONTROL)) {
+        set_text(why, TOP_RED, "The cluster is not running.", "");
+        snprintf(why->more, sizeof why->more, "raftctl -c %s up starts it again.", model->name);
+    } else {
+        set_text(why, TOP_RED, "The cluster is not watched.", "");
+        snprintf(why->more, sizeof why->more, "raftctl -c %s connect FILE watches it again.",
+                 model->name);
+    }
+}
+
+static void explain_reason(const struct top_model *model, const struct raft_reason *reason,
+                           struct top_why *why)
+{
+    bool is_stuck = reason->kind == RAFT_REASON_DOWN || reason->kind == RAFT_REASON_NODES ||
+                    reason->kind == RAFT_REASON_CUT;
+    set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason->text, "");
+    name_stale(&model->view, why);
+    raft_text_append(why->more, sizeof why->more, "%s", reason->more);
+
+    size_t length = strlen(why->text);
+    if (length > 0 && why->text[length - 1] != '.') {
+        raft_text_append(why->text, sizeof why->text, ".");
+    }
+
+    if (!model->readonly) {
+        advise(model, reason->kind, why);
+    }
+}
+
 void top_why_find(const struct top_model *model, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
-    enum raft_live_check failed = top_model_failure(model);
-    struct raft_reason reason;
     *why = (struct top_why){.text = ""};
 
     if (model->is_deleted) {
@@ -167,11 +196,7 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     }
 
     if (model->gone) {
-        bool is_local = raft_view_can(view, RAFT_CAN_CONTROL);
-        set_text(why, TOP_RED,
-                 is_local ? "The cluster is not running." : "The cluster is not watched.", "");
-        snprintf(why->more, sizeof why->more, "raftctl -c %s %s it again.", model->name,
-                 is_local ? "up starts" : "connect FILE watches");
+        explain_gone(model, why);
         return;
     }
 
@@ -180,29 +205,27 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         return;
     }
 
+    enum raft_live_check failed = top_model_failure(model);
     if (failed != RAFT_LIVE_COUNT) { /* A safety check has failed. */
         set_text(why, TOP_RED, "FAILED ", model->checks[failed].text);
         raft_text_append(why->text, sizeof why->text, "%s:", raft_live_name(failed));
         return;
     }
 
+    /* A freeze is not explained here. It is added below, to what is said about the leader. */
+    struct raft_reason reason;
     if (raft_reasons_find(view, &model->elections, &reason) && reason.kind != RAFT_REASON_FROZEN) {
-        bool is_stuck = reason.kind == RAFT_REASON_DOWN || reason.kind == RAFT_REASON_NODES ||
-                        reason.kind == RAFT_REASON_CUT;
-        set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason.text, "");
-        name_stale(view, why);
-        raft_text_append(why->more, sizeof why->more, "%s", reason.more);
-        if (why->text[0] != '\0' && why->text[strlen(why->text) - 1] != '.') {
-            raft_text_append(why->text, sizeof why->text, ".");
-        }
-        if (!model->readonly) {
-            advise(model, reason.kind, why);
-        }
-    } else if (raft_view_find(view, view->leader) != NULL && !explain_stall(model, why)) {
-        explain_leader(model, why);
-        if (!model->simulated && raft_reasons_frozen(view, &reason)) {
-            raft_text_append(why->more, sizeof why->more, " %s", reason.text);
-        }
+        explain_reason(model, &reason, why);
+        return;
+    }
+
+    if (raft_view_find(view, view->leader) == NULL || explain_stall(model, why)) {
+        return;
+    }
+
+    explain_leader(model, why);
+    if (!model->simulated && raft_reasons_frozen(view, &reason)) {
+        raft_text_append(why->more, sizeof why->more, " %s", reason.text);
     }
 }
 

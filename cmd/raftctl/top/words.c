@@ -161,31 +161,44 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
     }
 }
 
+/* Adds why a node is down, or the cause that it reports. */
+static void add_cause(const struct top_model *model, const struct raft_view_node *node, char *note,
+                      size_t bytes)
+{
+    bool is_unwatched = model->gone && node->is_silent; /* Only its watcher has ended. */
+    if (raft_view_is_down(node) && !is_unwatched) {
+        add_exit(node, note, bytes);
+        if (node->process == RAFT_SHM_PROCESS_BACKOFF && model->view.supervised) {
+            raft_text_append(note, bytes, COMMA "restarts soon");
+        }
+        return;
+    }
+
+    if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
+        raft_text_append(note, bytes, COMMA "%s", node->cause.text);
+    }
+}
+
 uint8_t top_words_note(const struct top_model *model, const struct raft_view_node *node, char *text,
                        size_t bytes)
 {
     char note[TOP_FRAME_WIDTH_MAX] = "";
-    bool is_unwatched = model->gone && node->is_silent; /* Only its watcher has ended. */
-    if (raft_view_is_down(node) && !is_unwatched) {
-        add_exit(node, note, sizeof note);
-        if (node->process == RAFT_SHM_PROCESS_BACKOFF && model->view.supervised) {
-            raft_text_append(note, sizeof note, COMMA "restarts soon");
-        }
-    } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
-        raft_text_append(note, sizeof note, COMMA "%s", node->cause.text);
-    }
-
+    add_cause(model, node, note, sizeof note);
     add_cuts(model, node, note, sizeof note);
     uint8_t style = note[0] != '\0' ? TOP_RED : TOP_YELLOW; /* The notes below are less grave. */
 
     add_bad_links(&model->view, node->slot, note, sizeof note);
-    if (node->frozen && !model->view.frozen && !raft_view_is_down(node)) {
+
+    bool is_frozen_alone = node->frozen && !model->view.frozen;
+    if (is_frozen_alone && !raft_view_is_down(node)) {
         raft_text_append(note, sizeof note, COMMA "frozen");
     }
+
     if (node->overdue && note[0] == '\0') {
         raft_text_append(note, sizeof note, COMMA "hears no leader");
     }
 
+    /* Each part begins with a comma, also the first. */
     snprintf(text, bytes, "%s", note[0] != '\0' ? note + strlen(COMMA) : "");
     return style;
 }
@@ -200,45 +213,67 @@ static void add_append(const struct raft_append *append, char *text, size_t byte
     }
 }
 
-const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes)
+/* Could the result of a reply be read from the message? This field tells, also for a vote. */
+static bool has_result(const struct raft_message *reply)
 {
-    const struct raft_message *raft = &message->raft;
-    /* Could the result of a reply be read from the message? This field tells, also for a vote. */
-    bool is_read = raft->append_reply.hint_term != RAFT_UNREAD;
-    snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
+    return reply->append_reply.hint_term != RAFT_UNREAD;
+}
 
-    if (raft->type == RAFT_MESSAGE_VOTE) {
-        snprintf(text, bytes, "for term %" PRIu64, raft->term);
-        return raft->vote.pre ? "PreVote" : "RequestVote";
-    }
-
-    if (raft->type == RAFT_MESSAGE_VOTE_REPLY && is_read && raft->vote_reply.pre) {
-        snprintf(text, bytes, "would %svote for it", raft->vote_reply.granted ? "" : "not ");
-        return "PreVote reply";
-    }
-
-    if (raft->type == RAFT_MESSAGE_VOTE_REPLY) {
-        const char *answer = raft->vote_reply.granted ? "granted" : "refused";
-        raft_text_append(text, bytes, ", vote %s", is_read ? answer : "-");
+/* Returns the name of the reply. `text` has its term already. */
+static const char *describe_vote_reply(const struct raft_message *reply, char *text, size_t bytes)
+{
+    if (!has_result(reply)) {
+        raft_text_append(text, bytes, ", vote -");
         return "RequestVote reply";
     }
 
-    if (raft->type == RAFT_MESSAGE_APPEND && raft->append.count == 0) {
-        return "heartbeat";
+    if (reply->vote_reply.pre) {
+        snprintf(text, bytes, "would %svote for it", reply->vote_reply.granted ? "" : "not ");
+        return "PreVote reply";
     }
 
-    if (raft->type == RAFT_MESSAGE_APPEND) {
+    raft_text_append(text, bytes, ", vote %s", reply->vote_reply.granted ? "granted" : "refused");
+    return "RequestVote reply";
+}
+
+static void add_append_result(const struct raft_message *reply, char *text, size_t bytes)
+{
+    if (!has_result(reply)) {
+        raft_text_append(text, bytes, ", result -");
+    } else if (!reply->append_reply.ok) {
+        raft_text_append(text, bytes, ", rejected");
+    } else if (reply->append_reply.index == 0) {
+        raft_text_append(text, bytes, ", accepted");
+    } else {
+        raft_text_append(text, bytes, ", accepted up to index %" PRIu64, reply->append_reply.index);
+    }
+}
+
+const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes)
+{
+    const struct raft_message *raft = &message->raft;
+    snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
+
+    switch (raft->type) {
+    case RAFT_MESSAGE_VOTE:
+        snprintf(text, bytes, "for term %" PRIu64, raft->term);
+        return raft->vote.pre ? "PreVote" : "RequestVote";
+    case RAFT_MESSAGE_VOTE_REPLY:
+        return describe_vote_reply(raft, text, bytes);
+    case RAFT_MESSAGE_APPEND:
+        if (raft->append.count == 0) {
+            return "heartbeat";
+        }
         add_append(&raft->append, text, bytes);
         return "AppendEntries";
-    }
-
-    if (raft->type == RAFT_MESSAGE_APPEND_REPLY) {
-        const char *answer = raft->append_reply.ok ? "accepted" : "rejected";
-        raft_text_append(text, bytes, ", %s", is_read ? answer : "result -");
-        if (is_read && raft->append_reply.ok && raft->append_reply.index > 0) {
-            raft_text_append(text, bytes, " up to index %" PRIu64, raft->append_reply.index);
-        }
+    case RAFT_MESSAGE_APPEND_REPLY:
+        add_append_result(raft, text, bytes);
         return "AppendEntries reply";
+    case RAFT_MESSAGE_SNAPSHOT:
+    case RAFT_MESSAGE_TIMEOUT_NOW:
+    case RAFT_MESSAGE_READ:
+    case RAFT_MESSAGE_READ_REPLY:
+        break;
     }
 
     snprintf(text, bytes, "%s", message->text + message->content_at);
