@@ -284,33 +284,51 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     return error == RAFT_OK ? force_role(node, start) : error;
 }
 
+/* Returns whether a node with this stored state can be a candidate or a leader. */
+static bool may_have_campaigned(const struct raft_node_options *options,
+                                const struct raft_event *start)
+{
+    raft_id self = options->core.id;
+    return start->start.term > 0 && start->start.term < RAFT_TERM_MAX &&
+           start->start.vote == self && start->start.configs_count == 0 &&
+           (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
+           start->start.runs_count < options->limits.trail_runs_max;
+}
+
+/* Returns whether a node whose log ends at `last` can know this of a peer. */
+static bool is_possible_peer(const struct raft_node_options *options,
+                             const struct raft_known_peer *peer, raft_index last)
+{
+    if (peer->id == options->core.id || raft_config_flags(&options->config, peer->id) == 0) {
+        return false;
+    }
+
+    return peer->match <= last && peer->next > peer->match && peer->next <= last + 1;
+}
+
 /* Adds options.role to the start event. A person has written this start state, so it may be
  * impossible: then returns RAFT_INVALID. */
 static enum raft_error force_role(const struct raft_native *node, struct raft_event *start)
 {
     const struct raft_node_options *options = &node->options;
-    raft_id self = options->core.id;
-    raft_index last = start->start.last;
-    bool is_valid = start->start.term > 0 && start->start.term < RAFT_TERM_MAX &&
-                    start->start.vote == self && start->start.configs_count == 0 &&
-                    (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
-                    start->start.runs_count < options->limits.trail_runs_max;
-
     if (options->role == RAFT_ROLE_FOLLOWER) {
         return RAFT_OK;
     }
 
+    if (!may_have_campaigned(options, start)) {
+        return RAFT_INVALID;
+    }
+
     for (uint32_t i = 0; i < options->peers_count; i++) {
-        const struct raft_known_peer *peer = &options->peers[i];
-        is_valid = is_valid && peer->id != self &&
-                   raft_config_flags(&options->config, peer->id) != 0 && peer->match <= last &&
-                   peer->next > peer->match && peer->next <= last + 1;
+        if (!is_possible_peer(options, &options->peers[i], start->start.last)) {
+            return RAFT_INVALID;
+        }
     }
 
     start->start.role = options->role;
     start->start.peers = options->peers;
     start->start.peers_count = options->peers_count;
-    return is_valid ? RAFT_OK : RAFT_INVALID;
+    return RAFT_OK;
 }
 
 /* Returns what the core may do in an election. A node that cannot write cannot campaign. It

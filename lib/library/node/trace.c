@@ -64,39 +64,76 @@ static void expand_template(const char *ending, raft_id peer, const uint64_t num
 static size_t write_value(char key, raft_id peer, const uint64_t numbers[2], char *text,
                           size_t bytes);
 
+static bool is_pre_vote(enum raft_trace_code code, uint64_t b)
+{
+    bool is_vote = code == RAFT_TRACE_VOTE_GRANTED || code == RAFT_TRACE_VOTE_REFUSED ||
+                   code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
+    return is_vote && b != 0;
+}
+
+/* Returns the template for a trace of a user's program that lacks a number; NULL = it has all. */
+static const char *choose_shorter_ending(enum raft_trace_code code, uint64_t a, uint64_t b)
+{
+    if (code == RAFT_TRACE_WON && a == 0) {
+        return ": the votes were not read";
+    }
+
+    /* The reply of a program has no term. */
+    if (code == RAFT_TRACE_VOTE_DENIED && a == 0 && !is_pre_vote(code, b)) {
+        return " by $n";
+    }
+
+    /* A program does not tell why it refuses. */
+    if (code == RAFT_TRACE_VOTE_REFUSED && !raft_refusal_has_reason(a)) {
+        return " to $n";
+    }
+    if (code == RAFT_TRACE_APPEND_REFUSED && b == RAFT_UNREAD) {
+        return " to $n after entry $a";
+    }
+    if (code == RAFT_TRACE_APPEND_DENIED && b == RAFT_UNREAD) {
+        return " $n after entry $a";
+    }
+
+    return NULL;
+}
+
+/* Returns the template from endings[], or another one if the numbers do not fit it. raft/effect.h
+ * says what a and b mean for each code. */
+static const char *choose_ending(enum raft_trace_code code, uint64_t a, uint64_t b)
+{
+    if (code == RAFT_TRACE_TIMEOUT && b != 0) {
+        return ": forced by a command";
+    }
+    if (code == RAFT_TRACE_TIMEOUT && a == 0) {
+        return ": no leader was heard";
+    }
+    if (code == RAFT_TRACE_TRUNCATED && a == b) {
+        return ": entry $a removed";
+    }
+
+    const char *shorter = choose_shorter_ending(code, a, b);
+    if (shorter != NULL) {
+        return shorter;
+    }
+
+    return code < sizeof endings / sizeof endings[0] ? endings[code] : "";
+}
+
 void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, uint64_t b,
                           char *text, size_t bytes)
 {
-    const uint64_t numbers[2] = {a, b};
-    bool is_vote = code == RAFT_TRACE_VOTE_GRANTED || code == RAFT_TRACE_VOTE_REFUSED ||
-                   code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
-    bool is_pre_vote = is_vote && b != 0; /* raft/effect.h says what a and b mean for each code. */
-    const char *ending = code < sizeof endings / sizeof endings[0] ? endings[code] : "";
-
-    if (code == RAFT_TRACE_TIMEOUT && (a == 0 || b != 0)) { /* b: 1 = by a command */
-        ending = b != 0 ? ": forced by a command" : ": no leader was heard";
-    } else if (code == RAFT_TRACE_WON && a == 0 && peer != 0) { /* peer marks an unseen election */
+    /* A win without votes has a peer to mark that the election was not seen. */
+    if (code == RAFT_TRACE_WON && a == 0 && peer != 0) {
         (void)snprintf(text, bytes,
                        "acts as leader, but was not seen to ask for votes in this term");
         return;
-    } else if (code == RAFT_TRACE_WON && a == 0) {
-        ending = ": the votes were not read"; /* of a user's program */
-    } else if (code == RAFT_TRACE_VOTE_REFUSED && !raft_refusal_has_reason(a)) {
-        ending = " to $n";
-    } else if (code == RAFT_TRACE_VOTE_DENIED && a == 0 && !is_pre_vote) {
-        ending = " by $n"; /* The reply of a program has no term. */
-    } else if (code == RAFT_TRACE_APPEND_REFUSED && b == RAFT_UNREAD) {
-        ending = " to $n after entry $a"; /* A program does not tell why. */
-    } else if (code == RAFT_TRACE_APPEND_DENIED && b == RAFT_UNREAD) {
-        ending = " $n after entry $a";
-    } else if (code == RAFT_TRACE_TRUNCATED && a == b) {
-        ending = ": entry $a removed";
     }
 
-    size_t used =
-        (size_t)snprintf(text, bytes, "%s%s", is_pre_vote ? "pre-" : "", raft_trace_text(code));
+    const char *prefix = is_pre_vote(code, b) ? "pre-" : "";
+    size_t used = (size_t)snprintf(text, bytes, "%s%s", prefix, raft_trace_text(code));
     if (used < bytes) {
-        expand_template(ending, peer, numbers, text + used, bytes - used);
+        const uint64_t numbers[2] = {a, b};
+        expand_template(choose_ending(code, a, b), peer, numbers, text + used, bytes - used);
     }
 }
 

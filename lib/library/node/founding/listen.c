@@ -86,44 +86,60 @@ static void note_packet_when_empty(struct raft_native *node, struct raft_peer_in
     }
 }
 
-/* Handles a peer's state packet or Raft message. A leader's message postpones the next query. A
- * node with entries also notes a witness of its own founding, and which peers wait for a
- * restore. */
-void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
-                                    const struct raft_packet *packet)
+static bool is_from_leader(const struct raft_packet *packet)
 {
-    struct raft_node_founding *founding = &node->founding;
+    if (packet->kind == RAFT_PACKET_STATE) {
+        return false;
+    }
+
+    return packet->message.type == RAFT_MESSAGE_APPEND ||
+           packet->message.type == RAFT_MESSAGE_SNAPSHOT;
+}
+
+/* An answer names this process in `known`, so it was sent after our start. */
+static bool answers_query(const struct raft_native *node, const struct raft_packet *packet)
+{
+    return packet->kind == RAFT_PACKET_STATE && packet->stamp.folder != 0 &&
+           packet->state.known == node->options.incarnation;
+}
+
+/* Notes a witness of this node's own founding, and which peers wait for a restore. */
+static void note_packet_with_entries(struct raft_native *node, struct raft_peer_info *peer_info,
+                                     const struct raft_packet *packet)
+{
     bool is_state = packet->kind == RAFT_PACKET_STATE;
-    /* An answer names this process in `known`, so it was sent after our start. */
-    bool is_answer =
-        is_state && packet->stamp.folder != 0 && packet->state.known == node->options.incarnation;
-    bool from_leader = !is_state && (packet->message.type == RAFT_MESSAGE_APPEND ||
-                                     packet->message.type == RAFT_MESSAGE_SNAPSHOT);
-
-    if (from_leader) {
-        node->copies.leader_heard_at = node->now;
-    }
-
-    if (founding->recovered.is_open) {
-        bool has_commits = find_extent(packet) == RAFT_EXTENT_COMMITTED;
-        raft_node_recovered_note_packet(node, peer_info, packet, has_commits);
-    } else if (from_leader && !raft_founding_is_empty_founder(node)) {
-        founding->due = node->now + raft_founding_silence_time(node);
-    }
-
-    if (!node->folders.has_entries) {
-        note_packet_when_empty(node, peer_info, packet, is_answer);
-        return;
-    }
-
-    bool peer_has_entries = is_state ? packet->state.extent != RAFT_EXTENT_NONE : from_leader;
+    bool peer_has_entries =
+        is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_from_leader(packet);
     if (peer_has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
-        founding->witness = packet->from;
+        node->founding.witness = packet->from;
     }
 
     if (is_state) {
-        peer_info->awaits = is_answer ? packet->state.awaits : 0;
+        peer_info->awaits = answers_query(node, packet) ? packet->state.awaits : 0;
         raft_founding_consider_restore(node);
+    }
+}
+
+/* Handles a peer's state packet or Raft message. */
+void raft_node_founding_note_packet(struct raft_native *node, struct raft_peer_info *peer_info,
+                                    const struct raft_packet *packet)
+{
+    if (is_from_leader(packet)) {
+        node->copies.leader_heard_at = node->now;
+    }
+
+    if (node->founding.recovered.is_open) {
+        bool has_commits = find_extent(packet) == RAFT_EXTENT_COMMITTED;
+        raft_node_recovered_note_packet(node, peer_info, packet, has_commits);
+    } else if (is_from_leader(packet) && !raft_founding_is_empty_founder(node)) {
+        /* A leader's message postpones the next query. */
+        node->founding.due = node->now + raft_founding_silence_time(node);
+    }
+
+    if (node->folders.has_entries) {
+        note_packet_with_entries(node, peer_info, packet);
+    } else {
+        note_packet_when_empty(node, peer_info, packet, answers_query(node, packet));
     }
 }
 

@@ -72,40 +72,57 @@ static bool is_foreign(const struct raft_native *node, const struct raft_packet 
            (node->commit > 0 || term == raft_founding_term(folders->voter_folders.founding));
 }
 
-/* Adds the stamp. Older versions cannot read a stamped message, so a node without a founding is
- * careful. If it has entries, it stamps only for a peer that sends stamps. If it is empty, it
- * stamps unless the peer is known to be older: without a stamp it would look like an older version
- * itself. With options.founds_late that does no harm. */
-void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
+/* Older versions cannot read a stamped message, so a node without a founding is careful. */
+static bool may_stamp_message(struct raft_native *node, raft_id to)
 {
-    const struct raft_node_folders *folders = &node->folders;
-    bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
-    if (folders->label.folder == 0 || (!is_message && packet->kind != RAFT_PACKET_STATE)) {
-        return;
+    if (node->folders.voter_folders.founding != 0) {
+        return true;
     }
 
-    if (is_message && folders->voter_folders.founding == 0) {
-        const struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->to);
-        bool can_read_stamp = folders->has_entries || node->options.founds_late
-                                  ? raft_peer_sends_stamps(peer_info)
-                                  : !raft_peer_is_older_version(peer_info);
-        if (!can_read_stamp) {
-            return;
-        }
+    /* Without a stamp, an empty node would look like an older version itself. With
+     * options.founds_late that does no harm. */
+    const struct raft_peer_info *peer_info = raft_node_peer_info(node, to);
+    if (!node->folders.has_entries && !node->options.founds_late) {
+        return !raft_peer_is_older_version(peer_info);
+    }
+
+    return raft_peer_sends_stamps(peer_info);
+}
+
+/* Returns the folder that the receiver of a message must have; 0 = none is named. */
+static uint64_t find_expected_folder(struct raft_native *node, const struct raft_packet *packet)
+{
+    /* In a unanimous election (copies.c) each member votes with the folder that it has. */
+    if (node->folders.needs_all && packet->message.type == RAFT_MESSAGE_VOTE) {
+        return raft_node_peer_info(node, packet->to)->folder;
+    }
+
+    if (packet->message.type == RAFT_MESSAGE_APPEND_REPLY) {
+        return 0;
     }
 
     const struct raft_voter_folder *voter =
-        raft_metadata_find_voter(&folders->voter_folders, packet->to);
-    bool has_expects =
-        voter != NULL && is_message && packet->message.type != RAFT_MESSAGE_APPEND_REPLY;
-    packet->stamp = (struct raft_stamp){.folder = folders->label.folder,
-                                        .founding = folders->voter_folders.founding,
-                                        .is_settled = folders->label.founding != 0,
-                                        .expects = has_expects ? voter->folder : 0};
+        raft_metadata_find_voter(&node->folders.voter_folders, packet->to);
+    return voter != NULL ? voter->folder : 0;
+}
 
-    /* In a unanimous election (copies.c) each member votes with the folder that it has. */
-    if (folders->needs_all && is_message && packet->message.type == RAFT_MESSAGE_VOTE) {
-        packet->stamp.expects = raft_node_peer_info(node, packet->to)->folder;
+/* Adds the stamp to a Raft message or a state packet. */
+void raft_node_folders_stamp(struct raft_native *node, struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    if (folders->label.folder == 0) { /* This node acts as an older version. */
+        return;
+    }
+
+    struct raft_stamp stamp = {.folder = folders->label.folder,
+                               .founding = folders->voter_folders.founding,
+                               .is_settled = folders->label.founding != 0};
+
+    if (packet->kind == RAFT_PACKET_STATE) {
+        packet->stamp = stamp;
+    } else if (packet->kind == RAFT_PACKET_MESSAGE && may_stamp_message(node, packet->to)) {
+        stamp.expects = find_expected_folder(node, packet);
+        packet->stamp = stamp;
     }
 }
 
@@ -127,40 +144,65 @@ static bool may_take_folder(const struct raft_native *node, const struct raft_pa
     return node->options.founds_late && packet->state.known != node->options.incarnation;
 }
 
-/* With options.founds_late, a majority of emptied nodes begins a second history, without a
- * founding. Returns whether this message crosses between the two. A node that has only missed the
- * founding differs from such a node: the founding names its folder, and its log is not newer than a
- * founded candidate's. An old copy or the log of a start state looks like a second history. So a
- * node refuses a founded leader only if it has committed entries and has another leader. */
-static bool is_other_history(const struct raft_native *node, const struct raft_packet *packet)
+/* For a founded node: does the sender lead a history without a founding, with committed entries? */
+static bool is_from_second_history(const struct raft_native *node, const struct raft_packet *packet)
 {
-    const struct raft_node_folders *folders = &node->folders;
     const struct raft_message *message = &packet->message;
-    const struct raft_stamp *stamp = &packet->stamp;
-    bool is_append = message->type == RAFT_MESSAGE_APPEND;
-
-    if (folders->label.founding != 0) {
-        const struct raft_voter_folder *voter =
-            raft_metadata_find_voter(&folders->voter_folders, packet->from);
-        return stamp->founding == 0 && is_append && message->append.commit > 0 &&
-               (voter == NULL || !raft_folder_is_related(voter->folder, stamp->folder));
-    }
-
-    if (!stamp->is_settled || folders->voter_folders.founding != 0 || !folders->has_entries) {
+    if (packet->stamp.founding != 0 || message->type != RAFT_MESSAGE_APPEND ||
+        message->append.commit == 0) {
         return false;
     }
 
+    /* If the founding names the sender's folder, the sender has only missed the founding. */
+    const struct raft_voter_folder *voter =
+        raft_metadata_find_voter(&node->folders.voter_folders, packet->from);
+    return voter == NULL || !raft_folder_is_related(voter->folder, packet->stamp.folder);
+}
+
+static bool has_newer_log(const struct raft_status *status, const struct raft_vote *vote)
+{
+    if (status->last_term != vote->last_term) {
+        return status->last_term > vote->last_term;
+    }
+    return status->last > vote->last_index;
+}
+
+/* For a node that has entries but no founding, and a founded sender: is this node's log a second
+ * history? */
+static bool is_in_second_history(const struct raft_native *node, const struct raft_packet *packet)
+{
+    const struct raft_message *message = &packet->message;
     struct raft_status status;
     raft_status(node->core, &status);
-    if (raft_folder_is_related(stamp->expects, folders->label.folder)) {
-        const struct raft_vote *vote = &message->vote;
-        return message->type == RAFT_MESSAGE_VOTE &&
-               (vote->last_term != status.last_term ? vote->last_term < status.last_term
-                                                    : vote->last_index < status.last);
+
+    /* The founding names this folder. If the node has only missed the founding, its log is not
+     * newer than a founded candidate's. */
+    if (raft_folder_is_related(packet->stamp.expects, node->folders.label.folder)) {
+        return message->type == RAFT_MESSAGE_VOTE && has_newer_log(&status, &message->vote);
     }
 
-    bool is_from_leader = is_append || message->type == RAFT_MESSAGE_SNAPSHOT;
-    return !is_from_leader || (node->commit > 0 && status.leader != 0);
+    /* An old copy or the log of a start state looks like a second history. So a node refuses a
+     * founded leader only if it has committed entries and has another leader. */
+    if (message->type == RAFT_MESSAGE_APPEND || message->type == RAFT_MESSAGE_SNAPSHOT) {
+        return node->commit > 0 && status.leader != 0;
+    }
+
+    return true;
+}
+
+/* With options.founds_late, a majority of emptied nodes begins a second history, without a
+ * founding. Returns whether this message crosses between the two. */
+static bool is_other_history(const struct raft_native *node, const struct raft_packet *packet)
+{
+    const struct raft_node_folders *folders = &node->folders;
+    if (folders->label.founding != 0) {
+        return is_from_second_history(node, packet);
+    }
+
+    if (folders->has_entries && folders->voter_folders.founding == 0 && packet->stamp.is_settled) {
+        return is_in_second_history(node, packet);
+    }
+    return false;
 }
 
 static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_info)
@@ -168,6 +210,47 @@ static void note_foreign(struct raft_native *node, struct raft_peer_info *peer_i
     node->founding.foreign_node = peer_info->peer;
     node->founding.foreign_heard_at = node->now;
     report_refused(node, peer_info, RAFT_WAIT_FOREIGN);
+}
+
+/* Records what a packet tells about its sender's process, folder and founding. */
+static void note_sender(struct raft_native *node, struct raft_peer_info *peer_info,
+                        const struct raft_packet *packet)
+{
+    peer_info->incarnation = packet->incarnation;
+
+    if (packet->stamp.folder != 0) {
+        peer_info->stamp_sender = packet->incarnation;
+        peer_info->founding = packet->stamp.founding;
+        update_peer_folder(node, peer_info, packet->stamp.folder);
+        return;
+    }
+
+    /* A state packet without a stamp is from an older version. */
+    bool is_founded = node->folders.label.founding != 0;
+    if (packet->kind == RAFT_PACKET_STATE && is_founded && !may_take_folder(node, packet)) {
+        report_refused(node, peer_info, RAFT_WAIT_OLDER);
+    }
+}
+
+/* Returns whether a Raft message from this node's own cluster may be processed. */
+static bool admit_message(struct raft_native *node, struct raft_peer_info *peer_info,
+                          const struct raft_packet *packet)
+{
+    switch (packet->message.type) {
+    case RAFT_MESSAGE_VOTE:
+    case RAFT_MESSAGE_APPEND:
+    case RAFT_MESSAGE_SNAPSHOT:
+    case RAFT_MESSAGE_TIMEOUT_NOW:
+        return admit_request(node, packet);
+    case RAFT_MESSAGE_APPEND_REPLY:
+        return packet->message.term != node->term ||
+               admit_reply(node, peer_info, packet->stamp.folder);
+    case RAFT_MESSAGE_VOTE_REPLY:
+    case RAFT_MESSAGE_READ:
+    case RAFT_MESSAGE_READ_REPLY:
+        break;
+    }
+    return true;
 }
 
 /* Returns whether a received packet may be processed, and records what its stamp tells. */
@@ -182,15 +265,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     }
 
     struct raft_peer_info *peer_info = raft_node_peer_info(node, packet->from);
-    peer_info->incarnation = packet->incarnation;
-    if (stamp->folder != 0) {
-        peer_info->stamp_sender = packet->incarnation;
-        peer_info->founding = stamp->founding;
-        update_peer_folder(node, peer_info, stamp->folder);
-    } else if (is_state && node->folders.label.founding != 0 && !may_take_folder(node, packet)) {
-        report_refused(node, peer_info, RAFT_WAIT_OLDER);
-    }
-
+    note_sender(node, peer_info, packet);
     raft_node_founding_note_packet(node, peer_info, packet);
 
     if (node->options.founds_late && !is_state && is_other_history(node, packet)) {
@@ -218,20 +293,7 @@ bool raft_node_folders_admit(struct raft_native *node, const struct raft_packet 
     }
 
     raft_node_later_check_leader(node, peer_info, packet);
-    switch (packet->message.type) {
-    case RAFT_MESSAGE_VOTE:
-    case RAFT_MESSAGE_APPEND:
-    case RAFT_MESSAGE_SNAPSHOT:
-    case RAFT_MESSAGE_TIMEOUT_NOW:
-        return admit_request(node, packet);
-    case RAFT_MESSAGE_APPEND_REPLY:
-        return packet->message.term != node->term || admit_reply(node, peer_info, stamp->folder);
-    case RAFT_MESSAGE_VOTE_REPLY:
-    case RAFT_MESSAGE_READ:
-    case RAFT_MESSAGE_READ_REPLY:
-        break;
-    }
-    return true;
+    return admit_message(node, peer_info, packet);
 }
 
 bool raft_peer_sends_stamps(const struct raft_peer_info *peer_info)

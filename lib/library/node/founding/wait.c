@@ -42,46 +42,136 @@ static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft
     return (struct raft_node_wait){is_alone ? RAFT_WAIT_ALONE : RAFT_WAIT_COPY, copy};
 }
 
+/* Returns whether this empty node knows of a cluster that exists. */
+static bool has_seen_entries(const struct raft_native *node)
+{
+    const struct raft_node_founding *founding = &node->founding;
+    if (founding->has_seen_commit) {
+        return true;
+    }
+
+    return founding->witness != 0 && node->now < founding->listens_until;
+}
+
 /* Returns why this node, if it is an empty founder, may not found the cluster yet. */
 static struct raft_node_wait find_founder_wait(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    struct raft_node_wait wait = {RAFT_WAIT_NOTHING, 0};
-
     if (raft_founding_awaits_backup(node)) {
         return (struct raft_node_wait){RAFT_WAIT_BACKUP, 0};
     }
 
-    if (node->folders.has_entries || node->folders.label.founding != 0 ||
-        options->config.count == 0 || raft_node_founding_is_allowed(node)) {
-        return wait;
+    bool is_empty = !node->folders.has_entries && node->folders.label.founding == 0;
+    if (!is_empty || options->config.count == 0 || raft_node_founding_is_allowed(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
 
-    const struct raft_node_founding *founding = &node->founding;
-    bool has_seen_entries = founding->has_seen_commit ||
-                            (founding->witness != 0 && node->now < founding->listens_until);
-    if (options->founding == RAFT_FOUNDING_NEVER || has_seen_entries) {
-        wait.kind = RAFT_WAIT_LEADER;
-    } else if (raft_node_founding_listens(node) || raft_founding_awaits_missing(node)) {
-        wait.kind = RAFT_WAIT_LISTENS;
-    } else {
-        wait.kind = options->founding == RAFT_FOUNDING_ALL ? RAFT_WAIT_ALL : RAFT_WAIT_MAJORITY;
-        wait.peer = raft_founding_count_answers(node).missing;
+    if (options->founding == RAFT_FOUNDING_NEVER || has_seen_entries(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
     }
-    return wait;
+
+    if (raft_node_founding_listens(node) || raft_founding_awaits_missing(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_LISTENS, 0};
+    }
+
+    bool needs_all = options->founding == RAFT_FOUNDING_ALL;
+    return (struct raft_node_wait){needs_all ? RAFT_WAIT_ALL : RAFT_WAIT_MAJORITY,
+                                   raft_founding_count_answers(node).missing};
+}
+
+static bool has_no_vote(const struct raft_native *node)
+{
+    return node->folders.abstains || (node->data_loss.node != 0 && node->data_loss.heals);
+}
+
+static struct raft_node_wait find_wait_with_leader(const struct raft_native *node,
+                                                   const struct raft_status *status)
+{
+    const struct raft_node_founding *founding = &node->founding;
+    if (has_no_vote(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_VOTE, status->leader};
+    }
+
+    uint32_t flags = raft_config_flags(&status->config, status->id);
+    if (flags == 0 || (flags & RAFT_MEMBER_JOINING) != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_JOINS, status->leader};
+    }
+
+    raft_time foreign_age = node->now - founding->foreign_heard_at;
+    if (founding->foreign_node != 0 &&
+        foreign_age < FOREIGN_TIMEOUTS * node->options.core.election_timeout) {
+        return (struct raft_node_wait){RAFT_WAIT_FOREIGN, founding->foreign_node};
+    }
+
+    /* A leader may still wait for a voter that blocks the upgrade. */
+    if (node->leading && founding->silent_voter != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_UPGRADE, founding->silent_voter};
+    }
+
+    return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
+}
+
+/* Returns the node, this one or a voter, whose folder is a copy that delays the election; or 0. */
+static raft_id find_copied_node(const struct raft_native *node, raft_id self)
+{
+    if (node->copies.are_most_lost) {
+        return 0;
+    }
+
+    if (node->folders.is_copy) {
+        return self;
+    }
+    return has_no_vote(node) ? 0 : node->copies.copied_voter;
+}
+
+/* Returns another voter that has lost its data, or 0. */
+static raft_id find_emptied_voter(struct raft_native *node, raft_id self)
+{
+    const struct raft_voter_folders *voter_folders = &node->folders.voter_folders;
+    for (uint32_t i = 0; i < voter_folders->count; i++) {
+        const struct raft_voter_folder *voter = &voter_folders->voters[i];
+        if (voter->id == self) {
+            continue;
+        }
+
+        uint64_t folder = raft_node_peer_info(node, voter->id)->folder;
+        if (folder != 0 && !raft_folder_is_related(folder, voter->folder)) {
+            return voter->id;
+        }
+    }
+
+    return 0;
+}
+
+static struct raft_node_wait find_wait_without_leader(struct raft_native *node,
+                                                      const struct raft_status *status)
+{
+    if (node->founding.foreign_node != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreign_node};
+    }
+
+    raft_id copied = find_copied_node(node, status->id);
+    if (copied != 0) {
+        return find_copy_wait(node, copied, &status->config);
+    }
+
+    if (has_no_vote(node)) {
+        return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
+    }
+
+    raft_id emptied = find_emptied_voter(node, status->id);
+    if (emptied != 0) {
+        return (struct raft_node_wait){RAFT_WAIT_VOTERS, emptied};
+    }
+
+    return find_founder_wait(node);
 }
 
 /* Returns what the node waits for, and the peer that this is about. If several reasons apply, the
- * first one below counts. A "foreign" node belongs to another founding. */
+ * first one that is tested counts. A "foreign" node belongs to another founding. */
 struct raft_node_wait raft_native_wait(struct raft_node *base)
 {
     struct raft_native *node = raft_native_of(base);
-    const struct raft_node_folders *folders = &node->folders;
-    struct raft_status status;
-    raft_status(node->core, &status);
-    bool has_no_vote = folders->abstains || (node->data_loss.node != 0 && node->data_loss.heals);
-    uint32_t flags = raft_config_flags(&status.config, status.id);
-
     if (!raft_node_uses_folders(node) && node->founding.foreign_node == 0) {
         return (struct raft_node_wait){RAFT_WAIT_NOTHING, 0};
     }
@@ -91,41 +181,10 @@ struct raft_node_wait raft_native_wait(struct raft_node *base)
         return recovered;
     }
 
-    bool has_leader = status.leader != 0;
-    bool is_joining = flags == 0 || (flags & RAFT_MEMBER_JOINING) != 0;
-    if (has_leader && (has_no_vote || is_joining)) {
-        enum raft_wait_kind kind = has_no_vote ? RAFT_WAIT_VOTE : RAFT_WAIT_JOINS;
-        return (struct raft_node_wait){kind, status.leader};
+    struct raft_status status;
+    raft_status(node->core, &status);
+    if (status.leader != 0) {
+        return find_wait_with_leader(node, &status);
     }
-
-    raft_time foreign_age = node->now - node->founding.foreign_heard_at;
-    bool is_foreign_recent = foreign_age < FOREIGN_TIMEOUTS * node->options.core.election_timeout;
-    if (node->founding.foreign_node != 0 && (!has_leader || is_foreign_recent)) {
-        return (struct raft_node_wait){RAFT_WAIT_FOREIGN, node->founding.foreign_node};
-    }
-
-    if (has_leader) { /* A leader may still wait for a voter that blocks the upgrade. */
-        raft_id voter = node->leading ? node->founding.silent_voter : 0;
-        return (struct raft_node_wait){voter != 0 ? RAFT_WAIT_UPGRADE : RAFT_WAIT_NOTHING, voter};
-    }
-
-    raft_id copied_peer = has_no_vote ? 0 : node->copies.copied_voter;
-    raft_id copied_node = folders->is_copy ? status.id : copied_peer;
-    if (copied_node != 0 && !node->copies.are_most_lost) {
-        return find_copy_wait(node, copied_node, &status.config);
-    }
-
-    if (has_no_vote) {
-        return (struct raft_node_wait){RAFT_WAIT_LEADER, 0};
-    }
-
-    for (uint32_t i = 0; i < folders->voter_folders.count; i++) {
-        const struct raft_voter_folder *voter = &folders->voter_folders.voters[i];
-        uint64_t folder = voter->id != status.id ? raft_node_peer_info(node, voter->id)->folder : 0;
-        if (folder != 0 && !raft_folder_is_related(folder, voter->folder)) {
-            return (struct raft_node_wait){RAFT_WAIT_VOTERS, voter->id}; /* It has lost its data. */
-        }
-    }
-
-    return find_founder_wait(node);
+    return find_wait_without_leader(node, &status);
 }

@@ -242,18 +242,33 @@ static raft_index find_newest(const struct raft_native *node)
     return is_installing ? node->install.snapshot.index : node->stored.index;
 }
 
-/* A snapshot is due after enough entries or bytes, if the state has shrunk, on a full disk, or if
- * the stored one is damaged. It waits while this node or a peer catches up, but only until the log
- * is too large. One that found no room is not repeated before the next entry. */
+/* Returns whether a new snapshot can begin. `newest` is the index of the last one. */
+static bool may_begin(const struct raft_native *node, raft_index newest)
+{
+    if (!raft_node_has_state(node) || node->taking.storing) {
+        return false;
+    }
+
+    /* It needs a new entry, also after a snapshot that found no room. */
+    return node->applied != newest && node->applied != node->taking.snapshot.index;
+}
+
+static bool has_long_log(const struct raft_native *node, uint64_t entries)
+{
+    if (node->taking.bytes < find_bytes_min(node)) {
+        return false;
+    }
+
+    return entries >= node->options.snapshot_every || node->taking.bytes >= BYTES_EVERY;
+}
+
+/* A snapshot is due if the stored one is damaged, on a full disk, after enough entries or bytes, or
+ * if the state has shrunk. */
 static bool is_due(const struct raft_native *node)
 {
-    uint64_t every = node->options.snapshot_every;
     raft_index newest = find_newest(node);
     newest = MAX(newest, node->taking.abandoned);
-    uint64_t entries = node->applied - newest;
-
-    if (!raft_node_has_state(node) || node->taking.collecting || node->taking.storing ||
-        entries == 0 || node->applied == node->taking.snapshot.index) {
+    if (node->taking.collecting || !may_begin(node, newest)) {
         return false;
     }
 
@@ -265,15 +280,18 @@ static bool is_due(const struct raft_native *node)
         return true;
     }
 
-    bool has_long_log = (entries >= every || node->taking.bytes >= BYTES_EVERY) &&
-                        node->taking.bytes >= find_bytes_min(node);
-    if (!has_long_log && !has_shrunk(node)) {
+    uint64_t entries = node->applied - newest;
+    if (!has_long_log(node, entries) && !has_shrunk(node)) {
         return false;
     }
 
+    /* It waits while this node or a peer catches up, but only until the log is too large. */
     bool is_catching_up = node->apply_token != 0; /* It reads entries from disk to apply them. */
-    bool must_wait = is_catching_up || is_stored_in_use(node);
-    return !must_wait || node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
+    if (is_catching_up || is_stored_in_use(node)) {
+        return node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
+    }
+
+    return true;
 }
 
 /* Returns about the size of an image of the present state, or RAFT_APP_BYTES_UNKNOWN. */
@@ -308,36 +326,45 @@ static bool may_free_space(const struct raft_native *node)
            log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
 }
 
+/* Returns whether a peer answers, but lags behind because its disk is full. */
+static bool is_stuck_full(const struct raft_native *node, const struct raft_peer_status *peer)
+{
+    return peer->full && peer->match < node->applied &&
+           node->now - peer->heard < node->options.core.election_timeout;
+}
+
 /* A peer whose disk is full gets no entries, so it learns only from a snapshot that the state has
- * shrunk. The leader takes one, and keeps no entries, when the state has lost half of its size
- * since the peer fell behind, or when the state is small and the log is not. */
+ * shrunk. The leader takes one for it, and keeps no entries. */
 static void consider_full_peers(struct raft_native *node)
 {
-    struct raft_peer_status peers[RAFT_NODES_MAX];
-    struct raft_node_taking *taking = &node->taking;
     bool is_behind = false;
     bool lacks_offer = false; /* The log still has the entries that it needs. */
-
+    struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
-        if (peers[i].full && peers[i].match < node->applied &&
-            node->now - peers[i].heard < node->options.core.election_timeout) {
+        if (is_stuck_full(node, &peers[i])) {
             is_behind = true;
             lacks_offer |= peers[i].next >= node->first;
         }
     }
 
-    if (!is_behind || !raft_node_has_state(node) || taking->storing ||
-        node->applied == find_newest(node) || node->applied == taking->snapshot.index) {
+    if (!is_behind || !may_begin(node, find_newest(node))) {
         return;
     }
 
+    struct raft_node_taking *taking = &node->taking;
     uint64_t bytes = raft_app_state_bytes(node->ports.app);
     taking->app_bytes = MAX(taking->app_bytes, bytes);
-    bool has_halved = taking->app_bytes >= FULL_DISK_BYTES && bytes < taking->app_bytes / 2;
-    bool is_cheap = bytes <= SMALL_IMAGE_BYTES && taking->bytes >= FULL_DISK_BYTES;
-    if (has_halved || (lacks_offer && is_cheap)) {
+
+    /* The state has lost half of its size since the peer fell behind. */
+    if (taking->app_bytes >= FULL_DISK_BYTES && bytes < taking->app_bytes / 2) {
         (void)begin_snapshot(node, 0); /* The next call retries. */
+        return;
+    }
+
+    /* The state is small, and the log is not. */
+    if (lacks_offer && bytes <= SMALL_IMAGE_BYTES && taking->bytes >= FULL_DISK_BYTES) {
+        (void)begin_snapshot(node, 0);
     }
 }
 
