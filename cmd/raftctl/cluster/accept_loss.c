@@ -17,33 +17,45 @@ struct loss {
     bool is_older;   /* it is whole, but from a term before the node's newest promise */
 };
 
+/* `found` is a line of `raftnode --dump --lost`, such as {"term": 2, "last": 45, "lost": 51}. */
+static struct loss decode_loss(const struct raft_json *found, const struct raft_view_node *node)
+{
+    struct loss loss = {.last = (uint64_t)raft_json_integer(found, "last", 0)};
+    int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
+    uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
+
+    if (lost < 0) {
+        loss.is_unknown = true;
+    } else if ((uint64_t)lost <= loss.last) {
+        loss.is_whole = true;
+        loss.is_older = node->has_record && node->node.promised_term > term;
+        loss.is_unknown = loss.is_older;
+    }
+    loss.lost_last = loss.is_unknown ? loss.last + 1 : (uint64_t)lost;
+
+    /* The store may not know its newest lost entry. The status table has the last index that the
+     * node has promised. */
+    bool has_promise = node->has_record && node->node.promised_term == term;
+    if (has_promise && node->node.promised_index > MAX(loss.last, loss.lost_last)) {
+        loss.lost_last = node->node.promised_index;
+    }
+
+    return loss;
+}
+
 /* Asks raftnode what the store of a stopped node has lost. */
 static void read_loss(const struct call *call, const struct raft_view_node *node, struct loss *loss)
 {
     char directory[PATH_MAX];
     char what[PATH_MAX + 64];
-    struct raft_json *lines = NULL;
     raft_paths_node_data(&call->paths, node->id, directory, sizeof directory);
     snprintf(what, sizeof what, "read the log of n%u in %s", node->id, directory);
+
     char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
+    struct raft_json *lines = NULL;
     must(run_raftnode(call, argv, what, &lines));
 
-    const struct raft_json *found = raft_json_at(lines, 0);
-    loss->last = (uint64_t)raft_json_integer(found, "last", 0);
-    int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
-    uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
-    loss->is_whole = lost >= 0 && (uint64_t)lost <= loss->last;
-    loss->is_older = loss->is_whole && node->has_record && node->node.promised_term > term;
-    loss->is_unknown = lost < 0 || loss->is_older;
-    loss->lost_last = loss->is_unknown ? loss->last + 1 : (uint64_t)lost;
-
-    /* The store may not know its newest lost entry. The status table has the last index that the
-     * node has promised (promised_index). */
-    if (node->has_record && node->node.promised_term == term &&
-        node->node.promised_index > loss->last && node->node.promised_index > loss->lost_last) {
-        loss->lost_last = node->node.promised_index;
-    }
-
+    *loss = decode_loss(raft_json_at(lines, 0), node);
     raft_json_free(&lines);
 }
 
@@ -87,39 +99,61 @@ static void describe_loss(const struct call *call, raft_id id, const struct loss
     }
 }
 
-/* Names the most up-to-date node that may have the entries. A copy needs the vote of each member
- * (node/founding/copies.c), and a learner that is ahead refuses it. */
-static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
+static bool has_newer_log(const struct raft_shm_node *node, const struct raft_shm_node *other)
+{
+    if (node->last_term != other->last_term) {
+        return node->last_term > other->last_term;
+    }
+    return node->last > other->last;
+}
+
+/* Returns the most up-to-date node besides `id` that may have lost entries of it, or NULL. */
+static const struct raft_view_node *find_holder(const struct raft_view *view, raft_id id,
+                                                const struct loss *loss)
 {
     const struct raft_view_node *holder = NULL;
-    uint64_t last = 0;
-    uint64_t term = 0;
-    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        const struct raft_view_node *node = &call->view->nodes[i];
-        bool is_newer =
-            node->node.last_term > term || (node->node.last_term == term && node->node.last > last);
-        if (node->has_record && node->id != id && node->node.last > loss->last && is_newer) {
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->id == id || !node->has_record || node->node.last <= loss->last) {
+            continue;
+        }
+
+        if (holder == NULL || has_newer_log(&node->node, &holder->node)) {
             holder = node;
-            last = node->node.last;
-            term = node->node.last_term;
         }
     }
 
-    if (holder != NULL && last < loss->lost_last && raft_view_is_voter(holder)) {
+    return holder;
+}
+
+static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
+{
+    const struct raft_view_node *holder = find_holder(call->view, id, loss);
+    if (holder == NULL) {
+        return;
+    }
+
+    bool has_only_some = holder->node.last < loss->lost_last;
+    if (has_only_some && raft_view_is_voter(holder)) {
         call_warn(call,
                   "n%u may have the entries up to %" PRIu64 ". To keep them, it must run before "
                   "n%u starts. If it has lost entries too, accept its loss first",
-                  holder->id, last, id);
-    } else if (holder != NULL) {
-        call_warn(call,
-                  "n%u may have %sthese entries. To keep them, see member replace and --recover "
-                  "in raftctl-troubleshooting(7)%s",
-                  holder->id, last < loss->lost_last ? "some of " : "",
-                  is_only_voter(call, id)
-                      ? ". To go on without them, first empty each learner that is ahead: "
-                        "stop it, move its folder away and start it"
-                      : "");
+                  holder->id, holder->node.last, id);
+        return;
     }
+
+    /* A copy needs the vote of each member (node/founding/copies.c), and a learner that is ahead
+     * refuses it. */
+    const char *to_go_on = "";
+    if (is_only_voter(call, id)) {
+        to_go_on = ". To go on without them, first empty each learner that is ahead: "
+                   "stop it, move its folder away and start it";
+    }
+
+    call_warn(call,
+              "n%u may have %sthese entries. To keep them, see member replace and --recover "
+              "in raftctl-troubleshooting(7)%s",
+              holder->id, has_only_some ? "some of " : "", to_go_on);
 }
 
 /* Removes the record of the loss from the node's store and from the status table. */

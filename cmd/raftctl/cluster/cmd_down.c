@@ -191,32 +191,42 @@ static int down_all(struct call *call)
     return code;
 }
 
-static int run_down(struct call *call)
+/* Returns the name that the user has typed after -c, or NULL. The option also gets the value of
+ * RAFTCTL_CLUSTER. */
+static const char *find_typed_name(const struct call *call)
 {
-    bool all = options_given(&call->options, "all");
-
-    /* The option also gets the value of RAFTCTL_CLUSTER, which does not contradict --all. */
     const char *name = options_text(&call->options, "cluster", NULL);
     const char *from_environment = getenv("RAFTCTL_CLUSTER");
-    bool is_name_typed =
-        name != NULL && (from_environment == NULL || strcmp(name, from_environment) != 0);
-    if (all && is_name_typed) {
-        return complain(call, EXIT_USAGE, "either -c %s, or --all, which means every cluster",
-                        name);
+    if (name != NULL && from_environment != NULL && strcmp(name, from_environment) == 0) {
+        return NULL;
+    }
+    return name;
+}
+
+static int run_down(struct call *call)
+{
+    bool wipes = options_given(&call->options, "wipe");
+
+    if (options_given(&call->options, "all")) {
+        const char *name = find_typed_name(call);
+        if (name != NULL) {
+            return complain(call, EXIT_USAGE, "either -c %s, or --all, which means every cluster",
+                            name);
+        }
+
+        if (wipes) {
+            call_confirm(call, "Remove all data of all clusters?");
+        }
+        return down_all(call);
     }
 
-    if (options_given(&call->options, "wipe")) {
-        if (!all && !call_exists(call) && !remove_has_leftovers(call)) {
+    if (wipes) {
+        if (!call_exists(call) && !remove_has_leftovers(call)) {
             return call_open(call, true); /* complains that there is no such cluster */
         }
 
-        if (!all) {
-            cluster_file_protect(call);
-        }
-
-        call_confirm(call, "Remove all data of %s%s?", all ? "all clusters" : "cluster ",
-                     all ? "" : call->paths.name);
+        cluster_file_protect(call);
+        call_confirm(call, "Remove all data of cluster %s?", call->paths.name);
     }
-
-    return all ? down_all(call) : stop_and_wipe(call);
+    return stop_and_wipe(call);
 }

@@ -44,51 +44,132 @@ static void add_bool_or_null(struct raft_json *json, const char *key, bool is_kn
     }
 }
 
-/* Adds a cluster to the table and to the JSON list. spec is NULL if its file cannot be read. */
-static void add_cluster(struct call *listed, const struct raft_spec *spec, bool is_current,
-                        struct table *table, struct raft_json *list)
+/* What ls shows of one cluster. */
+struct listed_cluster {
+    const char *name;
+    bool is_current;
+    const struct raft_spec *spec; /* NULL = its file cannot be read */
+
+    bool is_state_known; /* else `runs` and `is_frozen` say nothing */
+    bool runs;
+    bool is_frozen;
+    enum raft_health health;
+    const char *state; /* the health, as the table shows it */
+    enum colour colour;
+    bool is_up_known;
+    uint32_t up; /* nodes that run */
+    raft_id leader;
+};
+
+/* Opens the cluster, and fills in the fields from is_state_known on. */
+static void read_state(struct call *listed, struct listed_cluster *row)
 {
-    static struct raft_view stopped;                     /* without nodes and leader */
-    bool is_open = call_open(listed, true) == EXIT_DONE; /* It prints its own errors. */
-    bool runs = is_open && view_runs(listed->view);
-    const struct raft_view *view = runs ? listed->view : &stopped;
+    row->colour = DIM;
+    if (call_open(listed, true) != EXIT_DONE) { /* It prints its own errors. */
+        row->health = RAFT_HEALTH_UNKNOWN;
+        row->state = raft_health_text(RAFT_HEALTH_UNKNOWN);
+        return;
+    }
+
+    const struct raft_view *view = listed->view;
+    row->is_state_known = true;
+    if (view_runs(view)) {
+        row->runs = true;
+        row->is_frozen = view->frozen;
+        row->health = view->health;
+        row->is_up_known = true;
+        row->up = view->up;
+        row->leader = view->leader;
+
+        bool has_failed = is_unsafe(listed);
+        row->state = has_failed ? "UNSAFE" : raft_health_text(view->health);
+        row->colour = has_failed ? RED : GREEN;
+        return;
+    }
+
     /* A cluster made by `connect` is only watched. Its nodes may run while the watcher does not. */
-    bool is_unknown = !is_open || (!runs && spec != NULL && raft_spec_is_watched(spec));
-    enum raft_health health_if_not_running = is_unknown ? RAFT_HEALTH_UNKNOWN : RAFT_HEALTH_DOWN;
-    enum raft_health health = runs ? view->health : health_if_not_running;
-    const char *state_if_not_running = is_unknown ? "not watched" : "stopped";
-    const char *state = runs || !is_open ? raft_health_text(health) : state_if_not_running;
-    /* Servers with a recipe, such as etcd, have no app and no timing of raftctl. Watched raftnodes
-     * have a recipe too; they are recognized by the ability ASK_LEADER. */
-    bool has_app = spec != NULL &&
-                   (spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0);
-    const char *app_placeholder = spec != NULL ? "-" : "?";
-    uint32_t nodes = spec != NULL ? spec->nodes_count : 0;
-    char up[16];
-    snprintf(up, sizeof up, is_unknown ? "-" : "%u", view->up);
+    if (row->spec != NULL && raft_spec_is_watched(row->spec)) {
+        row->health = RAFT_HEALTH_UNKNOWN;
+        row->state = "not watched";
+        return;
+    }
 
-    table_add(table, is_current ? BOLD : PLAIN, "%s", is_current ? "*" : " ");
-    table_add(table, is_current ? BOLD : PLAIN, "%s", listed->paths.name);
-    enum colour state_colour = runs ? GREEN : DIM;
-    bool has_failed = runs && is_unsafe(listed);
-    table_add(table, has_failed ? RED : state_colour, "%s%s", has_failed ? "UNSAFE" : state,
-              view->frozen ? ", FROZEN" : "");
-    table_add(table, PLAIN, spec != NULL ? "%s/%u" : "%s/?", up, nodes);
-    table_add(table, PLAIN, view->leader != 0 ? "n%u" : "-", view->leader);
-    table_add(table, PLAIN, "%s", has_app ? spec->app : app_placeholder);
-    table_add(table, PLAIN, "%s", has_app ? spec->timing : app_placeholder);
+    row->health = RAFT_HEALTH_DOWN;
+    row->state = "stopped";
+    row->is_up_known = true;
+}
 
+/* Servers with a recipe, such as etcd, have no app and no timing of raftctl. Watched raftnodes have
+ * a recipe too; they are recognized by the ability ASK_LEADER. */
+static bool has_app(const struct raft_spec *spec)
+{
+    return spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
+}
+
+static void add_to_table(struct table *table, const struct listed_cluster *row)
+{
+    const struct raft_spec *spec = row->spec;
+    enum colour name_colour = row->is_current ? BOLD : PLAIN;
+    table_add(table, name_colour, "%s", row->is_current ? "*" : " ");
+    table_add(table, name_colour, "%s", row->name);
+    table_add(table, row->colour, "%s%s", row->state, row->is_frozen ? ", FROZEN" : "");
+
+    char up[16] = "-";
+    if (row->is_up_known) {
+        snprintf(up, sizeof up, "%u", row->up);
+    }
+    if (spec != NULL) {
+        table_add(table, PLAIN, "%s/%u", up, spec->nodes_count);
+    } else {
+        table_add(table, PLAIN, "%s/?", up);
+    }
+
+    table_add(table, PLAIN, row->leader != 0 ? "n%u" : "-", row->leader);
+
+    if (spec != NULL && has_app(spec)) {
+        table_add(table, PLAIN, "%s", spec->app);
+        table_add(table, PLAIN, "%s", spec->timing);
+    } else {
+        const char *placeholder = spec != NULL ? "-" : "?";
+        table_add(table, PLAIN, "%s", placeholder);
+        table_add(table, PLAIN, "%s", placeholder);
+    }
+}
+
+static void add_to_json(struct raft_json *list, const struct listed_cluster *row)
+{
+    const struct raft_spec *spec = row->spec;
     struct raft_json *json = raft_json_add_object(list, NULL);
-    raft_json_add_string(json, "name", listed->paths.name);
-    raft_json_add_bool(json, "current", is_current);
-    add_bool_or_null(json, "running", is_open, runs);
-    raft_json_add_string(json, "health", raft_health_name(health));
-    add_bool_or_null(json, "frozen", is_open, view->frozen);
-    raft_json_add_known(json, "nodes", spec != NULL, nodes);
-    raft_json_add_known(json, "up", !is_unknown, view->up);
-    raft_json_add_id(json, "leader", 'n', view->leader);
-    raft_json_add_string(json, "app", has_app ? spec->app : NULL);
-    raft_json_add_string(json, "timing", has_app ? spec->timing : NULL);
+    raft_json_add_string(json, "name", row->name);
+    raft_json_add_bool(json, "current", row->is_current);
+    add_bool_or_null(json, "running", row->is_state_known, row->runs);
+    raft_json_add_string(json, "health", raft_health_name(row->health));
+    add_bool_or_null(json, "frozen", row->is_state_known, row->is_frozen);
+    raft_json_add_known(json, "nodes", spec != NULL, spec != NULL ? spec->nodes_count : 0);
+    raft_json_add_known(json, "up", row->is_up_known, row->up);
+    raft_json_add_id(json, "leader", 'n', row->leader);
+
+    if (spec != NULL && has_app(spec)) {
+        raft_json_add_string(json, "app", spec->app);
+        raft_json_add_string(json, "timing", spec->timing);
+    } else {
+        raft_json_add_null(json, "app");
+        raft_json_add_null(json, "timing");
+    }
+}
+
+static void add_cluster(struct call *listed, bool is_current, struct table *table,
+                        struct raft_json *list)
+{
+    struct listed_cluster row = {.name = listed->paths.name, .is_current = is_current};
+    struct raft_spec spec;
+    if (call_spec(listed, &spec) == EXIT_DONE) {
+        row.spec = &spec;
+    }
+    read_state(listed, &row);
+
+    add_to_table(table, &row);
+    add_to_json(list, &row);
 }
 
 static int run_ls(struct call *call)
@@ -119,10 +200,8 @@ static int run_ls(struct call *call)
 
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call listed;
-        struct raft_spec spec;
         if (clusters_call(call, clusters.names[i], &listed) == EXIT_DONE) {
-            add_cluster(&listed, call_spec(&listed, &spec) == EXIT_DONE ? &spec : NULL,
-                        strcmp(clusters.names[i], current) == 0, &table, list);
+            add_cluster(&listed, strcmp(clusters.names[i], current) == 0, &table, list);
             call_close(&listed);
         }
     }

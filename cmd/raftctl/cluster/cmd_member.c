@@ -273,7 +273,7 @@ static void run_replace(struct member_run *run)
     print_changed(run, added, what);
 }
 
-static const struct {
+static const struct local_verb {
     const char *name;
     bool takes_node;
     bool works_stopped;
@@ -289,66 +289,95 @@ static const struct {
     {"move", .takes_node = true, .options = "force", .run = NULL}, /* on other hosts only */
 };
 
+static const struct local_verb *find_verb(const char *name)
+{
+    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+        if (strcmp(verbs[i].name, name) == 0) {
+            return &verbs[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns an option that is given, but belongs to other verbs; NULL = none. */
+static const char *find_wrong_option(const struct call *call, const struct local_verb *verb)
+{
+    static const char *const names[] = {"learner", "wipe", "force"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (options_given(&call->options, names[i]) && strstr(verb->options, names[i]) == NULL) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
+/* Refuses what only a cluster on other hosts takes. Returns the exit code. */
+static int check_local_arguments(const struct call *call, const struct local_verb *verb)
+{
+    if (verb->run == NULL) {
+        return complain(call, EXIT_USAGE, "move is for a cluster on other hosts (raftctl connect)");
+    }
+
+    bool is_add = verb->run == run_add;
+    if (call->argc > 2) {
+        return complain(call, EXIT_USAGE, "one argument too many, \"%s\"%s", call->argv[2],
+                        is_add ? ": an address needs raftctl connect" : "");
+    }
+
+    if (call->argc > 1 && !verb->takes_node) {
+        return complain(call, EXIT_USAGE, "%s takes no node%s", verb->name,
+                        is_add ? " (the next id is given to it)" : "");
+    }
+
+    return EXIT_DONE;
+}
+
+static int run_local_verb(struct call *call, const struct local_verb *verb, uint64_t timeout)
+{
+    int code = check_local_arguments(call, verb);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
+        must(call->view != NULL ? call_stopped(call) : call_open(call, verb->works_stopped));
+    }
+
+    struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
+    if (verb->takes_node) {
+        if (call->argc < 2) {
+            return complain(call, EXIT_USAGE, "%s needs a node (raftctl member %s n2)", verb->name,
+                            verb->name);
+        }
+        must(call_node(call, call->argv[1], &run.node));
+    }
+
+    verb->run(&run);
+    raft_json_free(&run.answer);
+    return EXIT_DONE;
+}
+
 static int run_member(struct call *call)
 {
-    static const char *const verb_options[] = {"learner", "wipe", "force"};
-    const size_t count = sizeof verbs / sizeof verbs[0];
-    size_t i = 0;
-    while (i < count && strcmp(verbs[i].name, call->argv[0]) != 0) {
-        i++;
-    }
-    if (i == count) {
+    const struct local_verb *verb = find_verb(call->argv[0]);
+    if (verb == NULL) {
         return complain(call, EXIT_USAGE,
                         "no \"%s\" (there are ls, add, remove, promote, demote and replace)",
                         call->argv[0]);
     }
 
-    for (size_t s = 0; s < sizeof verb_options / sizeof verb_options[0]; s++) {
-        if (options_given(&call->options, verb_options[s]) &&
-            strstr(verbs[i].options, verb_options[s]) == NULL) {
-            return complain(call, EXIT_USAGE, "%s does not take --%s", verbs[i].name,
-                            verb_options[s]);
-        }
+    const char *wrong_option = find_wrong_option(call, verb);
+    if (wrong_option != NULL) {
+        return complain(call, EXIT_USAGE, "%s does not take --%s", verb->name, wrong_option);
     }
 
-    uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
-    if (call_exists(call) && !verbs[i].works_stopped) {
+    if (call_exists(call) && !verb->works_stopped) {
         must(call_open(call, true));
     }
 
+    uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
     if (view_runs(call->view) && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
         return watched_member(call, timeout); /* The nodes run on other hosts. */
     }
-
-    if (verbs[i].run == NULL) {
-        return complain(call, EXIT_USAGE, "move is for a cluster on other hosts (raftctl connect)");
-    }
-
-    if (call->argc > 2) {
-        return complain(call, EXIT_USAGE, "one argument too many, \"%s\"%s", call->argv[2],
-                        verbs[i].run == run_add ? ": an address needs raftctl connect" : "");
-    }
-
-    if (call->argc > 1 && !verbs[i].takes_node) {
-        return complain(call, EXIT_USAGE, "%s takes no node%s", verbs[i].name,
-                        verbs[i].run == run_add ? " (the next id is given to it)" : "");
-    }
-
-    if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
-        must(call->view != NULL ? call_stopped(call) : call_open(call, verbs[i].works_stopped));
-    }
-
-    struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
-    if (verbs[i].takes_node && call->argc < 2) {
-        return complain(call, EXIT_USAGE, "%s needs a node (raftctl member %s n2)", verbs[i].name,
-                        verbs[i].name);
-    }
-
-    if (verbs[i].takes_node) {
-        must(call_node(call, call->argv[1], &run.node));
-    }
-
-    verbs[i].run(&run);
-    raft_json_free(&run.answer);
-    return EXIT_DONE;
+    return run_local_verb(call, verb, timeout);
 }

@@ -219,45 +219,57 @@ static void print_losses(const struct call *call, const struct raft_json *losses
     }
 }
 
-/* Sends the command's name as the verb to the supervisor, and prints the result. `done` is the word
- * for that, such as "killed". `signal` is 0 except for kill. */
-static int change_nodes(struct call *call, const char *done, int signal)
+/* Adds the signal of `kill` to its request, and the options that name a fault, such as --power. */
+static void add_signal(struct call *call, struct raft_json *request, int signal)
 {
-    struct raft_target target;
-    char text[1100];
-    /* For stop and restart, --timeout is the grace period. */
-    bool has_grace = call->command == &command_stop || call->command == &command_restart;
-    bool is_fault =
-        signal != 0 || call->command == &command_stop || call->command == &command_pause;
-    bool waits = is_fault && options_given(&call->options, "wait");
-    int code = EXIT_DONE;
-    uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
+    raft_json_add_integer(request, "signal", signal);
 
-    must(call_open(call, false));
-    must(call_target(call, call->argv[0], &target));
-    if (waits) {
-        successor_check(call);
-    }
-
-    describe_change(call, &target, done, text, sizeof text);
-
-    struct raft_json *request = request_new(call, call->command->name);
-    request_add_nodes(request, &target);
-    if (signal != 0) {
-        raft_json_add_integer(request, "signal", signal);
-    }
-
-    for (const struct option_row *row = kill_options; signal != 0 && row->name != NULL; row++) {
-        enum raft_fault_kind kind = raft_fault_kind_named(row->name); /* such as --power */
+    for (const struct option_row *row = kill_options; row->name != NULL; row++) {
+        enum raft_fault_kind kind = raft_fault_kind_named(row->name);
         if (kind != RAFT_FAULT_KINDS && options_given(&call->options, row->name)) {
             fault_require(call, kind);
             raft_json_add_bool(request, row->name, true);
         }
     }
+}
 
+/* Sends the command's name as the verb to the supervisor, and returns the answer. */
+static const struct raft_json *send_change(struct call *call, const struct raft_target *target,
+                                           int signal)
+{
+    struct raft_json *request = request_new(call, call->command->name);
+    request_add_nodes(request, target);
+    if (signal != 0) {
+        add_signal(call, request, signal);
+    }
+
+    /* For stop and restart, --timeout is the grace period. */
+    bool has_grace = call->command == &command_stop || call->command == &command_restart;
+    uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
-    const struct raft_json *answer =
-        must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
+
+    return must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
+}
+
+/* Has the supervisor change the nodes, and prints the result. `done` is the word for that, such as
+ * "killed". `signal` is 0 except for kill. */
+static int change_nodes(struct call *call, const char *done, int signal)
+{
+    struct raft_target target;
+    must(call_open(call, false));
+    must(call_target(call, call->argv[0], &target));
+
+    bool is_fault =
+        signal != 0 || call->command == &command_stop || call->command == &command_pause;
+    bool waits = is_fault && options_given(&call->options, "wait");
+    if (waits) {
+        successor_check(call);
+    }
+
+    char text[1100];
+    describe_change(call, &target, done, text, sizeof text);
+
+    const struct raft_json *answer = send_change(call, &target, signal);
 
     /* A power cut is also a cut for the clients of `exec --drop`. */
     if (raft_json_get(answer, "lost") != NULL) {
@@ -268,6 +280,8 @@ static int change_nodes(struct call *call, const char *done, int signal)
         await_program_ends(call, &target);
     }
 
+    /* With --json the successor is part of the answer. As text it follows the answer. */
+    int code = EXIT_DONE;
     if (waits && call->json) {
         code = successor_wait(call, &target);
     }

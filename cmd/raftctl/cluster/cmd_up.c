@@ -183,62 +183,102 @@ static void delete_cluster(struct up *up)
     must(remove_cluster(call));
 }
 
-static int run_up(struct call *call)
+static void check_options(struct call *call)
 {
     check_timing(call);
 
-    struct up up = {.call = call, .lock = -1};
     const char *app = options_text(&call->options, "app", NULL);
-    const char *lab = options_text(&call->options, "lab", NULL);
-    bool fresh = options_given(&call->options, "fresh");
     if (app != NULL && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "no app \"%s\" (there is: " RAFT_APP_NAMES ")", app);
     }
 
-    if (!fresh && options_given(&call->options, "force")) {
+    if (options_given(&call->options, "force") && !options_given(&call->options, "fresh")) {
         fatal(call, EXIT_USAGE, "--force needs --fresh");
     }
+}
 
-    up.nodes = read_node_count(call, call->argc - up_read_program(&up));
-    up.path = cluster_file_like(call);
+/* Reads which cluster is wanted: from the arguments, the options and the cluster file. */
+static void read_wanted(struct up *up)
+{
+    struct call *call = up->call;
+    up->nodes = read_node_count(call, call->argc - up_read_program(up));
+    up->path = cluster_file_like(call);
 
     /* If the current cluster is an exercise of `raftctl lab`, a plain `up` resumes it. An `up` that
      * describes a cluster switches to the cluster "default". */
-    bool is_described = call->argc > 0 || up.nodes != 0 || up.path != NULL || lab != NULL;
+    bool is_described = call->argc > 0 || up->nodes != 0 || up->path != NULL ||
+                        options_text(&call->options, "lab", NULL) != NULL;
     if (is_described && clusters_leave_exercise(call, "default")) {
         (void)unlink(call->paths.current);
     }
 
-    read_file(&up);
-    up_read_recipe(&up);
-    up_read_names(&up);
+    read_file(up);
+    up_read_recipe(up);
+    up_read_names(up);
+}
 
-    if (!fresh) {
+/* Finds out whether the cluster runs, and deletes it for --fresh. Returns whether `up` makes a new
+ * cluster. */
+static bool open_or_delete(struct up *up)
+{
+    struct call *call = up->call;
+    bool exists = call_exists(call);
+    if (exists) {
+        must(call_open(call, true));
+    }
+    up->runs = view_runs(call->view);
+
+    if (!options_given(&call->options, "fresh")) {
+        return !exists;
+    }
+
+    if (exists || remove_has_leftovers(call)) {
+        delete_cluster(up);
+    }
+    return true;
+}
+
+static void warn_of_other_file(const struct up *up)
+{
+    char origin[PATH_MAX];
+    if (cluster_file_is_foreign(up->call, origin) && up->file != NULL) {
+        call_warn(up->call,
+                  "cluster %s was made from %s; name: in %s gives it a cluster of its own",
+                  up->call->paths.name, origin, up->path);
+    }
+}
+
+/* For a cluster that existed. A user's program takes no start states in any case. */
+static void say_logs_are_kept(const struct up *up)
+{
+    if (up->file != NULL && up->file->has_starts && up->program[0] == 0) {
+        say(up->call,
+            "cluster %s keeps its logs; those of the file are for a new cluster (raftctl down "
+            "--wipe deletes this one)",
+            up->call->paths.name);
+    }
+}
+
+static int run_up(struct call *call)
+{
+    struct up up = {.call = call, .lock = -1};
+    check_options(call);
+    read_wanted(&up);
+
+    bool is_fresh = options_given(&call->options, "fresh");
+    if (!is_fresh) {
         refuse_watched(call);
     }
 
+    const char *lab = options_text(&call->options, "lab", NULL);
     if (lab != NULL) {
-        lab_plan(call, lab, fresh || !call_exists(call), up.program);
+        lab_plan(call, lab, is_fresh || !call_exists(call), up.program);
     }
 
-    bool existed = call_exists(call);
-    if (existed) {
-        must(call_open(call, true));
-    }
-    up.runs = view_runs(call->view);
-
-    if (fresh && (existed || remove_has_leftovers(call))) {
-        delete_cluster(&up);
-    }
-
-    char origin[PATH_MAX];
-    if (cluster_file_is_foreign(call, origin) && up.file != NULL) {
-        call_warn(call, "cluster %s was made from %s; name: in %s gives it a cluster of its own",
-                  call->paths.name, origin, up.path);
-    }
-
+    bool is_new = open_or_delete(&up);
+    warn_of_other_file(&up);
     up_prepare_data(&up);
-    if ((fresh || !existed) && up.file != NULL) {
+    if (is_new && up.file != NULL) {
         cluster_file_remember(call, up.path);
     }
 
@@ -248,13 +288,9 @@ static int run_up(struct call *call)
     make_current(&up);
     must(code);
 
-    if (existed && !fresh && up.file != NULL && up.file->has_starts && up.program[0] == 0) {
-        say(call,
-            "cluster %s keeps its logs; those of the file are for a new cluster (raftctl down "
-            "--wipe deletes this one)",
-            call->paths.name);
+    if (!is_new) {
+        say_logs_are_kept(&up);
     }
-
     warn_of_data_folder(call);
     return print_result(call, seq, up.runs);
 }

@@ -46,8 +46,39 @@ static bool is_raftctl_file(const char *name)
     return false;
 }
 
+/* Returns whether the user has put this entry into the directory of the walk. */
+static bool is_user_file(const FTSENT *entry, bool is_run_folder)
+{
+    if (entry->fts_level != 1) {
+        return false;
+    }
+
+    /* Only the run folder has a status table, or an unfinished one, table.PID. */
+    if (is_run_folder && strncmp(entry->fts_name, "table", strlen("table")) == 0) {
+        return false;
+    }
+
+    return !is_raftctl_file(entry->fts_name);
+}
+
+/* Returns the exit code. */
+static int remove_entry(const struct call *call, const FTSENT *entry)
+{
+    /* A directory is visited before its content (FTS_D), and removed after it (FTS_DP). */
+    if (entry->fts_info == FTS_D) {
+        return EXIT_DONE;
+    }
+
+    int result = entry->fts_info == FTS_DP ? rmdir(entry->fts_path) : unlink(entry->fts_path);
+    if (result != 0 && errno != ENOENT) {
+        return complain(call, exit_of_errno(errno), "cannot remove %s: %s", entry->fts_path,
+                        strerror(errno));
+    }
+    return EXIT_DONE;
+}
+
 /* Walks depth first without following links or leaving the file system. The user's own files in the
- * directory stay. Only the run folder has a status table, or an unfinished one, table.PID. */
+ * directory stay. */
 static int remove_tree(const struct call *call, const char *path, bool is_run_folder)
 {
     char root[PATH_MAX];
@@ -61,8 +92,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
     int code = EXIT_DONE;
     bool has_user_files = false;
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
-        bool is_table = is_run_folder && strncmp(entry->fts_name, "table", strlen("table")) == 0;
-        if (entry->fts_level == 1 && !is_table && !is_raftctl_file(entry->fts_name)) {
+        if (is_user_file(entry, is_run_folder)) {
             if (entry->fts_info != FTS_DP) { /* not the second visit of a directory */
                 say(call, "%s stays: it is not a file of raftctl", entry->fts_path);
                 (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
@@ -71,20 +101,14 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
             continue;
         }
 
-        /* A directory is visited before its content (FTS_D), and removed after it (FTS_DP). */
-        bool is_root = entry->fts_level == 0;
-        if (entry->fts_info == FTS_D || (is_root && has_user_files)) {
+        /* The root stays with the user's files. FTS_NS means that it was never there. */
+        if (entry->fts_level == 0 && (has_user_files || entry->fts_info == FTS_NS)) {
             continue;
         }
-        if (is_root && entry->fts_info == FTS_NS) {
-            continue; /* it was never there */
-        }
 
-        bool is_directory = entry->fts_info == FTS_DP;
-        if ((is_directory ? rmdir(entry->fts_path) : unlink(entry->fts_path)) != 0 &&
-            errno != ENOENT) {
-            code = complain(call, exit_of_errno(errno), "cannot remove %s: %s", entry->fts_path,
-                            strerror(errno));
+        int entry_code = remove_entry(call, entry);
+        if (entry_code != EXIT_DONE) {
+            code = entry_code;
         }
     }
 

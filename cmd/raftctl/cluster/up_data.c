@@ -60,63 +60,103 @@ static void write_spec(const struct call *call, const struct raft_spec *spec)
 
 /* -- a new cluster ------------------------------------------------------------------------------*/
 
-static enum raft_error make_spec(struct up *up, char *message, size_t message_bytes)
+static bool wants_restarts(const struct up *up)
 {
-    const struct call *call = up->call;
-    const struct options *given = &call->options;
-    char path[PATH_MAX];
-    char start[PATH_MAX];
-    struct raft_spec spec;
-    bool file_restarts = up->file != NULL && up->file->spec.restart_crash;
-    const char *restart = options_text(given, "restart", file_restarts ? "crash" : "never");
-    struct raft_spec_options options = {
-        .name = call->paths.name,
+    const char *given = options_text(&up->call->options, "restart", NULL);
+    if (given != NULL) {
+        return strcmp(given, "crash") == 0;
+    }
+
+    return up->file != NULL && up->file->spec.restart_crash;
+}
+
+static bool has_start_states(const struct up *up)
+{
+    return up->file != NULL && up->file->has_starts;
+}
+
+static const char *keep_unless_empty(const char *text)
+{
+    return text[0] != 0 ? text : NULL;
+}
+
+static struct raft_spec_options read_spec_options(struct up *up)
+{
+    const struct options *given = &up->call->options;
+
+    /* With a cluster file, 0 leaves the number to the file. */
+    uint32_t nodes = (uint32_t)up->nodes;
+    if (nodes == 0 && up->file == NULL) {
+        nodes = NODES_DEFAULT;
+    }
+
+    return (struct raft_spec_options){
+        .name = up->call->paths.name,
         .file = up->file,
-        .nodes = up->nodes != 0 || up->file != NULL ? (uint32_t)up->nodes : NODES_DEFAULT,
+        .nodes = nodes,
         .app = options_text(given, "app", NULL),
         .timing = options_text(given, "timing", NULL),
         .transport = options_text(given, "transport", NULL),
         .seed = options_number(given, "seed", 0),
-        .restart_crash = strcmp(restart, "crash") == 0,
+        .restart_crash = wants_restarts(up),
         .base_port = (uint16_t)options_number(given, "base-port", 0),
         .lease_reads = options_given(given, "lease-reads"),
         .fast_failover = options_given(given, "fast-failover"),
         .paper = options_given(given, "paper"),
         .http_open = options_given(given, "http-open"),
         .snapshot_every = (uint32_t)options_number(given, "snapshot-every", 0),
-        .program = up->program[0] != 0 ? up->program : NULL,
-        .program_folder = up->folder[0] != 0 ? up->folder : NULL,
-        .recipe = up->recipe[0] != 0 ? up->recipe : NULL,
-        .sockets = &up->sockets};
+        .program = keep_unless_empty(up->program),
+        .program_folder = keep_unless_empty(up->folder),
+        .recipe = keep_unless_empty(up->recipe),
+        .sockets = &up->sockets,
+    };
+}
 
-    if (options.program != NULL && up->file != NULL && up->file->has_starts) {
+static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *message,
+                                 size_t message_bytes)
+{
+    const struct call *call = up->call;
+    const struct raft_spec_options options = read_spec_options(up);
+    if (options.program != NULL && has_start_states(up)) {
         call_warn(call, RAFT_STARTS_IGNORED);
     }
 
-    enum raft_error error = raft_spec_make(&options, &spec, message, message_bytes);
-    if (error == RAFT_OK && spec.program[0] != 0 && spec.election_timeout_max != 0) {
+    enum raft_error error = raft_spec_make(&options, spec, message, message_bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    if (spec->program[0] != 0 && spec->election_timeout_max != 0) {
         call_warn(call, "a program or server draws its own election timeouts: the end of the range "
                         "has no effect");
     }
 
-    if (error == RAFT_OK && up_refuse_names(up, &spec) != NULL) {
-        error =
-            raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", up_refuse_names(up, &spec));
+    const char *refusal = up_refuse_names(up, spec);
+    if (refusal != NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", refusal);
     }
+    (void)up_change_names(up, spec, false); /* It is written in any case. */
 
-    if (error == RAFT_OK) {
-        (void)up_change_names(up, &spec, false); /* It is written in any case. */
-        spec.disk_faults |= options_given(given, "disk-faults");
-        error = disk_faults_check(&spec, message, message_bytes);
-    }
+    spec->disk_faults |= options_given(&call->options, "disk-faults");
+    return disk_faults_check(spec, message, message_bytes);
+}
 
-    raft_paths_spec(&call->paths, path, sizeof path);
-    raft_paths_start(&call->paths, start, sizeof start);
+/* Writes cluster.json, and the start states of the cluster file if it has any. */
+static enum raft_error make_files(struct up *up, char *message, size_t message_bytes)
+{
+    char start[PATH_MAX];
+    raft_paths_start(&up->call->paths, start, sizeof start);
     (void)unlink(start); /* An `up` that was killed may have left this file. */
-    if (error == RAFT_OK && up->file != NULL && up->file->has_starts) {
+
+    struct raft_spec spec;
+    enum raft_error error = make_spec(up, &spec, message, message_bytes);
+    if (error == RAFT_OK && has_start_states(up)) {
         error = raft_start_write(start, up->file->starts, spec.nodes_count, message, message_bytes);
     }
+
     if (error == RAFT_OK) {
+        char path[PATH_MAX];
+        raft_paths_spec(&up->call->paths, path, sizeof path);
         error = raft_spec_write(path, &spec, message, message_bytes);
     }
 
@@ -149,7 +189,7 @@ static void make_cluster(struct up *up)
                   call->paths.data, call->paths.name);
         }
 
-        error = make_spec(up, message, sizeof message);
+        error = make_files(up, message, sizeof message);
     }
 
     if (error != RAFT_OK) {
@@ -193,11 +233,10 @@ static bool file_differs(const struct up *up, const struct raft_spec *spec, char
     return raft_spec_file_differs(up->file, &named, text, bytes);
 }
 
-/* Describes the first difference between the stored and the wanted cluster; false = none. */
-static bool find_difference(const struct up *up, const struct raft_spec *spec, char *text,
-                            size_t bytes)
+/* Compares the options whose value is a word. */
+static bool has_other_word(const struct options *options, const struct raft_spec *spec, char *text,
+                           size_t bytes)
 {
-    const struct options *options = &up->call->options;
     char wanted_timing[RAFT_TIMING_TEXT];
     char stored_timing[RAFT_TIMING_TEXT];
     const struct {
@@ -214,39 +253,74 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
          spec->restart_crash ? "crash" : "never"},
     };
 
-    uint64_t every = options_number(options, "snapshot-every", 0);
-    if (up->nodes != 0 && up->nodes != spec->nodes_count) {
-        snprintf(text, bytes, "%u node%s, not %llu", spec->nodes_count,
-                 spec->nodes_count == 1 ? "" : "s", (unsigned long long)up->nodes);
-        return true;
-    }
-
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (words[i].wanted != NULL && strcmp(words[i].wanted, words[i].stored) != 0) {
             snprintf(text, bytes, "%s %s, not %s", words[i].name, words[i].stored, words[i].wanted);
             return true;
         }
     }
+    return false;
+}
 
+/* Describes a flag that is given, and that the stored cluster lacks; NULL = none. */
+static const char *find_missing_flag(const struct up *up, const struct raft_spec *spec)
+{
+    const struct options *options = &up->call->options;
+    if (options_given(options, "lease-reads") && !spec->lease_reads) {
+        return "no --lease-reads";
+    }
+
+    /* A stopped cluster gets it from update_fast_failover(). */
+    if (options_given(options, "fast-failover") && !spec->fast_failover && up->runs) {
+        return "no --fast-failover, which it can get after a down";
+    }
+
+    bool is_paper = !spec->pre_vote && !spec->check_quorum;
+    if (options_given(options, "paper") && !is_paper) {
+        return "no --paper";
+    }
+
+    return NULL;
+}
+
+/* Describes the first difference between the stored and the wanted cluster; false = none. */
+static bool find_difference(const struct up *up, const struct raft_spec *spec, char *text,
+                            size_t bytes)
+{
+    const struct options *options = &up->call->options;
+    if (up->nodes != 0 && up->nodes != spec->nodes_count) {
+        snprintf(text, bytes, "%u node%s, not %llu", spec->nodes_count,
+                 spec->nodes_count == 1 ? "" : "s", (unsigned long long)up->nodes);
+        return true;
+    }
+
+    if (has_other_word(options, spec, text, bytes)) {
+        return true;
+    }
+
+    uint64_t every = options_number(options, "snapshot-every", 0);
     if (every != 0 && every != raft_spec_snapshot_every(spec)) {
         snprintf(text, bytes, "--snapshot-every %u, not %llu", raft_spec_snapshot_every(spec),
                  (unsigned long long)every);
-    } else if (options_given(options, "lease-reads") && !spec->lease_reads) {
-        snprintf(text, bytes, "no --lease-reads");
-    } else if (options_given(options, "fast-failover") && !spec->fast_failover && up->runs) {
-        snprintf(text, bytes, "no --fast-failover, which it can get after a down");
-    } else if (options_given(options, "paper") && (spec->pre_vote || spec->check_quorum)) {
-        snprintf(text, bytes, "no --paper");
-    } else if (up_program_differs(up, spec, text, bytes) ||
-               up_recipe_differs(up, spec, text, bytes)) {
         return true;
-    } else if (up->file != NULL && !is_like_stored(up, spec) &&
-               file_differs(up, spec, text, bytes)) {
-        append(text, bytes, " as in %s", up->path);
-    } else {
-        return false;
     }
-    return true;
+
+    const char *missing = find_missing_flag(up, spec);
+    if (missing != NULL) {
+        snprintf(text, bytes, "%s", missing);
+        return true;
+    }
+
+    if (up_program_differs(up, spec, text, bytes) || up_recipe_differs(up, spec, text, bytes)) {
+        return true;
+    }
+
+    if (up->file != NULL && !is_like_stored(up, spec) && file_differs(up, spec, text, bytes)) {
+        append(text, bytes, " as in %s", up->path);
+        return true;
+    }
+
+    return false;
 }
 
 /* Stores an edited recipe, if it fits and nothing else differs. A token, for example, exists only
@@ -456,63 +530,87 @@ static void prepare_stopped(struct up *up, uint16_t port)
     }
 }
 
+/* Ends the command if the stored cluster differs from the wanted one in more than its recipe. */
+static void refuse_difference(const struct up *up, struct raft_spec *spec)
+{
+    char difference[MESSAGE_BYTES] = "";
+    if (!find_difference(up, spec, difference, sizeof difference) || update_recipe(up, spec)) {
+        return;
+    }
+
+    const char *name = up->call->paths.name;
+    fatal(up->call, EXIT_USAGE,
+          "cluster %s has %s (raftctl -c %s up %s it as it is; up --fresh%s begins "
+          "anew; -c OTHER makes another cluster)",
+          name, difference, name, up->runs ? "takes" : "resumes", up->runs ? " --force" : "");
+}
+
+/* Warns of the settings that only a new cluster takes. */
+static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
+{
+    const struct call *call = up->call;
+    uint64_t seed = options_number(&call->options, "seed", 0);
+    if (seed != 0 && seed != spec->seed) {
+        call_warn(call,
+                  "cluster %s keeps its seed %llu, and %llu is ignored (up --fresh%s begins "
+                  "anew)",
+                  call->paths.name, (unsigned long long)spec->seed, (unsigned long long)seed,
+                  up->runs ? " --force" : "");
+    }
+
+    if (options_given(&call->options, "like") && up->file->digest == spec->file &&
+        !is_like_stored(up, spec)) {
+        call_warn(call,
+                  "cluster %s keeps the flags after -- of its first up (up --fresh --force "
+                  "begins anew)",
+                  call->paths.name);
+    }
+}
+
+/* Takes the lock of a cluster that was stopped. False: another `up` has started it meanwhile. */
+static bool lock_stopped(struct up *up)
+{
+    struct call *call = up->call;
+    char message[MESSAGE_BYTES] = "";
+    must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
+    up_lock_data(up);
+
+    must(call_open(call, true));
+    return !view_runs(call->view);
+}
+
 void up_prepare_data(struct up *up)
 {
     struct call *call = up->call;
-    const char *name = call->paths.name;
-    uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
-    char message[MESSAGE_BYTES] = "";
-    struct raft_spec spec;
-
     if (!call_exists(call)) {
         make_cluster(up);
     }
 
+    struct raft_spec spec;
     read_spec(call, &spec);
+
+    /* This is decided first, because a changed recipe updates spec.file. */
     bool is_file_new = up->file != NULL && up->file->digest != spec.file &&
                        (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
-    if (find_difference(up, &spec, message, sizeof message) && !update_recipe(up, &spec)) {
-        fatal(call, EXIT_USAGE,
-              "cluster %s has %s (raftctl -c %s up %s it as it is; up --fresh%s begins "
-              "anew; -c OTHER makes another cluster)",
-              name, message, name, up->runs ? "takes" : "resumes", up->runs ? " --force" : "");
-    }
-
+    refuse_difference(up, &spec);
     update_names(up, &spec, is_file_new);
-
-    uint64_t seed = options_number(&call->options, "seed", 0);
-    if (seed != 0 && seed != spec.seed) {
-        call_warn(call,
-                  "cluster %s keeps its seed %llu, and %llu is ignored (up --fresh%s begins "
-                  "anew)",
-                  name, (unsigned long long)spec.seed, (unsigned long long)seed,
-                  up->runs ? " --force" : "");
-    }
-
-    if (options_given(&call->options, "like") && up->file->digest == spec.file &&
-        !is_like_stored(up, &spec)) {
-        call_warn(call,
-                  "cluster %s keeps the flags after -- of its first up (up --fresh --force "
-                  "begins anew)",
-                  name);
-    }
+    warn_of_ignored(up, &spec);
 
     update_http_open(up, &spec);
     update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
 
+    uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */
-        must_succeed(call, raft_paths_make(&call->paths, message, sizeof message), message);
-        up_lock_data(up);
-        must(call_open(call, true));
-        if (!view_runs(call->view)) {
+        if (lock_stopped(up)) {
             prepare_stopped(up, port);
             return;
         }
-        read_spec(call, &spec); /* Another `up` has started it meanwhile. */
+        read_spec(call, &spec); /* The other `up` may have changed the ports. */
     }
 
     if (port != 0 && port != raft_spec_base_port(&spec)) {
+        const char *name = call->paths.name;
         fatal(call, EXIT_USAGE,
               "cluster %s runs with ports from %u on (raftctl -c %s down, then up "
               "--base-port %u changes them)",

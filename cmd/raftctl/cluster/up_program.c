@@ -32,74 +32,120 @@ static void add_flags(struct up *up, char *const *flags, size_t count)
     append(up->program, sizeof up->program, "%s", run + head);
 }
 
-int up_read_program(struct up *up)
+/* Returns the number of the program's words, which follow `--`. */
+static int count_program_words(const struct options *options)
 {
-    char message[256] = "";
-    const struct call *call = up->call;
-    const struct options *options = &call->options;
-    const char *folder = options_text(options, "folder", NULL);
+    int words = options->argc - options->plain;
 
-    int words = options->argc - options->plain; /* the words after `--` */
+    /* `up -- 3` gives the number of nodes, not a program. */
     uint64_t number = 0;
     if (words == 1 && raft_text_number(options->argv[options->plain], &number)) {
-        words = 0; /* `up -- 3` gives the number of nodes, not a program. */
+        return 0;
     }
+    return words;
+}
 
-    if (options_given(options, "lab") &&
-        (words > 0 || folder != NULL || options_given(options, "like"))) {
-        const char *surplus = "--like";
-        if (words > 0) {
-            surplus = "the words after --";
-        } else if (folder != NULL) {
-            surplus = "--folder";
-        }
-        fatal(call, EXIT_USAGE, "--lab makes the program itself: leave out %s", surplus);
+/* Names what the user has given besides --lab to describe a program; NULL = nothing. */
+static const char *find_surplus(const struct options *options, int words)
+{
+    if (words > 0) {
+        return "the words after --";
     }
+    if (options_given(options, "folder")) {
+        return "--folder";
+    }
+    if (options_given(options, "like")) {
+        return "--like";
+    }
+    return NULL;
+}
 
-    char *const *given = (char *const *)(options->argv + options->plain);
-    if (words > 0 && given[0][0] == '-' && options_given(options, "like")) {
+static void read_words(struct up *up, int words)
+{
+    const struct call *call = up->call;
+    char *const *given = (char *const *)(call->options.argv + call->options.plain);
+    char message[256] = "";
+
+    /* In `up --like etcd -- --flag`, the words are added to the program of that recipe. */
+    if (words > 0 && given[0][0] == '-' && options_given(&call->options, "like")) {
         add_flags(up, given, (size_t)words);
     } else if (raft_spec_program_make(given, (size_t)words, ".", up->program, message,
                                       sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
 
-    bool is_server = raft_recipe_marks_server(up->program);
-    if (is_server &&
+    if (raft_recipe_marks_server(up->program) &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+}
 
-    if (folder != NULL && words == 0) {
-        fatal(call, EXIT_USAGE,
+static void read_folder(struct up *up, int words)
+{
+    const char *folder = options_text(&up->call->options, "folder", NULL);
+    if (folder == NULL) {
+        return;
+    }
+
+    if (words == 0) {
+        fatal(up->call, EXIT_USAGE,
               "--folder is where a program of your own runs: raftctl up 3 --folder %s -- PROGRAM",
               raft_quote_word(folder).text);
     }
-    if (folder != NULL && realpath(folder, up->folder) == NULL) {
-        fatal(call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));
+
+    if (realpath(folder, up->folder) == NULL) {
+        fatal(up->call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));
+    }
+}
+
+int up_read_program(struct up *up)
+{
+    const struct options *options = &up->call->options;
+    int words = count_program_words(options);
+
+    const char *surplus = find_surplus(options, words);
+    if (surplus != NULL && options_given(options, "lab")) {
+        fatal(up->call, EXIT_USAGE, "--lab makes the program itself: leave out %s", surplus);
     }
 
+    read_words(up, words);
+    read_folder(up, words);
     return words;
+}
+
+/* Example: "the program ./a, not the lab in /home/me/raft". */
+static void describe_programs(const char *stored, const char *wanted, char *text, size_t bytes)
+{
+    char lab[PATH_MAX];
+    if (lab_folder(stored, lab)) {
+        snprintf(text, bytes, "the lab in %.90s", lab);
+    } else {
+        snprintf(text, bytes, "the program %.90s", stored[0] != 0 ? stored : "of raftctl");
+    }
+
+    if (lab_folder(wanted, lab)) {
+        append(text, bytes, ", not the lab in %.90s", lab);
+    } else {
+        append(text, bytes, ", not %.90s", wanted);
+    }
+}
+
+/* Returns whether --like names the file that the stored cluster was made from. */
+static bool is_like_same_file(const struct up *up, const struct raft_spec *stored)
+{
+    return options_given(&up->call->options, "like") && up->file != NULL &&
+           up->file->digest == stored->file;
 }
 
 bool up_program_differs(const struct up *up, const struct raft_spec *stored, char *text,
                         size_t bytes)
 {
     if (up->program[0] != 0 && !raft_spec_program_is_same(up->program, stored->program)) {
-        if (up->file != NULL && up->file->digest == stored->file &&
-            options_given(&up->call->options, "like")) {
+        if (is_like_same_file(up, stored)) {
             snprintf(text, bytes, "other words after --");
-            return true;
+        } else {
+            describe_programs(stored->program, up->program, text, bytes);
         }
-
-        char stored_lab[PATH_MAX];
-        char given_lab[PATH_MAX];
-        bool was_lab = lab_folder(stored->program, stored_lab);
-        bool is_lab = lab_folder(up->program, given_lab);
-        const char *stored_program = stored->program[0] != 0 ? stored->program : "of raftctl";
-        snprintf(text, bytes, "the %s %.90s, not %s%.90s", was_lab ? "lab in" : "program",
-                 was_lab ? stored_lab : stored_program, is_lab ? "the lab in " : "",
-                 is_lab ? given_lab : up->program);
         return true;
     }
 
@@ -109,5 +155,6 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
                  up->folder);
         return true;
     }
+
     return false;
 }

@@ -193,6 +193,68 @@ static void listen_for_leader(struct call *call, uint64_t limit_ms)
     }
 }
 
+/* For nodes that show their roles. Returns the exit code. */
+static int wait_for_election(struct call *call, struct waiting *waiting)
+{
+    /* No timer runs in a frozen cluster. */
+    if (call->view->frozen) {
+        return waiting_for(call, waiting, "quorum");
+    }
+
+    bool is_timeout_short = call->view->cluster.election_timeout / 1000 < START_MS;
+    if (is_timeout_short || options_given(&call->options, "timeout")) {
+        return waiting_for(call, waiting, "leader");
+    }
+
+    /* An election would take too long, so wait for a leader only if it needs none. */
+    int code = waiting_for(call, waiting, "quorum");
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    if (needs_election(call->view)) {
+        say(call, "the election timeout is long, so up does not wait for a leader: raftctl "
+                  "campaign NODE begins an election at once");
+        return EXIT_DONE;
+    }
+    return waiting_for(call, waiting, "leader");
+}
+
+static void explain_timeout(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->process == RAFT_SHM_PROCESS_STARTING) {
+            complain(call, EXIT_TIMEOUT,
+                     "n%u is still starting: raftctl logs n%u shows its output, raftctl up "
+                     "-t 300 waits longer (%s)",
+                     node->id, node->id, describe_start(view));
+            return;
+        }
+    }
+
+    bool probe_names_cause = view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
+    if (view->nodes_count == 1 && runs_servers(view) && !probe_names_cause) {
+        say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
+    }
+}
+
+static void explain_failure(struct call *call, int code)
+{
+    if (code == EXIT_FALSE) {
+        (void)up_explain_nodes(call); /* only adds the reasons */
+    }
+
+    if (call->view->up == 0) {
+        up_hint_at_recipes(call);
+    }
+
+    if (code == EXIT_TIMEOUT) {
+        explain_timeout(call);
+    }
+}
+
 /* Waits for a leader. Waits only for running nodes if the cluster is frozen, shows no roles, or
  * needs an election that would take too long. Explains a failure, and returns the exit code.
  * start_seq is the number of the last event before the nodes were started. */
@@ -201,54 +263,29 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     struct waiting waiting = {.after = start_seq,
                               .timeout_ms = options_number(&call->options, "timeout", START_MS),
                               .quorum_matters = true};
-
     call_refresh(call);
-    bool is_timeout_long = call->view->cluster.election_timeout / 1000 >= START_MS &&
-                           !call->view->frozen && !options_given(&call->options, "timeout");
-    bool reads_traffic = raft_view_reads_traffic(call->view);
-    bool has_roles = raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) && !reads_traffic;
-    const char *goal = call->view->frozen || is_timeout_long ? "quorum" : "leader";
 
-    int code = waiting_for(call, &waiting, has_roles ? goal : "up all");
-    if (code == EXIT_DONE && reads_traffic) {
-        listen_for_leader(call, waiting.timeout_ms);
-        explain_traffic(call);
-        return code;
-    }
-
-    if (code == EXIT_DONE && !has_roles) {
-        say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
-    } else if (code == EXIT_DONE && is_timeout_long && needs_election(call->view)) {
-        say(call, "the election timeout is long, so up does not wait for a leader: raftctl "
-                  "campaign NODE begins an election at once");
-    } else if (code == EXIT_DONE && is_timeout_long) {
-        code = waiting_for(call, &waiting, "leader");
+    int code;
+    if (raft_view_reads_traffic(call->view)) {
+        code = waiting_for(call, &waiting, "up all");
+        if (code == EXIT_DONE) {
+            listen_for_leader(call, waiting.timeout_ms);
+            explain_traffic(call);
+            return EXIT_DONE;
+        }
+    } else if (raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+        code = wait_for_election(call, &waiting);
+    } else {
+        code = waiting_for(call, &waiting, "up all");
+        if (code == EXIT_DONE) {
+            say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
+        }
     }
 
     code = waiting_settle(call, &waiting, code);
     report_missing_fields(call, start_seq);
-    if (code == EXIT_FALSE) {
-        (void)up_explain_nodes(call); /* only adds the reasons */
-    }
-
-    if (code != EXIT_DONE && call->view->up == 0) {
-        up_hint_at_recipes(call);
-    }
-
-    for (uint32_t i = 0; code == EXIT_TIMEOUT && i < call->view->nodes_count; i++) {
-        const struct raft_view_node *node = &call->view->nodes[i];
-        if (node->process == RAFT_SHM_PROCESS_STARTING) {
-            return complain(call, code,
-                            "n%u is still starting: raftctl logs n%u shows its output, raftctl up "
-                            "-t 300 waits longer (%s)",
-                            node->id, node->id, describe_start(call->view));
-        }
-    }
-
-    bool probe_names_cause = call->view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD;
-    if (code == EXIT_TIMEOUT && call->view->nodes_count == 1 && runs_servers(call->view) &&
-        !probe_names_cause) {
-        say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
+    if (code != EXIT_DONE) {
+        explain_failure(call, code);
     }
     return code;
 }
@@ -316,17 +353,38 @@ static void finish_handshakes(struct call *call)
     }
 }
 
+/* Does what a cluster needs after it was stopped, when its nodes have started. */
+static void finish_cold_start(struct call *call)
+{
+    if (runs_servers(call->view)) {
+        up_sync_disks(call);
+        up_say_tuning(call);
+    }
+
+    if (!call->view->frozen) {
+        return;
+    }
+
+    if (raft_view_can(call->view, RAFT_CAN_REPORT)) {
+        finish_handshakes(call);
+    }
+    struct raft_target parked;
+    parked_find(call, NULL, false, &parked); /* Waits until the nodes have parked. */
+}
+
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
+    bool wants_frozen = options_given(&call->options, "frozen");
     uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
+
     if (up->runs && supervisor_serves(call)) {
-        if (options_given(&call->options, "frozen") && !call->view->frozen) {
+        if (wants_frozen && !call->view->frozen) {
             (void)must_send_to_supervisor(call, request_new(call, "freeze"), ANSWER_MS);
         }
         *seq = start_missing(call);
     } else {
-        up_start_supervisor(up, options_given(&call->options, "frozen"));
+        up_start_supervisor(up, wants_frozen);
         *seq = call->view->seq;
         if (start_seq > *seq) {
             start_seq = 0; /* A new status table counts from 0. */
@@ -338,26 +396,20 @@ int up_start(struct up *up, uint64_t *seq)
     }
 
     int code = wait_for_leader(call, start_seq);
-    if (code == EXIT_DONE && call->view->leader != 0 &&
-        raft_view_can(call->view, RAFT_CAN_REPORT)) {
-        start_empty_nodes(call);
-    }
-
-    if (code == EXIT_DONE && !up->runs && runs_servers(call->view)) {
-        up_sync_disks(call);
-        up_say_tuning(call);
-    }
-
-    if (code == EXIT_DONE && !up->runs && call->view->frozen) {
-        struct raft_target parked;
-        if (raft_view_can(call->view, RAFT_CAN_REPORT)) {
-            finish_handshakes(call);
-        }
-        parked_find(call, NULL, false, &parked); /* Waits until the nodes have parked. */
-    } else if (code == EXIT_TIMEOUT) {
+    if (code == EXIT_TIMEOUT) {
         say(call, "cluster %s still runs (raftctl -c %s down stops it)", call->paths.name,
             call->paths.name);
     }
+    if (code != EXIT_DONE) {
+        return code;
+    }
 
-    return code;
+    if (call->view->leader != 0 && raft_view_can(call->view, RAFT_CAN_REPORT)) {
+        start_empty_nodes(call);
+    }
+
+    if (!up->runs) {
+        finish_cold_start(call);
+    }
+    return EXIT_DONE;
 }

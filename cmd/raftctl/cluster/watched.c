@@ -346,38 +346,71 @@ static void await_probes(struct call *call, raft_id id)
     }
 }
 
-int watched_member(struct call *call, uint64_t timeout_ms)
+/* Returns the verb of the command line, or NULL. */
+static const struct member_verb *find_verb(const struct call *call)
 {
-    const struct member_verb *verb =
-        &verbs[options_given(&call->options, "learner") ? ADD_LEARNER : ADD];
-    while (verb < verbs + VERBS && strcmp(verb->name, call->argv[ARG_VERB]) != 0) {
-        verb++;
+    /* Two rows are named "add". With --learner the search begins at the second. */
+    size_t first = options_given(&call->options, "learner") ? ADD_LEARNER : ADD;
+    for (size_t i = first; i < VERBS; i++) {
+        if (strcmp(verbs[i].name, call->argv[ARG_VERB]) == 0) {
+            return &verbs[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_right_arguments(const struct call *call, const struct member_verb *verb)
+{
+    if (options_given(&call->options, "wipe")) {
+        return false;
     }
 
-    raft_id id = call->argc > ARG_NODE ? raft_text_node(call->argv[ARG_NODE]) : 0;
-    if (verb == verbs + VERBS ||
-        (verb->takes_address ? call->argc <= ARG_ADDRESS : call->argc != ARG_NODE + 1) ||
-        (verb->is_new && id == 0) || options_given(&call->options, "wipe")) {
-        fatal(call, EXIT_USAGE,
-              "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
-              "NODE, promote NODE, demote NODE (man raftctl-hosts)");
+    if (!verb->takes_address) {
+        return call->argc == ARG_NODE + 1;
     }
 
-    must(verb->is_new ? EXIT_DONE : call_node(call, call->argv[ARG_NODE], &id));
+    if (call->argc <= ARG_ADDRESS) {
+        return false;
+    }
+    return !verb->is_new || raft_text_node(call->argv[ARG_NODE]) != 0;
+}
+
+/* Returns the node of the command line. A new one may be joining already, but no more than that. */
+static raft_id read_node(struct call *call, const struct member_verb *verb)
+{
+    raft_id id = raft_text_node(call->argv[ARG_NODE]);
+    if (!verb->is_new) {
+        must(call_node(call, call->argv[ARG_NODE], &id));
+        return id;
+    }
+
     uint32_t flags = raft_config_flags(&call->view->config, id);
-    if (verb->is_new && (flags & RAFT_MEMBER_JOINING) == 0 && flags != 0) {
+    if (flags != 0 && (flags & RAFT_MEMBER_JOINING) == 0) {
         fatal(call, EXIT_REFUSED,
               "n%u is a member already (member move changes its address, member promote makes a "
               "learner a voter)",
               id);
     }
+    return id;
+}
 
+int watched_member(struct call *call, uint64_t timeout_ms)
+{
+    const struct member_verb *verb = find_verb(call);
+    if (verb == NULL || !has_right_arguments(call, verb)) {
+        fatal(call, EXIT_USAGE,
+              "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
+              "NODE, promote NODE, demote NODE (man raftctl-hosts)");
+    }
+
+    raft_id id = read_node(call, verb);
+    uint32_t flags = raft_config_flags(&call->view->config, id);
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     log_command(call);
 
     /* A node gets its vote only after it has answered as a learner. */
-    if (verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0 &&
-        !options_given(&call->options, "force")) {
+    bool gets_vote = verb->gives_vote && (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_JOINING)) == 0;
+    if (gets_vote && !options_given(&call->options, "force")) {
         if (verb->is_new) {
             change_member(call, &verbs[ADD_LEARNER], id, end_ms);
         }
@@ -385,11 +418,13 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     }
 
     change_member(call, verb, id, end_ms);
+
+    bool is_silent = false;
     if (verb == &verbs[MOVE]) {
         await_probes(call, id);
+        is_silent = !is_node_answering(call, id);
     }
 
-    bool is_silent = verb == &verbs[MOVE] && !is_node_answering(call, id);
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
                  verb->done, is_silent ? ", and it has not answered yet" : "");
     return EXIT_DONE;

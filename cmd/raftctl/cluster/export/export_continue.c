@@ -51,35 +51,64 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
     }
 }
 
-void export_tighten_founding(struct export_plan *plan, bool has_grown)
+static bool has_joined_node(const struct raft_spec *spec)
 {
-    struct raft_spec *spec = &plan->spec;
-    char cost[RAFT_FOUNDERS_TEXT];
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
-        has_grown |= node->member != RAFT_SPEC_GONE && !raft_spec_is_founder(spec, node->id);
+        if (node->member != RAFT_SPEC_GONE && !raft_spec_is_founder(spec, node->id)) {
+            return true;
+        }
     }
+    return false;
+}
 
-    /* A cluster file does not say which nodes vote, so an update cannot count them. */
-    bool is_needed = plan->is_update ? has_grown : raft_founders_can_split(spec);
+/* Returns whether this is an update whose source does not set `founding`. */
+static bool updates_with_default(const struct export_plan *plan)
+{
+    return plan->is_update && !plan->has_founding;
+}
 
-    raft_founders_explain_all(spec, cost);
-    if (plan->is_update && !plan->has_founding && spec->founding == RAFT_FOUNDING_ALL &&
-        cost[0] != '\0' && (has_grown || spec->founders_count > 1)) {
+/* Warns if something stops working because the default is "all". */
+static void warn_of_default(const struct export_plan *plan, bool has_grown)
+{
+    char cost[RAFT_FOUNDERS_TEXT];
+    raft_founders_explain_all(&plan->spec, cost);
+    if (cost[0] != '\0' && (has_grown || plan->spec.founders_count > 1)) {
         say(plan->call, "warning: %s: founding is all, the default for containers%s", plan->source,
             cost);
     }
+}
 
-    if (!is_needed || spec->founding != RAFT_FOUNDING_MAJORITY) {
+static void require_all_founders(struct export_plan *plan, bool has_grown)
+{
+    char cost[RAFT_FOUNDERS_TEXT];
+    raft_founders_explain_all(&plan->spec, cost);
+    plan->spec.founding = RAFT_FOUNDING_ALL;
+
+    /* The source has not asked for "majority", and nothing stops working. */
+    if (updates_with_default(plan) && cost[0] == '\0') {
         return;
     }
 
-    spec->founding = RAFT_FOUNDING_ALL;
-    if (plan->has_founding || !plan->is_update || cost[0] != '\0') {
-        say(plan->call,
-            "warning: %s: %s, so founding is all and not majority. Otherwise a loss of at most "
-            "half of the disks could found a second cluster%s",
-            plan->source, has_grown ? "the cluster has grown" : "a founder is no voter", cost);
+    say(plan->call,
+        "warning: %s: %s, so founding is all and not majority. Otherwise a loss of at most "
+        "half of the disks could found a second cluster%s",
+        plan->source, has_grown ? "the cluster has grown" : "a founder is no voter", cost);
+}
+
+void export_tighten_founding(struct export_plan *plan, bool has_grown)
+{
+    const struct raft_spec *spec = &plan->spec;
+    has_grown |= has_joined_node(spec);
+
+    if (spec->founding == RAFT_FOUNDING_ALL && updates_with_default(plan)) {
+        warn_of_default(plan, has_grown);
+    }
+
+    /* A cluster file does not say which nodes vote, so an update cannot count them. */
+    bool can_split = plan->is_update ? has_grown : raft_founders_can_split(spec);
+    if (spec->founding == RAFT_FOUNDING_MAJORITY && can_split) {
+        require_all_founders(plan, has_grown);
     }
 }
 
