@@ -191,6 +191,7 @@ static size_t measure_field(const struct stored_field *field, const char *object
     if (field->kind == FIELD_TEXT) {
         return strnlen(object + field->offset, field->bytes - 1);
     }
+
     size_t count = field->count;
     while (count > 0 && load_number(field, object, count - 1) == 0) {
         count--;
@@ -208,6 +209,7 @@ static void put_field(msgpack_packer *packer, const struct stored_field *field, 
         msgpack_pack_bin_body(packer, object + field->offset, length);
         return;
     }
+
     if (field->kind == FIELD_LIST) {
         msgpack_pack_array(packer, length);
     }
@@ -226,6 +228,7 @@ static void put_map(msgpack_packer *packer, const struct stored_field *fields, c
             count++;
         }
     }
+
     msgpack_pack_map(packer, count);
     for (size_t i = 0; fields[i].name != NULL; i++) {
         if (lengths[i] > 0) {
@@ -255,6 +258,7 @@ void raft_archive_encode(struct raft_archive_buffer *to, struct raft_archive_fra
         put_map(&packer, payloads[frame.kind].fields,
                 (const char *)object + i * payloads[frame.kind].bytes);
     }
+
     if (frame.kind == RAFT_ARCHIVE_FRAME_STATE) {
         const struct raft_archive_state *state = object;
         for (uint32_t i = 0; i < state->view.nodes_count; i++) {
@@ -264,6 +268,7 @@ void raft_archive_encode(struct raft_archive_buffer *to, struct raft_archive_fra
             put_map(&packer, event_fields, &state->faults[i]);
         }
     }
+
     frame.payload = (struct raft_span){payload.data, payload.bytes};
     raft_archive_put_frame(to, &frame);
     free(payload.data);
@@ -280,6 +285,7 @@ static void take_field(struct raft_reader *reader, const struct stored_field *fi
         }
         return;
     }
+
     size_t count =
         field->kind == FIELD_LIST ? raft_cursor_array(reader, (uint32_t)field->count) : 1;
     for (size_t i = 0; i < count; i++) {
@@ -302,6 +308,7 @@ static const struct stored_field *take_key(struct raft_reader *reader,
     uint64_t bytes = raft_reader_number(reader, 1) - LEAD_FIXSTR;
     raft_reader_require(reader, bytes > 0 && bytes < 32);
     const char *name = (const char *)raft_reader_take(reader, bytes);
+
     for (const struct stored_field *field = fields; !reader->bad && field->name != NULL; field++) {
         if (field->name[0] == name[0] && strlen(field->name) == bytes &&
             memcmp(field->name, name, bytes) == 0) {
@@ -316,6 +323,7 @@ static void take_map(struct raft_reader *reader, const struct stored_field *fiel
     uint64_t lead = raft_reader_number(reader, 1);
     uint64_t count = lead == LEAD_MAP16 ? raft_reader_number(reader, 2) : lead - LEAD_FIXMAP;
     raft_reader_require(reader, lead == LEAD_MAP16 || count < 16);
+
     for (uint64_t i = 0; i < count && !reader->bad; i++) {
         const struct stored_field *field = take_key(reader, fields);
         if (field != NULL) {
@@ -332,9 +340,11 @@ bool raft_archive_decode(const struct raft_archive_frame *frame, void *object)
     size_t bytes = payloads[frame->kind].bytes;
     raft_reader_init(&reader, frame->payload);
     memset(object, 0, payloads[frame->kind].count * bytes);
+
     for (size_t i = 0; i < payloads[frame->kind].count && reader.left > 0; i++) {
         take_map(&reader, payloads[frame->kind].fields, (char *)object + i * bytes);
     }
+
     if (frame->kind == RAFT_ARCHIVE_FRAME_STATE) {
         struct raft_archive_state *state = object;
         state->view.seq = frame->seq;
@@ -346,6 +356,7 @@ bool raft_archive_decode(const struct raft_archive_frame *frame, void *object)
             take_map(&reader, event_fields, &state->faults[i]);
         }
     }
+
     if (reader.bad) {
         memset(object, 0, payloads[frame->kind].count * bytes);
     }
@@ -355,6 +366,8 @@ bool raft_archive_decode(const struct raft_archive_frame *frame, void *object)
 bool raft_archive_take_frame(const struct raft_archive_buffer *from, size_t *offset,
                              struct raft_archive_frame *frame, bool *has_skipped)
 {
+    /* After damaged bytes, each offset is tried until a frame with the right checksum begins
+     * there. */
     for (; *offset < from->bytes; ++*offset, *has_skipped = true) {
         struct raft_reader reader;
         struct raft_archive_head head;
@@ -366,6 +379,8 @@ bool raft_archive_take_frame(const struct raft_archive_buffer *from, size_t *off
         uint64_t sum = raft_cursor_uint(&reader, UINT32_MAX);
         frame->payload = raft_cursor_bytes(&reader, PAYLOAD_BYTES_MAX);
         if (!reader.bad && frame->payload.bytes > 0 && sum == sum_frame(frame)) {
+            /* A segment of another version is skipped to its end, because its frames may mean other
+             * things. */
             bool is_known =
                 frame->kind != RAFT_ARCHIVE_FRAME_HEAD ||
                 (raft_archive_decode(frame, &head) && head.version == RAFT_ARCHIVE_VERSION);

@@ -43,6 +43,7 @@ static void seek(struct raft_archive *archive)
     if (archive->source.data != NULL) {
         raft_archive_list(archive->source.data, archive->source.run, &archive->segments);
     }
+
     archive->buffer.bytes = 0;
     archive->loaded = 0;
     while (archive->loaded + 1 < segments->count &&
@@ -56,10 +57,12 @@ struct raft_archive *raft_archive_open(const struct raft_archive_source *source)
     struct raft_archive *archive = raft_calloc(1, sizeof *archive);
     archive->source = *source;
     archive->position.seq = source->since > 0 ? source->since - 1 : 0;
+
     if (source->shm != NULL) {
         archive->source.run = raft_shm_run(source->shm);
         archive->shift = raft_shm_wall_shift(source->shm);
     }
+
     seek(archive);
     return archive;
 }
@@ -84,6 +87,7 @@ static bool take_frame(struct raft_archive *archive, struct raft_archive_frame *
         if (archive->loaded == archive->segments.count) {
             return false;
         }
+
         raft_archive_load(archive->source.data, &archive->segments.list[archive->loaded++],
                           &archive->buffer);
         *before = archive->offset = 0;
@@ -105,6 +109,7 @@ static bool accept_gap(struct raft_archive_position *position, struct raft_archi
     if (gap->last <= covered) {
         return false;
     }
+
     item->kind = RAFT_ARCHIVE_GAP;
     gap->first = covered + 1;
     gap->missing = MIN(gap->missing, gap->last - covered);
@@ -119,13 +124,18 @@ static bool read_event(struct raft_archive *archive, const struct raft_archive_f
     bool is_skipped = frame->kind == RAFT_ARCHIVE_FRAME_ROUTINE && archive->source.skips_routine &&
                       !archive->needs_state &&
                       archive->loaded + RECENT_SEGMENTS <= archive->segments.count;
+
     if (frame->seq <= archive->position.seq) {
         return false;
     }
+
+    /* An event that does not decode is missing, so the next frame must show whether there is a
+     * gap. */
     if (!is_skipped && !raft_archive_decode(frame, &item->event)) {
         archive->must_connect = true;
         return false;
     }
+
     item->kind = RAFT_ARCHIVE_EVENT;
     item->event.seq = archive->position.seq = frame->seq;
     item->event.real = archive->real = item->real;
@@ -138,15 +148,19 @@ static bool read_frame(struct raft_archive *archive, const struct raft_archive_f
 {
     struct raft_archive_position *position = &archive->position;
     archive->has_ended = frame->kind == RAFT_ARCHIVE_FRAME_END;
+
     if (archive->segments.list[archive->loaded - 1].is_thinned && frame->seq > position->seq) {
         archive->thinned = frame->seq;
     }
+
     if (is_event(frame)) {
         return read_event(archive, frame, item);
     }
+
     if (!archive->must_connect && frame->seq > position->seq) {
         position->seq = frame->seq; /* The events up to here were thinned out, or are in a gap. */
     }
+
     switch (frame->kind) {
     case RAFT_ARCHIVE_FRAME_GAP:
         return raft_archive_decode(frame, &item->gap) && accept_gap(position, item);
@@ -175,6 +189,7 @@ static bool read_from_rings(struct raft_archive *archive, struct raft_archive_it
         item->kind != RAFT_ARCHIVE_EVENT) {
         return false;
     }
+
     archive->position = position;
     return true;
 }
@@ -186,6 +201,9 @@ static bool read_from_segments(struct raft_archive *archive, struct raft_archive
     for (size_t before; take_frame(archive, &frame, &before);) {
         uint64_t previous = frame.seq - (is_event(&frame) && frame.seq > 0);
         bool has_event_time = frame.kind != RAFT_ARCHIVE_FRAME_COMMIT; /* It can end a gap. */
+
+        /* Events are missing before this frame, which is read again later. The table may still have
+         * them; else they are a gap. */
         if (archive->must_connect && has_event_time && previous > position->seq &&
             previous > position->gap_last) {
             archive->offset = before;
@@ -196,6 +214,7 @@ static bool read_from_segments(struct raft_archive *archive, struct raft_archive
             item->gap = (struct raft_archive_gap){.last = previous, .missing = UINT64_MAX};
             return accept_gap(position, item);
         }
+
         archive->must_connect &= !has_event_time;
         item->real = frame.real + archive->shift;
         if (read_frame(archive, &frame, item)) {
@@ -211,17 +230,21 @@ static bool read_from_table(struct raft_archive *archive, struct raft_archive_it
     if (read_from_rings(archive, item)) {
         return true;
     }
+
     if (item->kind == RAFT_ARCHIVE_GAP) { /* The supervisor may have stored these events. */
         seek(archive);
         return read_from_segments(archive, item) ||
                raft_archive_tail_event(shm, &archive->position, item);
     }
+
+    /* No state was stored since the gap, so the present one is taken from the table. */
     if (archive->needs_state) {
         item->kind = RAFT_ARCHIVE_STATE;
         item->real = raft_shm_wall(shm);
         raft_archive_state_read(shm, &archive->state);
         return true;
     }
+
     return raft_archive_tail_commit(shm, &archive->position, false, item);
 }
 
@@ -230,13 +253,18 @@ static bool read_item(struct raft_archive *archive, struct raft_archive_item *it
     if (read_from_segments(archive, item)) {
         return true;
     }
+
     item->kind = RAFT_ARCHIVE_EVENT;
     if (archive->source.shm != NULL) {
         return read_from_table(archive, item);
     }
+
     if (archive->has_ended) {
         return false;
     }
+
+    /* A run without its END frame was not stored to the end. That is reported once, as an open
+     * gap. */
     archive->has_ended = true;
     item->real = archive->real;
     item->gap = (struct raft_archive_gap){.last = UINT64_MAX};
@@ -248,11 +276,13 @@ bool raft_archive_next(struct raft_archive *archive, struct raft_archive_item *i
     if (!read_item(archive, item)) {
         return false;
     }
+
     item->state = &archive->state;
     item->is_in_gap =
         item->kind == RAFT_ARCHIVE_EVENT && item->event.seq <= archive->position.gap_last;
     item->is_after_gap = item->kind == RAFT_ARCHIVE_STATE && archive->needs_state;
     archive->needs_state &= !item->is_after_gap;
+
     if (item->kind == RAFT_ARCHIVE_EVENT) {
         archive->real = item->real;
     } else if (item->kind == RAFT_ARCHIVE_GAP) {
@@ -279,6 +309,8 @@ struct raft_archive_end *raft_archive_read_end(const struct raft_archive_source 
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_frame frame;
     bool has_state = false;
+
+    /* The last state is in the newest segment that has one, so the search goes backwards. */
     for (size_t first = archive->segments.count; first > 0 && !has_state; first--) {
         archive->segments.count = first;
         archive->loaded = first - 1;
@@ -290,6 +322,7 @@ struct raft_archive_end *raft_archive_read_end(const struct raft_archive_source 
             }
         }
     }
+
     raft_archive_close(&archive);
     return end;
 }
@@ -300,12 +333,14 @@ void raft_archive_gap_text(const struct raft_archive_gap *gap, char text[RAFT_AR
     char end[32];
     raft_clock_text(gap->begin, false, begin, sizeof begin);
     raft_clock_text(gap->end, false, end, sizeof end);
+
     if (gap->missing == 0) {
         raft_text_format(text, RAFT_ARCHIVE_GAP_TEXT,
                          "the record lacks the end of the run, from seq %" PRIu64 " on",
                          gap->first);
         return;
     }
+
     raft_text_format(text, RAFT_ARCHIVE_GAP_TEXT,
                      "the record lacks %" PRIu64 " event%s of seq %" PRIu64 " to %" PRIu64,
                      gap->missing, gap->missing == 1 ? "" : "s", gap->first, gap->last);

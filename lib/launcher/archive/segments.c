@@ -31,6 +31,7 @@ void raft_archive_path(const char *data, const struct raft_archive_segment *segm
 
 static bool parse_name(const char *name, struct raft_archive_segment *segment)
 {
+    /* A name is "000012-RUN-SEQ.events", or ends in ".thin". */
     bool has_numbers = raft_text_digits(&name, &segment->number) && *name++ == '-' &&
                        raft_text_digits(&name, &segment->run) && *name++ == '-' &&
                        raft_text_digits(&name, &segment->seq);
@@ -52,6 +53,7 @@ void raft_archive_list(const char *data, uint64_t run, struct raft_archive_segme
     raft_text_format(path, sizeof path, "%s/record", data);
     DIR *folder = opendir(path);
     segments->count = 0;
+
     for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
         if (parse_name(name, &segment) && (run == 0 || segment.run == run)) {
             segments->list = raft_array_reserve(segments->list, &segments->room,
@@ -59,6 +61,7 @@ void raft_archive_list(const char *data, uint64_t run, struct raft_archive_segme
             segments->list[segments->count++] = segment;
         }
     }
+
     if (segments->count > 0) {
         qsort(segments->list, segments->count, sizeof segment, compare_segments);
     }
@@ -69,11 +72,13 @@ uint64_t raft_archive_find_previous(const char *data, const struct raft_shm *run
     struct raft_archive_segments all = {.list = NULL};
     uint64_t run = 0;
     raft_archive_list(data, 0, &all);
+
     for (size_t i = 0; i < all.count; i++) {
         if (running == NULL || all.list[i].run != raft_shm_run(running)) {
             run = all.list[i].run;
         }
     }
+
     free(all.list);
     return run;
 }
@@ -83,6 +88,7 @@ void raft_archive_load(const char *data, const struct raft_archive_segment *segm
 {
     char path[PATH_MAX];
     struct stat about;
+
     raft_archive_path(data, segment, path);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) { /* It may have been thinned since it was listed. */
@@ -91,6 +97,7 @@ void raft_archive_load(const char *data, const struct raft_archive_segment *segm
         raft_archive_path(data, &thinned, path);
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     }
+
     buffer->bytes = 0;
     if (fd >= 0 && fstat(fd, &about) == 0 && about.st_size > 0) {
         size_t bytes = about.st_size < LOAD_BYTES_MAX ? (size_t)about.st_size : LOAD_BYTES_MAX;
@@ -98,6 +105,7 @@ void raft_archive_load(const char *data, const struct raft_archive_segment *segm
         ssize_t got = read(fd, buffer->data, bytes);
         buffer->bytes = got > 0 ? (size_t)got : 0;
     }
+
     raft_file_close(&fd);
 }
 
@@ -119,12 +127,14 @@ static void thin(const char *data, struct raft_archive_segment *segment)
     char from[PATH_MAX];
     char to[PATH_MAX];
     bool is_damaged = false;
+
     raft_archive_load(data, segment, &whole);
     for (size_t offset = 0; raft_archive_take_frame(&whole, &offset, &frame, &is_damaged);) {
         if (frame.kind != RAFT_ARCHIVE_FRAME_ROUTINE || offset == whole.bytes) {
             raft_archive_put_frame(&rest, &frame);
         }
     }
+
     raft_archive_path(data, segment, from);
     segment->is_thinned = true;
     raft_archive_path(data, segment, to);
@@ -133,6 +143,7 @@ static void thin(const char *data, struct raft_archive_segment *segment)
         /* If this fails, the segment keeps its size, and an old one is deleted instead. */
         (void)raft_file_replace(to, (struct raft_span){rest.data, rest.bytes}, RAFT_FILE_SECRET);
     }
+
     free(whole.data);
     free(rest.data);
 }
@@ -149,6 +160,7 @@ static void shrink(const char *data, struct raft_archive_segments *all, size_t b
         }
         total += measure(data, &all->list[i - 1]);
     }
+
     for (size_t i = 0; i < old_count && total > bytes_max; i++) {
         if (!all->list[i].is_thinned) {
             total -= measure(data, &all->list[i]);
@@ -156,6 +168,7 @@ static void shrink(const char *data, struct raft_archive_segments *all, size_t b
             total += measure(data, &all->list[i]);
         }
     }
+
     for (size_t i = 0; i < all->count && (total > bytes_max || all->count - i >= SEGMENTS_MAX);
          i++) {
         total -= measure(data, &all->list[i]);
@@ -172,10 +185,12 @@ bool raft_archive_create(const char *data, struct raft_archive_segment *segment,
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
         return false;
     }
+
     raft_archive_list(data, 0, &all);
     shrink(data, &all, bytes_max);
     segment->number = all.count > 0 ? all.list[all.count - 1].number + 1 : 1;
     free(all.list);
+
     raft_archive_path(data, segment, path);
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     return fd >= 0 && close(fd) == 0;

@@ -35,6 +35,7 @@ bool raft_archive_tail_event(const struct raft_shm *shm, struct raft_archive_pos
     if (!raft_shm_event_next(shm, &cursor, &item->event)) {
         return false;
     }
+
     if (cursor.lost > 0 && item->event.seq > covered + 1) {
         item->gap = measure_gap(shm, covered + 1);
         if (item->gap.missing > 0) {
@@ -44,6 +45,7 @@ bool raft_archive_tail_event(const struct raft_shm *shm, struct raft_archive_pos
             return true;
         }
     }
+
     item->kind = RAFT_ARCHIVE_EVENT;
     item->real = item->event.real;
     position->seq = item->event.seq;
@@ -94,6 +96,7 @@ void raft_archive_state_read(const struct raft_shm *shm, struct raft_archive_sta
 {
     const struct raft_faults *faults = &state->view.faults;
     raft_view_read(shm, &state->view);
+
     state->faults_count = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (faults->list[i].id != 0) {

@@ -71,6 +71,7 @@ static bool begin_segment(struct raft_archive_writer *writer)
                                                     .seq = writer->position.seq};
     writer->segment_bytes = 0;
     writer->needs_state = true;
+
     add_head(writer);
     return raft_archive_create(writer->data, &writer->segment,
                                writer->bytes_max - writer->bytes_max / SEGMENTS);
@@ -83,6 +84,7 @@ static void read_position(struct raft_archive_writer *writer)
     struct raft_archive_buffer stored = {.data = NULL};
     struct raft_archive_frame frame;
     bool is_damaged = false; /* Readers skip such bytes, so they can stay. */
+
     position->seq = writer->segment.seq;
     raft_archive_load(writer->data, &writer->segment, &stored);
     for (size_t offset = 0; raft_archive_take_frame(&stored, &offset, &frame, &is_damaged);) {
@@ -92,6 +94,7 @@ static void read_position(struct raft_archive_writer *writer)
             position->commit_real = frame.real + raft_shm_wall_shift(writer->shm);
         }
     }
+
     writer->segment_bytes = stored.bytes;
     free(stored.data);
 }
@@ -101,15 +104,18 @@ static bool resume(struct raft_archive_writer *writer)
 {
     struct raft_archive_segments segments = {.list = NULL};
     raft_archive_list(writer->data, raft_shm_run(writer->shm), &segments);
+
     writer->position = (struct raft_archive_position){.seq = 0};
     writer->buffer.bytes = 0;
     writer->needs_state = true;
     memset(writer->steady, 0, sizeof writer->steady);
+
     if (segments.count > 0) {
         writer->segment = segments.list[segments.count - 1];
         read_position(writer);
         add_head(writer);
     }
+
     free(segments.list);
     return segments.count > 0 || begin_segment(writer);
 }
@@ -123,11 +129,15 @@ static void add_event(struct raft_archive_writer *writer, struct raft_shm_event 
                       event->seq > writer->position.gap_last;
     bool is_repeated = is_routine && *steady == event->node;
     *steady = is_routine ? event->node : 0;
+
     if (is_routine) {
         event->text[0] = '\0'; /* raft_shm_event_text() makes it from the numbers. */
     }
+
     add_frame(writer, is_repeated ? RAFT_ARCHIVE_FRAME_ROUTINE : RAFT_ARCHIVE_FRAME_EVENT,
               event->real, event);
+
+    /* The whole state is stored after each election. */
     writer->needs_state |= event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER;
 }
 
@@ -139,6 +149,7 @@ static bool add_new_events(struct raft_archive_writer *writer)
         if (!raft_archive_tail_event(writer->shm, &writer->position, &item)) {
             return true;
         }
+
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             add_event(writer, &item.event);
         } else {
@@ -165,6 +176,7 @@ static void add_end(struct raft_archive_writer *writer)
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
     raft_view_checks_read(&checks, writer->shm);
+
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         raft_live_result(checks.live, i, &results[i].result);
         if (checks.verdicts[i] != NULL) {
@@ -173,6 +185,7 @@ static void add_end(struct raft_archive_writer *writer)
             free(verdict);
         }
     }
+
     add_frame(writer, RAFT_ARCHIVE_FRAME_END, raft_shm_wall(writer->shm), results);
     raft_view_checks_finish(&checks);
     free(results);
@@ -186,6 +199,7 @@ static bool can_append(const struct raft_archive_writer *writer, int fd)
         errno = ESTALE; /* Another program has changed the file. */
         return false;
     }
+
     bool has_size = fstatvfs(fd, &disk) == 0 && disk.f_blocks > 0;
     errno = ENOSPC; /* also the reason of a short write */
     return !has_size || disk.f_bavail * disk.f_frsize >= SPARE_BYTES + writer->buffer.bytes;
@@ -199,11 +213,13 @@ static bool append_buffer(struct raft_archive_writer *writer)
     if (bytes == 0) {
         return true;
     }
+
     raft_archive_path(writer->data, &writer->segment, path);
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     bool is_written = fd >= 0 && can_append(writer, fd) &&
                       write(fd, writer->buffer.data, bytes) == (ssize_t)bytes;
     raft_file_close(&fd);
+
     writer->segment_bytes += bytes;
     writer->buffer.bytes = 0;
     return is_written;
@@ -212,21 +228,27 @@ static bool append_buffer(struct raft_archive_writer *writer)
 static bool write_new(struct raft_archive_writer *writer, bool is_last)
 {
     struct raft_archive_item item;
+
+    /* A segment is full at 1/SEGMENTS of the limit. */
     if (writer->segment_bytes >= writer->bytes_max / SEGMENTS) {
         (void)add_new_events(writer); /* Those that are left go to the next segment. */
         if (!append_buffer(writer) || !begin_segment(writer)) {
             return false;
         }
     }
+
     if (add_new_events(writer) && (writer->needs_state || is_last)) {
         add_state(writer);
     }
+
     while (raft_archive_tail_commit(writer->shm, &writer->position, is_last, &item)) {
         add_frame(writer, RAFT_ARCHIVE_FRAME_COMMIT, item.real, &item.commit);
     }
+
     if (is_last) {
         add_end(writer);
     }
+
     return append_buffer(writer);
 }
 

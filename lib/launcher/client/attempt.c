@@ -25,6 +25,7 @@ static bool send_request(struct raft_client *client, struct client_call *call)
     if (call->command.bytes > 0 && (is_in_transfer || must_not_repeat(client, call))) {
         return true; /* It is still being sent, or was sent once. */
     }
+
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REQUEST,
         .to = client->wire.members.list[call->target].id,
@@ -35,6 +36,7 @@ static bool send_request(struct raft_client *client, struct client_call *call)
                     .command = call->command},
     };
     memcpy(packet.request.client, client->identity, sizeof client->identity);
+
     call->sent_to = call->target;
     call->sent_id = packet.id;
     return raft_client_wire_send(&client->wire, call->target, &packet);
@@ -47,6 +49,7 @@ static void forget_refused(struct client_call *call, const struct raft_packet *p
     if (status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED) {
         return;
     }
+
     for (uint32_t i = call->missed_count; i > 0; i--) {
         if (call->missed[i - 1] == packet->id) {
             call->missed[i - 1] = call->missed[--call->missed_count];
@@ -60,27 +63,35 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
                          const struct raft_packet *packet, struct client_call *call)
 {
     const struct raft_reply *reply = &packet->reply;
+
+    /* A reply must name this client and a datagram that it has sent. */
     bool is_id_ours = packet->id != 0 && packet->id <= client->datagram_id;
     if (!is_id_ours || memcmp(reply->client, client->identity, sizeof client->identity) != 0) {
         return false;
     }
+
     if (reply->seq == 0) {
         client->awaits_addresses = false;
         raft_client_members_learn(&client->wire.members, slot, reply->result);
     }
+
     if (reply->seq != call->seq) {
         return false;
     }
+
     forget_refused(call, packet);
     bool is_final = reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_EXPIRED;
+
     /* A restore makes the log shorter. The leader's answer to a hello or a write shows that. */
     bool may_lower = call->seq == 0 || (reply->index != 0 && reply->index <= call->known);
     if (reply->index > client->known || (may_lower && reply->status == RAFT_REPLY_OK)) {
         client->known = reply->index;
     }
+
     call->reply = *reply;
     call->from = slot;
     call->silent &= ~(UINT64_C(1) << slot);
+
     /* With is_once a command is never repeated, so the text of an error is the best answer. */
     bool has_error_text = reply->status == RAFT_REPLY_UNKNOWN && reply->result.bytes > 0;
     return is_final || (client->is_once && has_error_text) || packet->id == call->sent_id;
@@ -112,6 +123,7 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
             return ATTEMPT_ANSWERED;
         }
     } while (received == RAFT_CLIENT_DATAGRAM);
+
     /* is_paired is a signal, not a state: this read has brought the node's answer to a handshake
      * (seal.h). The node has dropped all earlier datagrams, so they are sent again. */
     if (client->wire.is_paired && slot == call->target) {
@@ -121,6 +133,7 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
         call->sent_to = NO_SLOT;          /* The whole command goes out again. */
         (void)send_request(client, call); /* If it is lost, it is repeated later. */
     }
+
     client->wire.is_paired = false;
     if (slot != call->target || received == RAFT_CLIENT_NOTHING) {
         return ATTEMPT_SILENT;
@@ -151,6 +164,7 @@ static void look_for_leader(struct raft_client *client, struct client_call *call
     const struct raft_client_leader leader = client->find_leader(client->context);
     uint32_t slot = raft_client_members_find(&client->wire.members, leader.id);
     bool is_new = leader.id != client->found.id || leader.term != client->found.term;
+
     if (is_new && slot < client->wire.members.count) {
         client->found = leader;
         if (slot != call->target) {
@@ -181,6 +195,7 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
             }
             continue; /* EINTR or a timeout: the loop checks the clock */
         }
+
         for (uint32_t i = 0; i < client->wire.members.count; i++) {
             enum attempt attempt =
                 watched[i].revents != 0 ? read_member(client, call, i) : ATTEMPT_SILENT;
@@ -189,6 +204,7 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
             }
         }
     } while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0);
+
     call->wait_ms = call->wait_ms * 2 < WAIT_MAX_MS ? call->wait_ms * 2 : WAIT_MAX_MS;
     return ATTEMPT_SILENT;
 }
@@ -205,6 +221,7 @@ static enum attempt await_target(struct raft_client *client, struct client_call 
             return attempt;
         }
     }
+
     do {
         attempt = await_reply(client, call);
     } while (attempt == ATTEMPT_SILENT && call->elected == NO_SLOT && call->command.bytes > 0 &&
@@ -230,10 +247,12 @@ enum attempt raft_attempt_make(struct raft_client *client, struct client_call *c
                raft_clock_ms() - client->refreshed_ms > REFRESH_MS) {
         request_addresses(client, call);
     }
+
     enum attempt attempt = ATTEMPT_CLOSED;
     if (!must_skip(client, call) && send_request(client, call)) {
         attempt = skips_wait ? ATTEMPT_SILENT : await_target(client, call);
     }
+
     if (attempt == ATTEMPT_CLOSED) { /* A restarted node must not get the end of a large command. */
         raft_bulk_drop_queues(client->wire.bulk);
     }
@@ -247,9 +266,11 @@ bool raft_attempt_pause(struct raft_client *client, struct client_call *call)
     uint32_t target = call->target;
     call->wait_ms = call->pause_ms;
     call->target = NO_SLOT; /* A closed port does not end the pause. */
+
     bool is_answered = await_reply(client, call) == ATTEMPT_ANSWERED;
     call->wait_ms = wait_ms;
     call->target = target;
+
     call->tried = 0;
     call->pause_ms = MIN(call->pause_ms * 2, MIN(PAUSE_MAX_MS, client->heartbeat_ms));
     return is_answered;

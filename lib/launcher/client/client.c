@@ -45,6 +45,7 @@ static uint32_t first_wait_ms(const struct raft_client *client, const struct cli
     if (call->is_single || is_sent_once || call->command.bytes > SMALL_BYTES) {
         return WAIT_FIRST_MS + (uint32_t)(call->command.bytes / BYTES_PER_MS);
     }
+
     return (uint32_t)MIN(MAX(client->heartbeat_ms, 2 * client->took_ms), WAIT_FIRST_MS);
 }
 
@@ -68,15 +69,19 @@ static void choose_target(struct raft_client *client, struct client_call *call,
     uint32_t count = client->wire.members.count;
     uint32_t leader = was_answered ? find_member(client, call->reply.leader) : count;
     bool names_unknown_leader = call->reply.leader != 0 && leader == count; /* count = no member */
+
     call->silent |= (uint64_t)(attempt == ATTEMPT_SILENT) << call->target;
     client->must_refresh = !was_answered || names_unknown_leader;
+
     if (was_answered && (status == RAFT_REPLY_BUSY || status == RAFT_REPLY_DISK_FULL)) {
         leader = call->from; /* It is the leader, but cannot accept more now. */
         call->tried = count; /* A pause precedes the next attempt. */
     }
+
     if (was_answered && call->command.bytes <= SMALL_BYTES) {
         call->wait_ms = first_wait_ms(client, call);
     }
+
     call->target = leader < count ? leader : take_turn(call, count);
 }
 
@@ -128,6 +133,7 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
         reply->status == RAFT_REPLY_NOT_LEADER) {
         return false; /* A follower's refusal must not hide what the leader has answered. */
     }
+
     answer->node = client->wire.members.list[call->from].id;
     answer->status = reply->status;
     bool has_error_text =
@@ -136,6 +142,7 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
         snprintf(answer->said, sizeof answer->said, "%.*s", (int)reply->result.bytes,
                  reply->result.bytes > 0 ? (const char *)reply->result.data : "");
     }
+
     switch (reply->status) {
     case RAFT_REPLY_OK:
         if (leader < client->wire.members.count) {
@@ -184,29 +191,35 @@ static bool seems_dead(const struct client_call *call)
 static bool try_once(struct raft_client *client, struct client_call *call,
                      struct raft_client_answer *answer)
 {
+    /* A new leader is tried at once, and gets a full wait even if it was silent before. */
     if (call->elected != NO_SLOT && !must_not_repeat(client, call)) {
         call->target = call->elected;
         call->silent &= ~(UINT64_C(1) << call->elected);
         call->tried = 0;
     }
+
     call->elected = NO_SLOT;
     bool skips_wait = seems_dead(call);
     enum attempt attempt = raft_attempt_make(client, call, skips_wait);
+
     if (attempt == ATTEMPT_ANSWERED && handle_reply(client, call, answer)) {
         return true;
     }
+
     bool reply_is_missing = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
     if (attempt == ATTEMPT_SILENT && !client->is_once && call->missed_count < MISSED_MAX) {
         call->missed[call->missed_count++] = call->sent_id;
     } else if (reply_is_missing) {
         call->may_have_run = true;
     }
+
     if (call->is_single || must_not_repeat(client, call)) { /* No other node may be tried. */
         if (attempt == ATTEMPT_BROKEN && raft_attempt_pause(client, call)) {
             return handle_reply(client, call, answer);
         }
         return !reply_is_missing; /* A refusal or a closed port is final. */
     }
+
     /* A pause follows when all nodes were tried, or when this attempt did not wait. */
     call->tried = skips_wait ? client->wire.members.count : call->tried + 1;
     choose_target(client, call, attempt);
@@ -221,12 +234,16 @@ static void run_call(struct raft_client *client, struct client_call *call,
                                           .status = RAFT_REPLY_NO_LEADER};
     bool has_ended;
     uint64_t begun_ms = raft_clock_ms();
+
     call->wait_ms = first_wait_ms(client, call);
     call->turn = call->target;
     do {
         has_ended = try_once(client, call, answer);
     } while (!has_ended && raft_clock_left_ms(client->deadline_ms) > call->retry_left_ms);
+
     client->took_ms = answer->outcome == RAFT_CLIENT_OK ? raft_clock_ms() - begun_ms : 0;
+
+    /* An attempt that got no answer, and no late refusal, may have run. */
     call->may_have_run |= call->missed_count > 0;
     raft_bulk_drop_queues(client->wire.bulk);
     if (answer->outcome == RAFT_CLIENT_NO_LEADER) { /* No reply has set an outcome. */
@@ -241,6 +258,7 @@ static bool begin_call(struct raft_client *client, struct client_call *call,
     uint32_t timeout_ms = target->timeout_ms;
     uint32_t slot = find_member(client, target->only != 0 ? target->only : target->hint);
     *answer = (struct raft_client_answer){.status = RAFT_REPLY_NO_LEADER};
+
     client->deadline_ms = raft_clock_ms() + timeout_ms;
     call->sent_to = NO_SLOT;
     call->elected = NO_SLOT;
@@ -248,11 +266,13 @@ static bool begin_call(struct raft_client *client, struct client_call *call,
     call->retry_left_ms = timeout_ms / 4 < RETRY_LEFT_MS ? (int)(timeout_ms / 4) : RETRY_LEFT_MS;
     call->is_single = target->only != 0;
     call->target = slot < client->wire.members.count ? slot : client->leader;
+
     if (call->command.bytes > RAFT_COMMAND_BYTES_MAX) {
         answer->status = RAFT_REPLY_TOO_LARGE;
         explain(answer, RAFT_CLIENT_REFUSED, "the command is too large");
         return false;
     }
+
     if (target->only != 0 && slot == client->wire.members.count) {
         explain(answer, RAFT_CLIENT_NO_LEADER, "this node is not a member of the cluster");
         return false;
@@ -268,6 +288,7 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
     if (!begin_call(client, &call, &target, answer)) {
         return;
     }
+
     /* The cluster may remove the session of an idle client, and refuse its next command. */
     if (client->known == 0 || raft_clock_ms() - client->known_ms > IDLE_MS) {
         struct client_call hello = call;
@@ -279,6 +300,7 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
         }
         call.target = hello.from;
     }
+
     call.seq = client->seq++;
     call.known = client->known;
     run_call(client, &call, answer);
@@ -292,6 +314,7 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
     if (!begin_call(client, &call, target, answer)) {
         return;
     }
+
     call.seq = client->seq++;
     run_call(client, &call, answer);
     if (answer->outcome == RAFT_CLIENT_UNKNOWN) { /* A read has no effect that could be unknown. */
@@ -312,11 +335,13 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->is_down = options->is_down;
     self->context = options->context;
     self->find_leader = options->find_leader;
+
     if (self->find_leader != NULL) {
         self->found = self->find_leader(self->context);
     }
     memcpy(self->identity, options->client, sizeof self->identity);
     self->known_ms = self->refreshed_ms = raft_clock_ms();
+
     enum raft_error error = raft_client_wire_open(&self->wire, options, message, message_bytes);
     if (error != RAFT_OK) {
         raft_client_close(client);

@@ -28,6 +28,7 @@ static bool put_member(struct raft_client_members *members, uint32_t slot, raft_
             return false;
         }
     }
+
     if (slot < members->count) {
         close_member(&members->list[slot]);
     } else {
@@ -46,6 +47,7 @@ enum raft_error raft_client_members_open(struct raft_client_members *members,
                  count, RAFT_NODES_MAX);
         return RAFT_INVALID;
     }
+
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_endpoint *endpoint = &endpoints[i];
         union raft_socket_address address;
@@ -54,6 +56,7 @@ enum raft_error raft_client_members_open(struct raft_client_members *members,
                      endpoint->id);
             return RAFT_INVALID;
         }
+
         if (!put_member(members, members->count, endpoint->id, &address)) {
             snprintf(message, message_bytes, "client: cannot reach %.63s: %s", endpoint->host,
                      strerror(errno));
@@ -88,6 +91,7 @@ static uint32_t find_slot_for_new(const struct raft_client_members *members, uin
     if (members->count < RAFT_NODES_MAX) {
         return members->count;
     }
+
     uint32_t slot = 0;
     while (slot < members->count &&
            (slot == sender || is_listed(list, count, members->list[slot].id))) {
@@ -102,6 +106,7 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
     struct raft_node_address addresses[RAFT_NODES_MAX];
     uint32_t count = raft_address_list_read(list, addresses);
     bool is_sender_local = raft_endpoint_is_loopback(&members->list[sender].address);
+
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = raft_client_members_find(members, addresses[i].id);
         /* A node on loopback must not send this client to another host. */
@@ -112,6 +117,7 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
         if (slot == sender || is_forbidden || is_unchanged) {
             continue;
         }
+
         if (slot == members->count) { /* not found: a new node */
             slot = find_slot_for_new(members, sender, addresses, count);
         }
@@ -141,12 +147,17 @@ static bool send_by_stream(struct raft_client_members *members, struct raft_clie
                            struct raft_span datagram)
 {
     struct raft_stream *stream = &member->stream;
+
+    /* A request on a connection that has ended would get an unknown outcome. On a new one it is
+     * certain. */
     if (stream->fd >= 0 && has_ended(stream)) {
         raft_stream_close(stream);
     }
+
     if (stream->fd < 0 && !raft_stream_connect(stream, NULL, &member->address, &members->counts)) {
         return false;
     }
+
     bool is_fine = raft_stream_send(stream, datagram, RAFT_STREAM_DROP_NEW);
     if (!is_fine) {
         raft_stream_close(stream);
@@ -159,9 +170,11 @@ bool raft_client_members_send(struct raft_client_members *members, uint32_t slot
 {
     struct raft_client_member *member = &members->list[slot];
     ssize_t sent;
+
     if (members->transport == RAFT_TRANSPORT_TCP) {
         return send_by_stream(members, member, datagram);
     }
+
     do {
         sent = send(member->fd, datagram.data, datagram.bytes, MSG_NOSIGNAL);
     } while (sent < 0 && errno == EINTR);
@@ -191,14 +204,17 @@ static enum raft_client_received receive_by_stream(struct raft_stream *stream, v
         state = raft_stream_fill(stream);
         next = raft_stream_next(stream, &datagram);
     }
+
     if (next == RAFT_STREAM_DATAGRAM && datagram.bytes <= *bytes) {
         memcpy(buffer, datagram.data, datagram.bytes);
         *bytes = datagram.bytes;
         return RAFT_CLIENT_DATAGRAM;
     }
+
     if (is_fine && next == RAFT_STREAM_PARTIAL && state == RAFT_STREAM_EMPTY) {
         return RAFT_CLIENT_NOTHING;
     }
+
     /* The connection has failed. CLOSED tells the caller that the node did not get the request. */
     bool was_sent = !raft_stream_has_queue(stream);
     raft_stream_close(stream);
@@ -213,6 +229,7 @@ enum raft_client_received raft_client_members_receive(struct raft_client_members
         return member->stream.fd >= 0 ? receive_by_stream(&member->stream, buffer, bytes)
                                       : RAFT_CLIENT_NOTHING;
     }
+
     ssize_t received = recv(member->fd, buffer, *bytes, MSG_DONTWAIT);
     if (received < 0) {
         return errno == ECONNREFUSED ? RAFT_CLIENT_CLOSED : RAFT_CLIENT_NOTHING;

@@ -31,6 +31,7 @@ static bool authenticate(struct raft_client_wire *wire, uint32_t slot, struct ra
     struct raft_seal_verdict verdict;
     enum raft_drop drop = raft_sealed_verify(wire->seal, datagram, header, &verdict);
     wire->is_paired = wire->is_paired || verdict.is_paired;
+
     size_t bytes = verdict.is_paired ? 0
                                      : raft_sealed_answer(wire->seal, header, wire->incarnation,
                                                           &verdict, wire->outgoing);
@@ -39,6 +40,7 @@ static bool authenticate(struct raft_client_wire *wire, uint32_t slot, struct ra
         wire->members.list[slot].has_sent_more = true;
         (void)raft_client_members_send(&wire->members, slot, answer);
     }
+
     return drop == RAFT_DROP_NONE && header->type != RAFT_DATAGRAM_GREETING;
 }
 
@@ -75,12 +77,14 @@ static void send_part(void *context, const struct raft_node_address *to,
     if (slot == wire->members.count) {
         return; /* The slot belongs to another node now. */
     }
+
     stamped.cluster = wire->cluster;
     stamped.to = to->id;
     stamped.incarnation = wire->incarnation;
     raft_datagram_head(&stamped, head.bytes + part.bytes, wire->outgoing);
     uint8_t *end = raft_bytes_put_span(wire->outgoing + RAFT_HEADER_BYTES, head);
     end = raft_bytes_put_span(end, part);
+
     wire->members.list[slot].has_sent_more = true;
     /* A full socket is no refusal: the part counts as lost, and is sent again. */
     wire->is_refused = !send_outgoing(wire, slot, (size_t)(end - wire->outgoing)) &&
@@ -95,13 +99,16 @@ enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
     wire->incarnation = raft_random_system();
     wire->serializer = options->serializer;
     wire->members.transport = options->transport;
+
     const struct raft_bulk_options bulk = {
         .context = wire, .seed = (uint32_t)wire->incarnation, .send = send_part};
     wire->bulk = raft_bulk_create(&bulk);
+
     wire->seal = options->keys != NULL ? raft_sealed_create(options->cluster, options->keys) : NULL;
     if (options->keys != NULL && wire->seal == NULL) {
         return raft_text_fail(message, message_bytes, RAFT_MEMORY, "client: out of memory");
     }
+
     return raft_client_members_open(&wire->members, options->endpoints, options->endpoints_count,
                                     message, message_bytes);
 }
@@ -114,6 +121,7 @@ static bool send_bulk(struct raft_client_wire *wire, uint32_t slot,
     uint8_t *buffer = malloc(RAFT_PACKET_BYTES_MAX);
     struct raft_bulk_packet large = {.part_bytes = PART_BYTES};
     bool is_sent = false;
+
     raft_bulk_run(wire->bulk, raft_clock_ns() / 1000);
     if (buffer != NULL) {
         struct raft_span datagram = {buffer,
@@ -126,6 +134,7 @@ static bool send_bulk(struct raft_client_wire *wire, uint32_t slot,
         raft_bulk_forget(wire->bulk, to.id); /* Drops what is left of an earlier request. */
         is_sent = raft_bulk_put(wire->bulk, &to, &large) && !wire->is_refused;
     }
+
     free(buffer);
     return is_sent;
 }
@@ -146,6 +155,7 @@ bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
     socklen_t old_error_bytes = sizeof old_error;
     (void)getsockopt(wire->members.list[slot].fd, SOL_SOCKET, SO_ERROR, &old_error,
                      &old_error_bytes);
+
     bool is_large =
         wire->members.transport == RAFT_TRANSPORT_UDP && packet->request.command.bytes > PART_BYTES;
     bool is_sent = is_large ? send_bulk(wire, slot, packet) : send_whole(wire, slot, packet);
@@ -165,10 +175,12 @@ static bool receive_fragment_or_report(struct raft_client_wire *wire,
 {
     const struct raft_node_address from = {.id = header->from};
     raft_bulk_run(wire->bulk, raft_clock_ns() / 1000);
+
     if (header->type == RAFT_DATAGRAM_REPORT) {
         raft_bulk_report(wire->bulk, &from, *body);
         return false;
     }
+
     raft_bulk_answer(wire->bulk); /* Frees the former reply. */
     bool is_whole = raft_bulk_take(wire->bulk, &from, header, body) == RAFT_BULK_WHOLE;
     raft_bulk_send_reports(wire->bulk); /* At once: this may be the client's last read. */
@@ -183,6 +195,7 @@ static bool read_datagram(struct raft_client_wire *wire, uint32_t slot, struct r
     if (!check_datagram(wire, slot, &datagram, &header)) {
         return false;
     }
+
     struct raft_span body = raft_datagram_body(datagram);
     bool is_whole = header.fragments == 1 && header.type != RAFT_DATAGRAM_REPORT;
     return (is_whole || receive_fragment_or_report(wire, &header, &body)) &&
@@ -197,11 +210,13 @@ enum raft_client_received raft_client_wire_read(struct raft_client_wire *wire, u
         struct raft_span datagram = {wire->incoming, sizeof wire->incoming};
         enum raft_client_received received =
             raft_client_members_receive(&wire->members, slot, wire->incoming, &datagram.bytes);
+
         /* CLOSED promises that the node did not get the request. If other datagrams have followed
          * the request, the error may be about one of those, so the outcome is unknown. */
         if (received == RAFT_CLIENT_CLOSED && wire->members.list[slot].has_sent_more) {
             return RAFT_CLIENT_BROKEN;
         }
+
         if (received != RAFT_CLIENT_DATAGRAM || read_datagram(wire, slot, datagram, packet)) {
             return received;
         }
@@ -212,6 +227,7 @@ int raft_client_wire_run(struct raft_client_wire *wire, int left_ms)
 {
     raft_time now = raft_clock_ns() / 1000;
     raft_bulk_run(wire->bulk, now);
+
     raft_time due = raft_bulk_due(wire->bulk);
     raft_time wait_ms = due <= now ? 0 : (due - now) / 1000 + 1;
     return wait_ms < (raft_time)left_ms ? (int)wait_ms : left_ms;

@@ -148,6 +148,7 @@ static unsigned long next_number(const char **text, unsigned base)
     while (**text != 0 && read_digit(**text, base) == base) {
         ++*text;
     }
+
     for (; read_digit(**text, base) < base; ++*text) {
         number = number * base + read_digit(**text, base);
     }
@@ -177,12 +178,14 @@ static bool find_file(const struct raft_disk *disk, const char *link, struct raf
 {
     *file = (struct raft_disk_effect){.path = link};
     long error = read_status(link, &file->about);
+
     if (S_ISREG(file->about.stx_mode) || S_ISDIR(file->about.stx_mode)) {
         char real[PATH_MAX] = "";
         CALL(readlinkat, AT_FDCWD, link, real, sizeof real - 1);
         file->is_inside = is_inside(disk, real);
         file->is_new_unnamed = *find_last_name(real) == '#'; /* "FOLDER/#INODE (deleted)" */
     }
+
     return error == 0 || error == -ENOENT;
 }
 
@@ -235,17 +238,21 @@ static bool read_write(const struct call_reader *reader, int fd, struct raft_dis
     char path[PROC_PATH];
     char info[64] = ""; /* "pos: 12 flags: 0100002" */
     const char *text = info;
+
     add_number(add_proc(path, call->thread, "/fdinfo/"), (unsigned)fd);
     long source = CALL(openat, AT_FDCWD, path, O_RDONLY);
     bool is_read = CALL(read, source, info, sizeof info - 1) > 0;
     CALL(close, source);
+
     find_range(call, (long)next_number(&text, 10), file);
     unsigned long flags = next_number(&text, 8);
     long more = call->number == SYS_pwritev2 ? call->arguments[5] : 0;
+
     /* With O_APPEND, Linux also ignores the offset of pwrite(). */
     if ((more & RWF_APPEND) != 0 || ((flags & O_APPEND) != 0 && (more & NO_APPEND) == 0)) {
         set_range(file, (long)file->about.stx_size, (unsigned long)(file->end - file->from));
     }
+
     bool is_synced = (flags & O_DSYNC) != 0 || (more & (RWF_DSYNC | RWF_SYNC)) != 0;
     return is_read && report(reader, file, is_synced ? RAFT_DISK_WRITES_SYNCED : RAFT_DISK_WRITES);
 }
@@ -257,9 +264,11 @@ static bool read_resize(const struct call_reader *reader, struct raft_disk_effec
     if ((mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE)) != 0) {
         return report(reader, file, RAFT_DISK_SHIFTS);
     }
+
     if ((mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_UNSHARE_RANGE)) != 0) { /* It writes zeros. */
         set_range(file, a[2], (unsigned long)a[3]);
     }
+
     return report(reader, file, RAFT_DISK_WRITES);
 }
 
@@ -274,9 +283,11 @@ static bool shares_file_system(const struct raft_disk *disk, const struct raft_d
         CALL(statfs, file->path, &other) != 0) {
         return true;
     }
+
     if (folder.stx_dev_major == 0 && ours.f_type != TMPFS_MAGIC) {
         return ours.f_type == other.f_type;
     }
+
     return folder.stx_dev_major == file->about.stx_dev_major &&
            folder.stx_dev_minor == file->about.stx_dev_minor;
 }
@@ -296,16 +307,20 @@ static bool read_descriptor_call(const struct call_reader *reader)
     if (!find_file(reader->disk, link, &file)) {
         return false;
     }
+
     if (kind == SYNC_FILE) {
         return report(reader, &file, RAFT_DISK_SYNCS_FILE);
     }
+
     if (kind == SYNC_SYSTEM) {
         bool covers_folder = file.about.stx_mode != 0 && shares_file_system(reader->disk, &file);
         return !covers_folder || sync_all(reader);
     }
+
     if (!S_ISREG(file.about.stx_mode)) {
         return true;
     }
+
     if (kind == MAP) {
         return report(reader, &file, RAFT_DISK_MAPS);
     }
@@ -322,9 +337,11 @@ static bool sync_mapping(const struct call_reader *reader, const char *line)
     unsigned long end = next_number(&line, 16);
     unsigned long first = MAX(start, (unsigned long)a[0]);
     end = MIN(end, (unsigned long)a[0] + (unsigned long)a[1]);
+
     if (first >= end || line[sizeof "rw-"] != 's') {
         return true;
     }
+
     struct raft_disk_effect file = {0};
     set_range(&file, (long)(next_number(&line, 16) + (first - start)), end - first);
     next_number(&line, 16); /* the two numbers of the device */
@@ -333,13 +350,16 @@ static bool sync_mapping(const struct call_reader *reader, const char *line)
     while (*line == ' ') {
         line++;
     }
+
     file.is_inside = is_inside(reader->disk, line);
     if (read_status(line, &file.about) == 0 && !report(reader, &file, RAFT_DISK_SYNCS_RANGE)) {
         return false;
     }
+
     if (file.about.stx_ino == inode || after_prefix(line, "/dev/zero ") != NULL) { /* anonymous */
         return true;
     }
+
     file.about.stx_ino = inode; /* The name is gone, but the file may have another one. */
     return report(reader, &file, RAFT_DISK_SYNCS_INODE);
 }
@@ -351,6 +371,7 @@ static bool sync_mappings(const struct call_reader *reader)
     size_t used = 0;
     bool is_done = true;
     long bytes;
+
     add_proc(line, reader->call->thread, "/maps");
     long maps = CALL(openat, AT_FDCWD, line, O_RDONLY);
     while ((bytes = CALL(read, maps, piece, sizeof piece)) > 0) {
@@ -364,6 +385,7 @@ static bool sync_mappings(const struct call_reader *reader)
             }
         }
     }
+
     CALL(close, maps);
     return is_done && bytes == 0;
 }
@@ -395,6 +417,7 @@ static void open_argument(const struct call_reader *reader, int number, int flag
     int at = has_folders ? (int)call->arguments[argument - 1] : AT_FDCWD;
     char name[PATH_MAX] = "";
     (void)read_memory(call, call->arguments[argument], name, sizeof name - 1); /* stays empty */
+
     const char *own = after_prefix(name, "/proc/self/");
     if (own != NULL) {
         add_text(add_proc(named->name, call->thread, "/"), own);
@@ -404,6 +427,7 @@ static void open_argument(const struct call_reader *reader, int number, int flag
         char *end = add_descriptor(named->name, call->thread, at);
         add_text(add_text(end, *name != 0 ? "/" : ""), name); /* "" is for AT_EMPTY_PATH. */
     }
+
     open_named(reader, named, flags);
 }
 
@@ -424,15 +448,21 @@ static bool give_name(const struct call_reader *reader, struct raft_disk_effect 
     const struct raft_disk_call *call = reader->call;
     struct named_file target;
     open_argument(reader, 1, O_NOFOLLOW, &target);
+
+    /* A rename removes a file that has the new name already, unless it is the same file or a flag
+     * prevents that. */
     bool keeps_target = reader->use.kind == LINK ||
                         target.file.about.stx_ino == file->about.stx_ino ||
                         (call->number == SYS_renameat2 &&
                          (call->arguments[4] & (RENAME_EXCHANGE | RENAME_NOREPLACE)) != 0);
+
     bool is_done = keeps_target || remove_name(reader, &target.file);
+
     if (S_ISREG(file->about.stx_mode) && !file->is_inside) {
         open_parent(reader, &target);
         is_done = is_done && (!target.file.is_inside || report(reader, file, RAFT_DISK_IMPORTS));
     }
+
     CALL(close, target.fd);
     return is_done;
 }
@@ -446,6 +476,7 @@ static bool read_named_call(const struct call_reader *reader)
     if (named.fd < 0) {
         return true; /* The call fails too. */
     }
+
     if (kind == RENAME || kind == LINK) {
         is_done = give_name(reader, &named.file);
     } else if (kind == UNLINK) {
@@ -453,6 +484,7 @@ static bool read_named_call(const struct call_reader *reader)
     } else if (S_ISREG(named.file.about.stx_mode)) {
         is_done = read_resize(reader, &named.file);
     }
+
     CALL(close, named.fd);
     return is_done;
 }
@@ -461,10 +493,12 @@ bool raft_disk_visit_effects(const struct raft_disk *disk, const struct raft_dis
                              raft_disk_visitor *visit, void *context)
 {
     const long *a = call->arguments;
+
     int row = 0;
     while (raft_disk_calls[row] >= 0 && raft_disk_calls[row] != call->number) {
         row++;
     }
+
     const struct call_reader reader = {disk, call, uses[row], visit, context};
     switch (reader.use.kind) {
     case WRITE:
@@ -473,6 +507,7 @@ bool raft_disk_visit_effects(const struct raft_disk *disk, const struct raft_dis
     case SYNC_SYSTEM:
         return read_descriptor_call(&reader);
     case MAP:
+        /* Only a shared, writable mapping of a file can change that file. */
         if ((a[2] & PROT_WRITE) == 0 || (a[3] & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED) {
             return true;
         }

@@ -41,12 +41,15 @@ void raft_disk_moment_text(const struct raft_disk_moment *moment, char *text, si
     if (!has_call(next)) {
         return;
     }
+
     if (has_call(last)) {
         raft_text_append(text, bytes, "after ");
         add_change(last, text, bytes);
         raft_text_append(text, bytes, ", ");
     }
+
     raft_text_append(text, bytes, "before ");
+
     const char *file = last->new_name[0] != 0 ? last->new_name : last->name;
     bool is_same_file = has_call(last) && strncmp(file, next->name, sizeof next->name) == 0;
     if (is_same_file && (next->call == RAFT_FILE_WRITE || next->call == RAFT_FILE_SYNC)) {

@@ -85,6 +85,7 @@ static bool visit_files(const struct raft_disk *disk, file_visitor *visit, struc
     if (walk == NULL) {
         return false;
     }
+
     int error = 0;
     for (FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
         struct unsynced_file file = {.disk = disk, .path = entry->fts_path};
@@ -92,6 +93,7 @@ static bool visit_files(const struct raft_disk *disk, file_visitor *visit, struc
                                            STATX_BASIC_STATS | STATX_BTIME, &file.about) != 0) {
             continue;
         }
+
         if ((file.about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) { /* a bind mount */
             (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
         } else if (entry->fts_info == FTS_F) {
@@ -106,6 +108,7 @@ static bool visit_files(const struct raft_disk *disk, file_visitor *visit, struc
             raft_file_close(&file.record);
         }
     }
+
     fts_close(walk);
     errno = error;
     return error == 0;
@@ -160,6 +163,7 @@ static void add_unchecked(struct raft_disk_loss *loss, const struct unsynced_fil
 {
     char shown[NAME_BYTES];
     show_name(file, shown);
+
     if (loss->unchecked_files < UNCHECKED_MAX) {
         raft_text_append(loss->unchecked, sizeof loss->unchecked, "%s%s (%s)",
                          loss->unchecked_files > 0 ? ", " : "", shown, why);
@@ -171,6 +175,7 @@ static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *fi
 {
     char shown[NAME_BYTES];
     show_name(file, shown);
+
     if (loss->files == 0) {
         raft_text_format(loss->text, sizeof loss->text,
                          "the power cut took %" PRIu64 " unsynced byte%s of %s", bytes,
@@ -178,6 +183,7 @@ static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *fi
     } else if (loss->files < NAMED_MAX) {
         raft_text_append(loss->text, sizeof loss->text, ", %" PRIu64 " of %s", bytes, shown);
     }
+
     loss->files++;
     loss->bytes += bytes;
 }
@@ -195,16 +201,20 @@ static bool restore_page(const struct unsynced_file *file, int data, long page, 
     bool is_saved =
         pread(file->record, &slot, sizeof slot, raft_disk_slot_offset(page)) == sizeof slot &&
         slot.is_saved;
+
     if (bytes <= 0 || (!is_saved && old_bytes == bytes)) {
         return true;
     }
+
     if (pread(data, present, (size_t)bytes, at) != bytes) {
         return false;
     }
+
     if (!is_saved) {
         memcpy(slot.page, present, (size_t)old_bytes);
     }
     memset(slot.page + old_bytes, 0, (size_t)(bytes - old_bytes));
+
     uint64_t lost_before = cut->lost;
     for (long sector = 0; sector < bytes; sector += SECTOR) {
         bool stays = cut->torn != NULL && raft_random_below(cut->torn, 2) == 0;
@@ -217,6 +227,7 @@ static bool restore_page(const struct unsynced_file *file, int data, long page, 
             }
         }
     }
+
     return cut->lost == lost_before || pwrite(data, present, (size_t)bytes, at) == bytes;
 }
 
@@ -227,6 +238,7 @@ static long draw_size(struct raft_random *torn, long least, long size)
     if (size == least || raft_random_below(torn, 2) == 0) {
         return size;
     }
+
     long end = least + (long)raft_random_below(torn, (uint64_t)(size - least));
     return MAX(least, end - end % SECTOR);
 }
@@ -238,15 +250,18 @@ static bool restore_file(const struct unsynced_file *file, int data, struct disk
     long size = cut->torn != NULL ? draw_size(cut->torn, least, (long)file->about.stx_size) : least;
     long first = file->head.first_page;
     long end = file->head.end_page;
+
     if (size > least) {
         first = MIN(first, least / RAFT_DISK_PAGE);
         end = (size - 1) / RAFT_DISK_PAGE + 1;
     }
+
     cut->lost = file->about.stx_size - (uint64_t)size;
     bool is_restored = cut->lost == 0 || ftruncate(data, size) == 0;
     for (long page = end - 1; is_restored && page >= first; page--) {
         is_restored = restore_page(file, data, page, size, cut);
     }
+
     if (is_restored && cut->lost > 0) {
         add_loss(cut->loss, file, cut->lost);
     }
@@ -264,12 +279,14 @@ static const char *find_gap(const struct unsynced_file *file)
         [RAFT_DISK_GAP_UNWATCHED] = "changed while not traced"};
     char mark[RAFT_DISK_PATH];
     raft_disk_name(file->disk, RAFT_DISK_MAPPED, &file->about, mark);
+
     /* LMDB and SQLite use these only as shared memory, and fill them anew after a crash. */
     bool has_data =
         fnmatch("*/lock.mdb", file->path, 0) != 0 && fnmatch("*-shm", file->path, 0) != 0;
     if (has_data && faccessat(file->disk->undo_at, mark, F_OK, 0) == 0) {
         return "written by mmap";
     }
+
     return file->has_record && file->head.gap < RAFT_DISK_GAPS ? gaps[file->head.gap] : NULL;
 }
 
@@ -277,6 +294,7 @@ static bool cut_file(struct unsynced_file *file, struct disk_cut *cut)
 {
     const char *gap = find_gap(file);
     bool is_done = true;
+
     if (file->has_record && file->about.stx_nlink != 1) { /* One may be outside the folder. */
         gap = "several hard links";
     } else if (file->has_record) {
@@ -288,6 +306,7 @@ static bool cut_file(struct unsynced_file *file, struct disk_cut *cut)
         }
         raft_file_close(&data);
     }
+
     if (gap != NULL) {
         add_unchecked(cut->loss, file, gap);
     }
@@ -299,6 +318,7 @@ bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
 {
     struct disk_cut cut = {.torn = torn, .loss = loss};
     *loss = (struct raft_disk_loss){.text = "the power cut took nothing"};
+
     loss->is_blind = unlinkat(disk->undo_at, blind_mark, 0) == 0;
     if (loss->is_blind) {
         raft_text_append(loss->text, sizeof loss->text,
@@ -307,16 +327,20 @@ bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
     } else if (!visit_files(disk, cut_file, &cut)) {
         return false;
     }
+
     raft_text_append_more(loss->text, sizeof loss->text, ", ",
                           loss->files - MIN(loss->files, NAMED_MAX));
+
     if (cut.kept > 0) {
         raft_text_append(loss->text, sizeof loss->text, "; it kept %" PRIu64 " unsynced byte%s",
                          cut.kept, cut.kept == 1 ? "" : "s");
     }
+
     if (loss->unchecked_files > 0) {
         raft_text_append_more(loss->unchecked, sizeof loss->unchecked, ", ",
                               loss->unchecked_files - MIN(loss->unchecked_files, UNCHECKED_MAX));
         raft_text_append(loss->text, sizeof loss->text, "; not checked: %s", loss->unchecked);
     }
+
     return raft_disk_sync(disk) && raft_disk_delete(disk, RAFT_DISK_MAPPED);
 }

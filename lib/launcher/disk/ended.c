@@ -25,6 +25,7 @@ static uint64_t hash_folder(const char *folder, bool is_server, struct timespec 
     char *roots[] = {(char *)folder, NULL};
     uint64_t sum = 0; /* The order of the entries must not matter. */
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+
     for (FTSENT *entry; walk != NULL && (entry = fts_read(walk)) != NULL;) {
         const struct stat *file = entry->fts_info != FTS_NS ? entry->fts_statp : &(struct stat){0};
         const char *name = entry->fts_path + strlen(roots[0]);
@@ -37,6 +38,7 @@ static uint64_t hash_folder(const char *folder, bool is_server, struct timespec 
             *newest = file->st_ctim;
         }
     }
+
     if (walk != NULL) {
         fts_close(walk);
     }
@@ -50,9 +52,11 @@ bool raft_disk_is_edited(const char *folder, bool is_server)
     struct timespec newest = {0};
     char stored[sizeof(uint64_t) + 1];
     (void)snprintf(path, sizeof path, "%s" RAFT_DISK_ENDED, folder);
+
     if (stat(path, &end) != 0 || end.st_size == 0) {
         return false;
     }
+
     uint64_t hash = hash_folder(folder, is_server, &newest);
     return raft_file_read(path, stored, sizeof stored) == sizeof hash
                ? memcmp(stored, &hash, sizeof hash) != 0

@@ -39,12 +39,16 @@ static uint64_t measure_folder(const struct raft_disk *disk)
     if (tree == NULL) {
         return 0;
     }
+
     for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
         const struct stat *file = entry->fts_statp;
+
+        /* The blocks of a file with several names count once in all. */
         if (entry->fts_info == FTS_F && file->st_nlink > 0) {
             bytes += (uint64_t)file->st_blocks * S_BLKSIZE / file->st_nlink;
         }
     }
+
     (void)fts_close(tree); /* It has only read. */
     return bytes;
 }
@@ -61,12 +65,14 @@ void raft_full_disk_begin(struct raft_full_disk *full, const struct raft_disk *d
     if (full->is_measured && full->since == since) {
         return;
     }
+
     raft_text_format(path, sizeof path, "%s/" RAFT_DISK_SIZE, disk->undo);
     int fd = openat(disk->undo_at, path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (read(fd, full, sizeof *full) != (ssize_t)sizeof *full || full->since != since) {
         *full = (struct raft_full_disk){true, since, measure_folder(disk)};
         (void)!pwrite(fd, full, sizeof *full, 0); /* Without it, the next process measures again. */
     }
+
     raft_file_close(&fd);
 }
 
@@ -85,15 +91,18 @@ static bool subtract_extents(int fd, uint64_t from, uint64_t end, uint64_t *hole
         list.map.fm_start = from;
         list.map.fm_length = end - from;
         list.map.fm_extent_count = EXTENTS;
+
         if (ioctl(fd, FS_IOC_FIEMAP, &list.map) != 0) {
             return false;
         }
+
         for (uint32_t i = 0; i < list.map.fm_mapped_extents; i++) {
             const struct fiemap_extent *extent = &list.map.fm_extents[i];
             uint64_t first = MAX(from, extent->fe_logical);
             from = MIN(end, extent->fe_logical + extent->fe_length);
             *holes -= from - MIN(from, first);
         }
+
         if (list.map.fm_mapped_extents < EXTENTS) {
             break;
         }
@@ -116,6 +125,7 @@ static uint64_t seek_holes(int fd, uint64_t from, uint64_t end)
         holes -= MIN(end, roundup((uint64_t)hole, BLOCK)) - (uint64_t)at;
         at = (off_t)roundup((uint64_t)hole, BLOCK);
     }
+
     if (fstat(fd, &file) != 0) {
         return holes;
     }
@@ -128,10 +138,12 @@ static uint64_t count_hole_bytes(const char *path, uint64_t from, uint64_t end)
     from -= from % BLOCK;
     end = roundup(end, BLOCK);
     uint64_t holes = end - from;
+
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return 0; /* The call succeeds, as for any file that cannot be seen. */
     }
+
     if (!subtract_extents(fd, from, end, &holes)) {
         holes = seek_holes(fd, from, end);
     }
@@ -148,10 +160,12 @@ static bool add_need(const struct raft_disk *disk, const struct raft_disk_effect
     long from = effect->from;
     long end = effect->end;
     (void)disk;
+
     if (!effect->is_inside ||
         (effect->kind != RAFT_DISK_WRITES && effect->kind != RAFT_DISK_WRITES_SYNCED)) {
         return true;
     }
+
     if (number == SYS_fallocate) {
         bool is_valid = a[2] >= 0 && a[3] > 0 && a[3] <= LONG_MAX - a[2];
         from = a[2];
@@ -159,6 +173,7 @@ static bool add_need(const struct raft_disk *disk, const struct raft_disk_effect
     } else if (number == SYS_sendfile || number == SYS_splice || number == SYS_copy_file_range) {
         end = MIN(end - from, 1) + from; /* Their length is only an upper limit. */
     }
+
     if (from < end) {
         need->bytes += count_hole_bytes(effect->path, (uint64_t)from, (uint64_t)end);
     }
@@ -181,6 +196,7 @@ static bool find_path(const struct raft_disk_call *call, char real[PATH_MAX])
     char name[PATH_MAX] = "";
     char path[PATH_MAX + 64];
     const long parts[] = {(long)name, sizeof name - 1, call->arguments[0], sizeof name - 1};
+
     if (call->number == SYS_fstatfs) {
         raft_text_format(path, sizeof path, "/proc/%ld/fd/%d", call->thread,
                          (int)call->arguments[0]);
@@ -190,6 +206,7 @@ static bool find_path(const struct raft_disk_call *call, char real[PATH_MAX])
         raft_text_format(path, sizeof path, "/proc/%ld/%s/%s", call->thread,
                          name[0] == '/' ? "root" : "cwd", name);
     }
+
     return realpath(path, real) != NULL;
 }
 
@@ -201,14 +218,17 @@ bool raft_full_disk_answers(const struct raft_full_disk *full, const struct raft
     if ((call->number != SYS_statfs && call->number != SYS_fstatfs) || !find_path(call, real)) {
         return false;
     }
+
     const char *rest = after_prefix(real, disk->folder);
     if (rest == NULL || (*rest != 0 && *rest != '/') || statfs(real, &result) != 0 ||
         result.f_frsize <= 0) {
         return false;
     }
+
     uint64_t blocks = count_free_bytes(full, disk) / (uint64_t)result.f_frsize;
     result.f_bavail = MIN(result.f_bavail, blocks);
     result.f_bfree = result.f_bavail;
+
     const long parts[] = {(long)&result, sizeof result, call->arguments[1], sizeof result};
     return CALL(process_vm_writev, call->thread, parts, 1, parts + 2, 1) == (long)sizeof result;
 }

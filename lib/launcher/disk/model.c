@@ -58,6 +58,7 @@ static bool empty_record(const struct raft_disk *disk, const struct statx *about
     if (record < 0) {
         return delete_record(disk, about);
     }
+
     CALL(close, record);
     return true;
 }
@@ -67,6 +68,7 @@ bool raft_disk_note_gap(const struct raft_disk *disk, const struct statx *file,
 {
     struct raft_disk_head head = empty_head;
     head.gap = gap;
+
     long record = open_record(disk, file, O_CREAT | O_TRUNC);
     bool is_noted = CALL(pwrite64, record, &head, sizeof head, 0) == sizeof head;
     CALL(close, record);
@@ -78,6 +80,7 @@ static bool save_pages(const char *path, long record, long first, long end, long
 {
     long data = CALL(openat, AT_FDCWD, path, O_RDONLY);
     bool is_saved = true;
+
     for (long page = first; is_saved && page < end; page++) {
         struct raft_disk_slot slot = {.is_saved = false};
         long at = raft_disk_slot_offset(page);
@@ -89,6 +92,7 @@ static bool save_pages(const char *path, long record, long first, long end, long
                        CALL(pwrite64, record, &slot, sizeof slot, at) == sizeof slot;
         }
     }
+
     CALL(close, data);
     return is_saved;
 }
@@ -100,6 +104,7 @@ static bool save_former(const struct raft_disk *disk, const struct raft_disk_eff
     long record = open_record(disk, &write->about, O_CREAT);
     bool is_saved = CALL(pread64, record, &head, sizeof head, 0) >= 0;
     head.least_bytes = MIN(head.least_bytes, (long)write->about.stx_size);
+
     long end = MIN(write->end, head.least_bytes);
     if (is_saved && write->from < end) {
         long first_page = write->from / PAGE;
@@ -108,6 +113,7 @@ static bool save_former(const struct raft_disk *disk, const struct raft_disk_eff
         head.end_page = MAX(head.end_page, end_page);
         is_saved = save_pages(write->path, record, first_page, end_page, head.least_bytes);
     }
+
     is_saved = is_saved && CALL(pwrite64, record, &head, sizeof head, 0) == sizeof head;
     CALL(close, record);
     return is_saved;
@@ -133,15 +139,18 @@ static bool sync_range(const struct raft_disk *disk, const struct raft_disk_effe
 {
     struct raft_disk_head head = empty_head;
     long size = (long)sync->about.stx_size;
+
     long record = open_record(disk, &sync->about, 0);
     long bytes = CALL(pread64, record, &head, sizeof head, 0);
     long least = MIN(head.least_bytes, size);
     bool is_done = bytes >= 0 && drop_pages(record, &head, sync->from, sync->end);
+
     if (is_done && bytes > 0 && MAX(size, sync->end) > least) {
         head.least_bytes = LONG_MAX;
         is_done = drop_pages(record, &head, least, LONG_MAX) &&
                   CALL(pwrite64, record, &head, sizeof head, 0) == sizeof head;
     }
+
     CALL(close, record);
     return is_done || delete_record(disk, &sync->about);
 }
@@ -153,6 +162,7 @@ static bool add_writer(struct raft_disk_writers *writers, const struct raft_disk
     if (writers->count == RAFT_DISK_WRITERS) {
         return false;
     }
+
     writers->list[writers->count].thread = write->thread;
     writers->list[writers->count++].inode = write->about.stx_ino;
     return true;
@@ -186,6 +196,7 @@ static bool enter_synced_write(const struct raft_disk *disk, const struct raft_d
     if (disk->writers != NULL && !add_writer(disk->writers, write)) {
         return false;
     }
+
     return has_range ? sync_range(disk, write) : empty_record(disk, &write->about);
 }
 
@@ -201,12 +212,15 @@ static bool enter_write(const struct raft_disk *disk, const struct raft_disk_eff
     if (!is_watched(write)) { /* The file may have another name inside the folder. */
         return delete_record(disk, &write->about);
     }
+
     if (write->kind == RAFT_DISK_SHIFTS) {
         return raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_SHIFTED);
     }
+
     if (has_writer(disk->writers, &write->about)) {
         return raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_THREADS);
     }
+
     return save_former(disk, write) ||
            raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_FAILED);
 }
@@ -276,6 +290,7 @@ bool raft_disk_delete(const struct raft_disk *disk, const char *prefix)
     long folder = CALL(openat, disk->undo_at, path, O_RDONLY | O_DIRECTORY);
     bool is_deleted = true;
     long bytes;
+
     while ((bytes = CALL(getdents64, folder, entries, sizeof entries / 2)) > 0) {
         for (long at = 0; at < bytes;) {
             const struct dirent64 *entry = (const void *)(entries + at);
@@ -284,6 +299,7 @@ bool raft_disk_delete(const struct raft_disk *disk, const char *prefix)
             at += entry->d_reclen;
         }
     }
+
     CALL(close, folder);
     return is_deleted && (bytes == 0 || folder == -ENOENT);
 }

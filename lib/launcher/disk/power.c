@@ -63,15 +63,21 @@ bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_se
 {
     char path[RAFT_DISK_PATH];
     raft_text_format(path, sizeof path, "%s" RAFT_DISK_ENDED, folder);
+
+    /* A folder that a user has edited keeps its old hash, so that the edit is still noticed after
+     * the cut. */
     int end_file = raft_disk_is_edited(folder, is_server)
                        ? -1
                        : open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+
     struct raft_random random;
     raft_random_seed(&random, raft_random_system());
     bool is_torn = faccessat(disk->undo_at, torn_mark, F_OK, 0) == 0;
+
     bool is_cut = count_cut(disk) && raft_disk_unseal(disk) &&
                   raft_disk_cut(disk, is_torn ? &random : NULL, loss) &&
                   unlinkat(disk->undo_at, pending_mark, 0) == 0;
+
     if (is_cut && end_file >= 0) {
         raft_disk_write_end(end_file, folder, is_server);
     }

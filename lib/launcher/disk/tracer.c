@@ -63,16 +63,20 @@ struct raft_disk_tracer *raft_disk_tracer_open(const char *folder, bool is_serve
     struct raft_disk disk;
     struct raft_disk_loss loss;
     struct raft_disk_tracer *tracer = MAP_FAILED;
+
+    /* A cut that the supervisor could not finish is made before the node runs again. */
     if (raft_disk_open(&disk, folder) && raft_power_lock(&disk, LOCK_MS) &&
         (raft_power_is_pending(&disk) ? raft_power_cut(&disk, folder, is_server, &loss)
                                       : raft_disk_unseal(&disk))) {
         tracer =
             mmap(NULL, sizeof *tracer, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     }
+
     if (tracer == MAP_FAILED) {
         raft_disk_close(&disk);
         return NULL;
     }
+
     tracer->disk = disk;
     tracer->disk.writers = &tracer->writers;
     tracer->name = basename(folder);
@@ -107,12 +111,14 @@ bool raft_disk_tracer_filter(void)
         IF(BPF_JSET, MAP_SHARED),
         RETURN(SECCOMP_RET_TRACE | DISK_CALL),
         RETURN(SECCOMP_RET_ALLOW)};
+
     unsigned short count = FIXED;
     for (const short *call = raft_disk_calls; *call >= 0; call++) {
         filter[count++] = (struct sock_filter)IF(BPF_JEQ, (uint32_t)*call);
         filter[count++] = (struct sock_filter)RETURN(SECCOMP_RET_TRACE | DISK_CALL);
     }
     filter[count++] = (struct sock_filter)RETURN(SECCOMP_RET_ALLOW);
+
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
            prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){count, filter}) == 0;
 }
@@ -143,6 +149,7 @@ static void follow_folder(struct raft_disk_tracer *tracer)
     char real[PATH_MAX] = "";
     raft_text_format(path, sizeof path, "/proc/self/fd/%d/../%s", tracer->disk.undo_at,
                      tracer->name);
+
     if (realpath(path, real) != NULL) {
         memcpy(tracer->disk.folder, real, sizeof real);
     }
@@ -156,6 +163,7 @@ static bool read_fault(struct raft_disk_tracer *tracer)
     (void)raft_shm_faults_read(tracer->shm, &tracer->epoch, &tracer->faults); /* if changed */
     bool has_fault =
         raft_faults_disk(&tracer->faults, raft_shm_now(tracer->shm), tracer->slot, &tracer->fault);
+
     if (has_fault && raft_shm_cluster_read(tracer->shm, &cluster) && cluster.going_down != 0) {
         tracer->fault = (struct raft_disk_fault){.delay_us = 0};
     }
@@ -188,19 +196,24 @@ static bool enter_call(struct raft_disk_tracer *tracer, pid_t thread, bool may_w
         tracer->is_blind |= info.seccomp.ret_data == FOREIGN;
         return true;
     }
+
     struct raft_disk_call call = {.thread = thread, .number = (long)info.seccomp.nr};
     memcpy(call.arguments, info.seccomp.args, sizeof call.arguments);
+
     if (raft_clock_ms() >= tracer->followed + FOLLOW_MS) {
         follow_folder(tracer);
     }
+
     bool is_hit = read_fault(tracer) && raft_disk_is_sync(&tracer->disk, &call);
     if (is_hit && may_wait && (tracer->fault.holds || tracer->fault.delay_us > 0)) {
         return false;
     }
+
     bool is_full = tracer->fault.is_full;
     if (is_full) {
         raft_full_disk_begin(&tracer->full, &tracer->disk, tracer->fault.full_since);
     }
+
     if (is_hit && tracer->fault.fails && call.number != SYS_sync) { /* sync() has no result. */
         skip_call(thread, -EIO);
     } else if (is_full && raft_full_disk_refuses(&tracer->full, &tracer->disk, &call)) {
@@ -237,6 +250,8 @@ static void remove_held(struct raft_disk_tracer *tracer, pid_t thread)
 pid_t raft_disk_tracer_next(struct raft_disk_tracer *tracer, int *status)
 {
     pid_t thread;
+
+    /* A held thread whose wait is over comes first. */
     for (int i = 0; tracer != NULL && i < tracer->held_count; i++) {
         if (!read_fault(tracer) || find_wait_ns(tracer, i) == 0) {
             thread = tracer->held[i].thread;
@@ -246,12 +261,14 @@ pid_t raft_disk_tracer_next(struct raft_disk_tracer *tracer, int *status)
             return thread;
         }
     }
+
     while ((thread = waitpid(-1, status, __WALL | WNOHANG)) > 0 && tracer != NULL) {
         remove_held(tracer, thread); /* If it was held, it has died. */
         raft_disk_leave(&tracer->disk, thread);
         if (*status != FILTER_STOP || enter_call(tracer, thread, tracer->held_count < HELD_MAX)) {
             break;
         }
+
         tracer->held[tracer->held_count].thread = thread;
         tracer->held[tracer->held_count++].since_ns = raft_clock_read(CLOCK_MONOTONIC);
     }
@@ -263,11 +280,13 @@ int raft_disk_tracer_wait(const struct raft_disk_tracer *tracer, const sigset_t 
     if (tracer == NULL || tracer->held_count == 0) {
         return sigwaitinfo(signals, NULL);
     }
+
     uint64_t shortest = POLL_NS;
     for (int i = 0; i < tracer->held_count; i++) {
         uint64_t wait = find_wait_ns(tracer, i);
         shortest = MIN(shortest, wait);
     }
+
     return sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = (long)shortest});
 }
 
@@ -292,12 +311,14 @@ void raft_disk_tracer_end(struct raft_disk_tracer *tracer)
 {
     uint64_t tick = raft_clock_read(CLOCK_REALTIME_COARSE);
     tracer->held_count = 0;
+
     follow_folder(tracer);
     if (tracer->is_blind) {
         raft_disk_note_blind(&tracer->disk);
     } else {
         raft_disk_seal(&tracer->disk);
     }
+
     /* Files get their ctime from this clock. An edit within the same tick would fit the seal. */
     while (raft_clock_read(CLOCK_REALTIME_COARSE) == tick) {
         (void)poll(NULL, 0, 1);

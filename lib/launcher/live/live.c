@@ -96,6 +96,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
     if (known == NULL) {
         return;
     }
+
     struct raft_live_result *result = &live->results[RAFT_LIVE_ELECTION];
     bool is_second_leader = known->leader != 0 && known->leader != id;
     result->judged++;
@@ -109,6 +110,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
                        "made anew in between",
                        known->leader, id, (ull)term);
     }
+
     known->leader = id;
     raft_live_vote(live, id, live->is_inferred ? 0 : id, term); /* A program may not have voted. */
 }
@@ -136,8 +138,10 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
     if (known == NULL || node == NULL || candidate == 0) {
         return;
     }
+
     raft_id *vote = &known->votes[node - live->nodes];
     live->results[RAFT_LIVE_VOTES].judged++;
+
     /* rules/rules.c reports a program's second vote, except if a third node leads the term. */
     bool is_judged_by_adapter = live->is_inferred && (known->leader == 0 || known->leader == id ||
                                                       known->leader == candidate);
@@ -145,6 +149,7 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
         fail(live, RAFT_LIVE_VOTES, "n%u votes for n%u and n%u in term %llu", id, *vote, candidate,
              (ull)term);
     }
+
     *vote = candidate;
 }
 
@@ -164,18 +169,22 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
 {
     uint32_t unknown = before->unknown | node->unknown;
     bool has_term_and_commit = count_if_known(live, RAFT_LIVE_MONOTONE, unknown);
+
     if (before->incarnation != node->incarnation) {
         return;
     }
+
     bool is_judged_by_adapter = live->is_inferred && node->is_read_from_messages;
     if ((unknown & RAFT_KNOWN_TERM) == 0 && node->term < before->term && !is_judged_by_adapter) {
         fail(live, RAFT_LIVE_MONOTONE, "the term of n%u goes back from %llu to %llu", node->id,
              (ull)before->term, (ull)node->term);
     }
+
     if (has_term_and_commit && node->commit < before->commit) {
         fail(live, RAFT_LIVE_MONOTONE, "the commit index of n%u goes back from %llu to %llu",
              node->id, (ull)before->commit, (ull)node->commit);
     }
+
     bool still_leads = node->term == before->term && before->role == RAFT_ROLE_LEADER &&
                        node->role == RAFT_ROLE_LEADER;
     if (still_leads && count_if_known(live, RAFT_LIVE_APPEND_ONLY, unknown) &&
@@ -194,10 +203,12 @@ static void judge_promises(struct raft_live *live, const struct raft_live_node *
         !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown)) {
         return;
     }
+
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&
                         node->vote != before->promised_vote;
     bool is_log_lost = node->term == before->promised_term && node->last < before->promised_index &&
                        !node->is_repairing;
+
     if (is_vote_lost) {
         fail(live, RAFT_LIVE_PROMISES, "n%u restarted without its vote for n%u in term %llu",
              node->id, before->promised_vote, (ull)node->term);
@@ -215,6 +226,7 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     if (before == NULL) {
         return;
     }
+
     size_t place = (size_t)(before - live->nodes);
     bool is_first_report = before->incarnation == 0;
     if (!is_first_report && before->incarnation != node->incarnation) {
@@ -224,18 +236,22 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     } else if (live->awaits_promises[place]) { /* Only counts: the adapter checks. */
         live->awaits_promises[place] = !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown);
     }
+
     if (is_first_report || node->unknown != RAFT_KNOWN_ALL) { /* Not all fields are unknown. */
         live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
     }
+
     if (!is_first_report && !live->is_remote) {
         judge_progress(live, before, node);
         judge_promises(live, before, node);
     }
+
     (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
     if (node->role == RAFT_ROLE_LEADER &&
         (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && !live->is_remote) {
         raft_live_leader(live, node->id, node->term);
     }
+
     *before = *node;
     live->has_node = true;
 }
@@ -272,9 +288,11 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
 {
     struct mark *known = &live->entries[index % MARKS];
     const struct raft_live_applied *applied = &live->applied[index % MARKS];
+
     if (may_be_placeholder(live, term)) {
         return;
     }
+
     if (known->index == index && known->term == term) {
         count_pair(&live->results[RAFT_LIVE_LOG_MATCHING], index, term, term);
         if (known->hash != hash && known->id == id) {
@@ -287,6 +305,7 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
     } else if (index >= known->index) {
         *known = (struct mark){.index = index, .term = term, .hash = hash, .id = id};
     }
+
     if (leading != 0 && applied->index == index && leading > applied->present) {
         count_pair(&live->results[RAFT_LIVE_COMPLETENESS], index, term, applied->term);
         if (applied->term != term) {
@@ -304,16 +323,19 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
     if (may_be_placeholder(live, applied->term)) {
         return;
     }
+
     if (known->index != applied->index) {
         if (applied->index > known->index) {
             *known = *applied;
         }
         return;
     }
+
     count_pair(&live->results[RAFT_LIVE_STATE_MACHINE], known->index, known->term, applied->term);
     if (live->adapters_compare) {
         return; /* The programs report what they really apply, and that is compared. */
     }
+
     if (known->term != applied->term) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
              live->is_inferred ? "n%u has committed entry %llu of term %llu and n%u that of term "
@@ -333,9 +355,11 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
 {
     live->results[check].state = RAFT_LIVE_OK; /* Else fail() would keep an earlier text. */
     live->results[check].index = 0;
+
     if (live->results[check].judged == 0) {
         live->results[check].judged++;
     }
+
     fail(live, check, "%s", text);
     live->results[check].state = RAFT_LIVE_BROKEN;
 }
@@ -389,6 +413,7 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
         result->state = RAFT_LIVE_UNCHECKED;
         (void)snprintf(result->text, sizeof result->text, "%s", live->unchecked_reasons[check]);
     }
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX && result->state == RAFT_LIVE_OK; i++) {
         uint32_t missing = live->missing_fields[i] & needed_fields[check];
         missing &= live->adapters_compare ? ~(uint32_t)RAFT_KNOWN_APPLIED : UINT32_MAX;
@@ -398,6 +423,7 @@ static void explain_unchecked(const struct raft_live *live, enum raft_live_check
                            names[__builtin_ctz(missing)], live->nodes[i].id);
         }
     }
+
     if (result->state == RAFT_LIVE_OK && result->judged == 0 &&
         (live->is_inferred || !live->has_node)) {
         result->state = RAFT_LIVE_UNCHECKED;
@@ -415,6 +441,7 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         [RAFT_LIVE_LOG_MATCHING] = "entries in messages match",
         [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
         [RAFT_LIVE_PROMISES] = "this check found no lost vote or lost entry"};
+
     if (live->is_inferred && texts[check] != NULL) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not seen",
                        texts[check]);
@@ -431,12 +458,14 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
     *result = live->results[check];
+
     if (live->demands_proofs && result->state == RAFT_LIVE_UNCHECKED) {
         const char *why = live->unchecked_reasons[check];
         raft_text_format(result->text, sizeof result->text, "%s",
                          why[0] != 0 ? why
                                      : "the traffic raises a doubt, but does not prove a mistake");
     }
+
     if ((live->edited >> check & 1) != 0) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
@@ -447,6 +476,7 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
         (void)snprintf(result->text, sizeof result->text, "%llu %s overwritten before being read",
                        (ull)live->lost, live->lost == 1 ? "event was" : "events were");
     }
+
     explain_unchecked(live, check, result);
     if (result->state == RAFT_LIVE_OK) {
         explain_ok(live, check, result);
@@ -487,6 +517,7 @@ static struct raft_live_node *find_node(struct raft_live *live, raft_id id)
             free_place = &live->nodes[i];
         }
     }
+
     if (free_place != NULL) {
         free_place->id = id;
     }
@@ -500,6 +531,7 @@ static struct term_record *find_term(struct raft_live *live, raft_term term)
     if (term == 0 || known->term > term) {
         return NULL;
     }
+
     if (known->term < term) {
         *known = (struct term_record){.term = term};
     }
@@ -513,10 +545,13 @@ static void fail(struct raft_live *live, enum raft_live_check check, const char 
     if (result->state == RAFT_LIVE_BROKEN) {
         return;
     }
+
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(result->text, sizeof result->text, format, arguments);
     va_end(arguments);
     raft_text_mark_cut(result->text, sizeof result->text);
+
+    /* With demands_proofs a finding is only a doubt. raft_live_found() alone breaks a check. */
     result->state = live->demands_proofs ? RAFT_LIVE_UNCHECKED : RAFT_LIVE_BROKEN;
 }

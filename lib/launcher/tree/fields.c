@@ -27,6 +27,7 @@ static uint64_t load_number(const struct raft_fields_row *row, const void *from)
     if (row->bytes == 0) {
         return 0;
     }
+
     const void *member = (const char *)from + row->offset;
     switch (row->bytes) {
     case sizeof(uint8_t):
@@ -45,6 +46,7 @@ static void store_number(const struct raft_fields_row *row, void *into, uint64_t
     if (row->bytes == 0) {
         return;
     }
+
     void *member = (char *)into + row->offset;
     switch (row->bytes) {
     case sizeof(uint8_t):
@@ -84,6 +86,7 @@ static void read_bool(struct raft_fields *fields, const struct raft_tree *value,
         raft_fields_expect(fields, value, "true or false");
         return;
     }
+
     store_number(row, fields->into, is_true);
 }
 
@@ -106,6 +109,7 @@ static void read_hex(struct raft_fields *fields, const struct raft_tree *value,
         raft_fields_expect(fields, value, "1 to 16 hexadecimal digits");
         return;
     }
+
     store_number(row, fields->into, strtoull(value->text, NULL, 16));
 }
 
@@ -126,6 +130,7 @@ static const char *choose_case(const struct raft_tree *value, const struct raft_
     if (!row->is_lower || value->bytes >= LOWER_BYTES) {
         return value->text;
     }
+
     for (size_t i = 0; i <= value->bytes; i++) {
         char letter = value->text[i];
         lower[i] = letter >= 'A' && letter <= 'Z' ? (char)(letter - 'A' + 'a') : letter;
@@ -139,6 +144,7 @@ static void read_text(struct raft_fields *fields, const struct raft_tree *value,
 {
     char lower[LOWER_BYTES];
     const char *text = choose_case(value, row, lower);
+
     bool is_number = value->kind == RAFT_TREE_INTEGER || value->kind == RAFT_TREE_NUMBER;
     bool is_text = value->kind == RAFT_TREE_TEXT || (is_number && row->is_fine != NULL);
     bool is_fine = row->is_fine != NULL ? row->is_fine(text) : is_printable(value);
@@ -147,6 +153,7 @@ static void read_text(struct raft_fields *fields, const struct raft_tree *value,
                            is_number && !is_text ? " (in quotes, if you mean the text)" : "");
         return;
     }
+
     memcpy((char *)fields->into + row->offset, text, value->bytes + 1);
 }
 
@@ -159,6 +166,7 @@ static void read_word(struct raft_fields *fields, const struct raft_tree *value,
             return;
         }
     }
+
     raft_fields_expect(fields, value, "%s", row->wanted);
 }
 
@@ -171,6 +179,7 @@ static void read_list(struct raft_fields *fields, const struct raft_tree *value,
         raft_fields_expect(fields, value, "%s", row->wanted);
         return;
     }
+
     for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
         fields->into = owner + row->offset + at->position * row->bytes;
         if (row->rows->rows[0].name == NULL) {
@@ -179,6 +188,7 @@ static void read_list(struct raft_fields *fields, const struct raft_tree *value,
             (void)raft_fields_read(fields, at, *row->rows); /* fields->failed holds the result */
         }
     }
+
     fields->into = owner;
     memcpy(owner + row->count_offset, &value->count, sizeof value->count);
 }
@@ -220,6 +230,7 @@ static void write_list(struct raft_json *json, const struct raft_fields_row *row
     const struct raft_fields_row *inner = row->rows->rows;
     uint32_t count;
     memcpy(&count, (const char *)from + row->count_offset, sizeof count);
+
     for (uint32_t i = 0; i < count; i++) {
         struct raft_json *to = inner[0].name == NULL ? list : raft_json_add_object(list, NULL);
         for (size_t k = 0; k < row->rows->count; k++) {
@@ -273,6 +284,7 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
 {
     const char *nearest = NULL;
     size_t limit = strlen(name) > 3 ? 3 : 2; /* The edit distance must be below it. */
+
     for (size_t i = 0; i < rows.count; i++) {
         const char *known = rows.rows[i].name;
         size_t mistakes = is_beginning(name, known) ? 0 : raft_text_mistakes(name, known);
@@ -295,10 +307,12 @@ static void list_names(const struct raft_fields *fields, struct raft_fields_rows
         if (name[0] == '_' || !is_of_form(&rows.rows[i], fields->form)) {
             continue;
         }
+
         if (++count > NAMES_MAX) {
             raft_text_append(text, bytes, " and more (see the manual)");
             return;
         }
+
         raft_text_append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
     }
 }
@@ -309,6 +323,7 @@ static void report_unknown(struct raft_fields *fields, const struct raft_tree *v
     const char *nearest = find_nearest(fields, rows, value->key);
     const char *lookalike = raft_text_find_lookalike(value->key);
     char names[NAMES_BYTES];
+
     if (fields->is_lenient) {
         raft_fields_notice(fields, value, "unknown field, ignored%s%s%s",
                            nearest != NULL ? " (did you mean " : "", nearest != NULL ? nearest : "",
@@ -343,6 +358,7 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
 {
     bool is_partial = fields->is_partial; /* Allows unknown fields, but not in inner maps. */
     fields->is_partial = false;
+
     if (!fields->failed && map->kind != RAFT_TREE_MAP) {
         char names[NAMES_BYTES];
         list_names(fields, rows, names, sizeof names);
@@ -351,17 +367,20 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
         raft_fields_expect(fields, map, "a map%s%s", has_lookalike ? "" : " of ",
                            has_lookalike ? "" : names);
     }
+
     for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
         if (!read_field(fields, at, rows) && !is_partial) {
             report_unknown(fields, at, rows);
         }
     }
+
     for (size_t i = 0; !fields->failed && i < rows.count; i++) {
         const struct raft_fields_row *row = &rows.rows[i];
         if ((row->needed & fields->form) != 0 && raft_tree_find(map, row->name) == NULL) {
             raft_fields_complain(fields, map, "%s is missing: expected %s", row->name, row->wanted);
         }
     }
+
     return !fields->failed;
 }
 
@@ -379,6 +398,7 @@ static void write_line(const struct raft_fields *fields, const struct raft_tree 
         snprintf(line, bytes, "%s", text);
         return;
     }
+
     snprintf(line, bytes, "%s:%u: %s%s%s", fields->file, value->line, path,
              path[0] != 0 ? ": " : "", text);
 }
@@ -391,9 +411,11 @@ void raft_fields_complain(struct raft_fields *fields, const struct raft_tree *va
     if (fields->failed) {
         return;
     }
+
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     write_line(fields, value, text, fields->message, fields->message_bytes);
     fields->failed = true;
 }
@@ -408,6 +430,7 @@ void raft_fields_expect(struct raft_fields *fields, const struct raft_tree *valu
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     raft_tree_show(value, shown, sizeof shown);
     raft_fields_complain(fields, value, "expected %s, got %s%s%s%s", text, shown,
                          lookalike != NULL ? " (" : "", lookalike != NULL ? lookalike : "",
@@ -424,7 +447,10 @@ void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *valu
     va_start(list, format);
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     write_line(fields, value, text, line, sizeof line);
+
+    /* A notice that does not fit is left out whole. */
     if (fields->notices != NULL && used + strlen(line) + 2 <= fields->notices_bytes) {
         snprintf(fields->notices + used, fields->notices_bytes - used, "%s\n", line);
     }
@@ -436,6 +462,7 @@ bool raft_fields_digits(const char *text, uint64_t max, uint64_t *number)
     if ((text[0] == '0' && text[1] != 0) || !raft_text_number(text, &value) || value > max) {
         return false;
     }
+
     *number = value;
     return true;
 }
@@ -448,6 +475,7 @@ static void expect_number(struct raft_fields *fields, const struct raft_tree *va
     bool is_number = value->text[0] != 0 && value->text[strspn(value->text, "0123456789")] == 0;
     bool is_too_large =
         is_number && value->text[0] != '0' && !raft_fields_digits(value->text, range->max, &number);
+
     if (is_too_large && !range->names_max) {
         raft_fields_expect(fields, value, "%s, at most %llu", range->what,
                            (unsigned long long)range->max);
@@ -465,6 +493,7 @@ bool raft_fields_number(struct raft_fields *fields, const struct raft_tree *valu
         expect_number(fields, value, &range);
         return false;
     }
+
     *number = read;
     return true;
 }

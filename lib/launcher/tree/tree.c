@@ -35,6 +35,7 @@ void raft_tree_free(struct raft_tree **tree)
             at = above;
         }
     }
+
     *tree = NULL;
 }
 
@@ -52,10 +53,13 @@ void raft_tree_path(const struct raft_tree *value, char *text, size_t bytes)
     const struct raft_tree *chain[RAFT_TREE_DEPTH_MAX + 1];
     uint32_t depth = 0;
     text[0] = 0;
+
+    /* The path is found from the value up to the root, and written the other way round. */
     for (const struct raft_tree *at = value; at->parent != NULL; at = at->parent) {
         ASSERT(depth <= RAFT_TREE_DEPTH_MAX);
         chain[depth++] = at;
     }
+
     while (depth > 0) {
         const struct raft_tree *at = chain[--depth];
         char key[SHOWN_BYTES];
@@ -89,6 +93,7 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
     if (builder->complaint[0] != 0) {
         return;
     }
+
     va_start(list, format);
     vsnprintf(builder->complaint, sizeof builder->complaint, format, list);
     va_end(list);
@@ -102,6 +107,7 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
         scalar->key != NULL ? raft_tree_find(builder->open, scalar->key) : NULL;
     bool is_container = scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP;
     char key[64] = "";
+
     if (duplicate != NULL) {
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
         raft_tree_complain(builder, scalar->line, "%s is here twice, first in line %u", key,
@@ -121,10 +127,12 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
 {
     /* the last value so far in the open list or map; NULL = this value is the root */
     struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
+
     check_value(builder, scalar);
     if (builder->complaint[0] != 0) {
         return false;
     }
+
     struct raft_tree *value = raft_calloc(1, sizeof *value);
     value->kind = scalar->kind;
     value->is_plain = scalar->is_plain;
@@ -134,6 +142,7 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
     value->text = strndup(scalar->text != NULL ? scalar->text : "", scalar->bytes);
     ASSERT(value->text != NULL);
     value->bytes = scalar->bytes;
+
     if (last == NULL) {
         ASSERT(builder->root == NULL);
         builder->root = value;
@@ -143,6 +152,7 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
         *last = value;
         value->position = builder->open->count++;
     }
+
     if (scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP) {
         builder->last[builder->depth++] = NULL;
         builder->open = value;
@@ -171,6 +181,7 @@ static bool is_json(const char *path, const char *text)
     if (ends_with(path, ".json") || ends_with(path, ".yaml") || ends_with(path, ".yml")) {
         return ends_with(path, ".json");
     }
+
     return text[strspn(text, " \t\r\n")] == '{';
 }
 
@@ -183,6 +194,7 @@ static enum raft_error retry_as_yaml(struct raft_tree_text text, struct raft_tre
     bool is_key_quoted = text.text[strspn(text.text, "{ \t\r\n")] == '"';
     text.is_json = false;
     enum raft_error error = raft_tree_parse(&text, tree, yaml_message, sizeof yaml_message);
+
     if (error == RAFT_OK || !is_key_quoted) {
         snprintf(message, message_bytes, "%s", yaml_message);
     }
@@ -194,12 +206,14 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
 {
     struct raft_tree_text text = {.name = strcmp(path, "-") == 0 ? "standard input" : path};
     char *read = NULL;
+
     *tree = NULL;
     enum raft_error error =
         raft_input_read(path, RAFT_TREE_BYTES_MAX, &read, &text.bytes, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     if (text.bytes == 0) {
         snprintf(message, message_bytes, "%s: it is empty", text.name);
         error = RAFT_MALFORMED;
@@ -211,6 +225,7 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
             error = retry_as_yaml(text, tree, message, message_bytes);
         }
     }
+
     free(read);
     return error;
 }
@@ -227,9 +242,11 @@ static const char *find_cause(const char *text, size_t bytes, uint32_t line)
         if (found != NULL) {
             return found;
         }
+
         if (strncmp(text + i, "```", 3) == 0 && (i == 0 || text[i - 1] == '\n')) {
             return "``` is Markdown; leave that line out";
         }
+
         if (text[i] == '\n') {
             at_line++;
         }
@@ -247,11 +264,13 @@ static bool remove_tabs(char *text, size_t *bytes, uint32_t line)
             i++;
         }
     }
+
     at += strspn(at, " ");
     size_t count = strspn(at, " \t");
     if (count == 0 || strchr("#\n", at[count]) == NULL) { /* It also finds the NUL at the end. */
         return false;
     }
+
     *bytes -= count;
     memmove(at, at + count, *bytes + 1 - (size_t)(at - text));
     return true;
@@ -265,16 +284,20 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
     struct raft_input_fault fault;
     char line[16] = "";
     *tree = NULL;
+
     if (!raft_input_decode(&span, &fault)) {
         snprintf(message, message_bytes, "%s:%u: %s", text->name, fault.line, fault.text);
         return RAFT_MALFORMED;
     }
+
     char *copy = raft_malloc(span.bytes + 1);
     memcpy(copy, span.data, span.bytes);
     size_t bytes = raft_input_unify_lines(copy, span.bytes);
     copy[bytes] = 0;
+
     bool is_read = text->is_json ? raft_tree_from_json(&builder, copy, bytes)
                                  : raft_tree_from_yaml(&builder, copy, bytes);
+
     /* libyaml refuses tabs in an empty line and before a comment. In a block text they are content,
      * so only a line that it has refused is changed. The limit bounds the time. */
     for (int i = 0;
@@ -284,9 +307,11 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
         builder = (struct raft_tree_builder){.complaint = ""};
         is_read = raft_tree_from_yaml(&builder, copy, bytes);
     }
+
     if (is_read && builder.root == NULL) {
         raft_tree_complain(&builder, 0, "there is nothing in it");
     }
+
     *tree = builder.root;
     if (builder.complaint[0] != 0) {
         const char *cause = builder.is_syntax ? find_cause(copy, bytes, builder.line) : NULL;
@@ -297,6 +322,7 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
                  cause != NULL ? " (" : "", cause != NULL ? cause : "", cause != NULL ? ")" : "");
         raft_tree_free(tree);
     }
+
     free(copy);
     return builder.complaint[0] != 0 ? RAFT_MALFORMED : RAFT_OK;
 }

@@ -18,6 +18,7 @@ static size_t measure_token(const char *at)
     if (at[0] != '"') {
         return strchr(BLANKS ",:[]{}", at[0]) != NULL ? 1 : strcspn(at, BLANKS ",]}");
     }
+
     size_t end = 1;
     while (at[end] != '"') {
         end += at[end] == '\\' ? 2 : 1;
@@ -42,6 +43,7 @@ static enum raft_tree_kind find_plain_kind(const char *at, size_t bytes)
     if (at[0] == 'n' || at[0] == 't' || at[0] == 'f') {
         return at[0] == 'n' ? RAFT_TREE_NULL : RAFT_TREE_BOOL;
     }
+
     return strspn(at, "-0123456789") == bytes ? RAFT_TREE_INTEGER : RAFT_TREE_NUMBER;
 }
 
@@ -55,6 +57,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
         size_t bytes = measure_token(at);
         struct raft_tree_scalar value = {.key = key, .line = line};
         next = at + bytes;
+
         if (*at == '\n') {
             line++;
         }
@@ -64,6 +67,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
         if (strchr(BLANKS ",:]}", *at) != NULL) {
             continue;
         }
+
         if (*at == '[' || *at == '{') {
             value.kind = *at == '[' ? RAFT_TREE_LIST : RAFT_TREE_MAP;
         } else if (*at == '"') {
@@ -75,6 +79,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
             value.text = at;
             value.bytes = bytes;
         }
+
         /* A string before a colon is not a value, but the key of the next one. */
         bool is_key = *at == '"' && next[strspn(next, BLANKS)] == ':';
         key = is_key ? value.text : NULL;
@@ -82,6 +87,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
             (void)raft_tree_add(builder, &value); /* An error ends the loop. */
         }
     }
+
     raft_json_free(&strings);
 }
 
@@ -94,11 +100,13 @@ bool raft_tree_from_json(struct raft_tree_builder *builder, const char *text, si
         builder->is_syntax = true;
         return false;
     }
+
     if (raft_json_kind(json) == RAFT_JSON_OBJECT || raft_json_kind(json) == RAFT_JSON_ARRAY) {
         add_values(builder, text, text + bytes);
     } else {
         raft_tree_complain(builder, 1, "a cluster's description begins with a brace {");
     }
+
     raft_json_free(&json);
     return builder->complaint[0] == 0;
 }

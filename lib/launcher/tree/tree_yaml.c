@@ -34,12 +34,14 @@ static enum raft_tree_kind find_number_kind(const char *at)
     size_t whole = strspn(at, DIGITS);
     size_t fraction = at[whole] == '.' ? strspn(at + whole + 1, DIGITS) : 0;
     const char *end = at + whole + (at[whole] == '.' ? 1 + fraction : 0);
+
     if (*end == 'e' || *end == 'E') {
         const char *exponent = end + (end[1] == '+' || end[1] == '-' ? 2 : 1);
         if (strspn(exponent, DIGITS) > 0) {
             end = exponent + strspn(exponent, DIGITS);
         }
     }
+
     if (whole + fraction == 0 || *end != 0) {
         return RAFT_TREE_TEXT;
     }
@@ -58,6 +60,7 @@ static enum raft_tree_kind find_plain_kind(const char *text, size_t bytes)
     if (is_one_of(text, bytes, bools)) {
         return RAFT_TREE_BOOL;
     }
+
     return find_number_kind(text + (text[0] == '-' || text[0] == '+' ? 1 : 0));
 }
 
@@ -74,6 +77,7 @@ static bool remember_key(struct reading *reading, const yaml_event_t *event)
         raft_tree_complain(reading->builder, line_of(event), "a field's name of %zu bytes", bytes);
         return false;
     }
+
     memcpy(reading->key, event->data.scalar.value, bytes);
     reading->key[bytes] = 0;
     reading->has_key = true;
@@ -89,6 +93,7 @@ static bool add_value(struct reading *reading, const yaml_event_t *event, enum r
         scalar.bytes = event->data.scalar.length;
         scalar.is_plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
     }
+
     reading->has_key = false;
     return raft_tree_add(reading->builder, &scalar);
 }
@@ -114,10 +119,12 @@ static bool handle_event(struct reading *reading, const yaml_event_t *event)
     struct raft_tree_builder *builder = reading->builder;
     bool wants_key =
         builder->open != NULL && builder->open->kind == RAFT_TREE_MAP && !reading->has_key;
+
     if (is_tagged(event)) {
         raft_tree_complain(builder, line_of(event), "a tag (!); tags are not read here");
         return false;
     }
+
     switch (event->type) {
     case YAML_DOCUMENT_START_EVENT:
         if (reading->has_document) {
@@ -162,6 +169,7 @@ static bool is_indented_by_tab(const char *text, size_t bytes, size_t line)
             i++;
         }
     }
+
     while (at < bytes && text[at] == ' ') {
         at++;
     }
@@ -180,6 +188,7 @@ static void complain_of_character(struct raft_tree_builder *builder, const yaml_
             start = i + 1;
         }
     }
+
     raft_tree_complain(builder, line, "byte %zu of the line (%02x): %s",
                        parser->problem_offset - start + 1, (unsigned)parser->problem_value,
                        parser->problem);
@@ -200,6 +209,7 @@ static void complain_of_syntax(struct raft_tree_builder *builder, const yaml_par
     } else {
         raft_tree_complain(builder, (uint32_t)parser->problem_mark.line + 1, "%s", problem);
     }
+
     builder->is_syntax = true;
 }
 
@@ -209,12 +219,15 @@ bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text, si
     yaml_parser_t parser;
     bool is_end = false;
     bool is_ok = true;
+
     if (!yaml_parser_initialize(&parser)) {
         raft_tree_complain(builder, 0, "out of memory");
         return false;
     }
+
     yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, bytes);
+
     while (is_ok && !is_end) {
         yaml_event_t event;
         if (!yaml_parser_parse(&parser, &event)) {
@@ -226,6 +239,7 @@ bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text, si
             yaml_event_delete(&event);
         }
     }
+
     yaml_parser_delete(&parser);
     return is_ok;
 }
