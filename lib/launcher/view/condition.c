@@ -126,32 +126,55 @@ raft_time raft_condition_deadline(const struct raft_condition *condition)
     return condition->deadline;
 }
 
-/* Joins the values of the terms: `a & b | c` is one clause of two groups. All clauses must hold,
- * and a clause holds if all terms of one group do.
- * skips_hold: any leader counts as `stable`. counts_unknown: an unknown term counts as true. */
-static bool join_terms(const struct raft_condition *condition, bool skips_hold, bool counts_unknown)
+/* How join_terms() counts a term that does not hold. */
+enum leniency { STRICT, ANY_LEADER_IS_STABLE, UNKNOWN_IS_TRUE };
+
+static bool counts_as_true(const struct raft_condition *condition,
+                           const struct raft_condition_term *term, enum leniency leniency)
 {
-    bool all = true;   /* the clauses before this one */
-    bool any = false;  /* the groups of this clause before this one */
-    bool group = true; /* the terms of this group so far */
+    if (term->holds) {
+        return true;
+    }
+
+    if (leniency == UNKNOWN_IS_TRUE) {
+        return term->is_unknown;
+    }
+
+    if (leniency == ANY_LEADER_IS_STABLE && term->kind == RAFT_CONDITION_STABLE) {
+        return !term->negated && condition->stability.present.id != 0;
+    }
+
+    return false;
+}
+
+/* Joins the values of the terms: `a & b | c` is one clause of two groups. All clauses must hold,
+ * and a clause holds if all terms of one group do. */
+static bool join_terms(const struct raft_condition *condition, enum leniency leniency)
+{
+    bool has_true_group = false; /* among the earlier groups of this clause */
+    bool is_group_true = true;   /* so far */
+
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
-        bool has_leader = term->kind == RAFT_CONDITION_STABLE && !term->negated &&
-                          condition->stability.present.id != 0;
-        bool value =
-            term->holds || (skips_hold && has_leader) || (counts_unknown && term->is_unknown);
-        if (i == 0 || term->join == RAFT_CONDITION_AND) {
-            group = group && value;
-        } else if (term->join == RAFT_CONDITION_OR) {
-            any = any || group;
-            group = value;
-        } else {
-            all = all && (any || group);
-            any = false;
-            group = value;
+
+        /* Each word but `&` ends a group. */
+        if (i > 0 && term->join != RAFT_CONDITION_AND) {
+            has_true_group |= is_group_true;
+            is_group_true = true;
         }
+
+        /* The next argument also ends the clause. */
+        if (i > 0 && term->join == RAFT_CONDITION_CLAUSE) {
+            if (!has_true_group) {
+                return false;
+            }
+            has_true_group = false;
+        }
+
+        is_group_true &= counts_as_true(condition, term, leniency);
     }
-    return all && (any || group);
+
+    return has_true_group || is_group_true;
 }
 
 /* Was the leader seen for less time than `stable` needs, although it may have led longer?
@@ -172,12 +195,12 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
         term->is_unknown |= term->kind == RAFT_CONDITION_STABLE && is_stable_unknown(condition);
         term->holds = !term->is_unknown && value != term->negated;
     }
-    return join_terms(condition, false, false);
+    return join_terms(condition, STRICT);
 }
 
 bool raft_condition_is_holding(const struct raft_condition *condition)
 {
-    return join_terms(condition, true, false);
+    return join_terms(condition, ANY_LEADER_IS_STABLE);
 }
 
 bool raft_condition_may_hold(const struct raft_condition *condition)
@@ -186,7 +209,7 @@ bool raft_condition_may_hold(const struct raft_condition *condition)
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         has_unknown |= condition->terms[i].is_unknown;
     }
-    return has_unknown && join_terms(condition, false, true);
+    return has_unknown && join_terms(condition, UNKNOWN_IS_TRUE);
 }
 
 enum raft_error raft_condition_check(const struct raft_condition *condition,
@@ -229,6 +252,61 @@ static bool agrees_by_probe(const struct raft_view_node *node, const struct raft
                               term_fits && commit_fits);
 }
 
+/* Has the node the leader's term and commit index, and where they are known its data? The node may
+ * be the leader itself. */
+static bool agrees_by_record(const struct raft_view *view, const struct raft_view_node *node,
+                             const struct raft_view_node *leader)
+{
+    const struct raft_shm_node *record = &node->node;
+    if (!raft_view_is_current(node)) {
+        return false;
+    }
+
+    if (record->term != leader->node.term || record->commit != leader->node.commit) {
+        return false;
+    }
+
+    if (node != leader && record->leader != leader->id) {
+        return false;
+    }
+
+    /* Unless a user has put it there, an entry of this term is from the leader, whose record may
+     * not show it yet. */
+    if (!view->edited && record->last > leader->node.last && record->last_term == record->term) {
+        return false;
+    }
+
+    if (!raft_view_knows(node, RAFT_KNOWN_APPLIED) ||
+        !raft_view_knows(leader, RAFT_KNOWN_APPLIED)) {
+        return true;
+    }
+
+    return record->applied == record->commit && record->digest == leader->node.digest;
+}
+
+/* Does this node keep the cluster from being converged? */
+static bool lags(const struct raft_view *view, const struct raft_view_node *node,
+                 const struct raft_view_node *leader)
+{
+    if (raft_condition_awaits_vote(view, node)) {
+        return true;
+    }
+
+    if (!raft_view_is_voter(node)) {
+        return false;
+    }
+
+    /* A voter that is down or paused does not count, but one that starts soon will. */
+    if (!raft_view_is_up(node)) {
+        return node->process == RAFT_SHM_PROCESS_STARTING;
+    }
+
+    if (raft_view_hides_log(view, leader)) {
+        return !agrees_by_probe(node, leader);
+    }
+    return !agrees_by_record(view, node, leader);
+}
+
 /* Do all running voters have the same term, leader and commit index, and where they are known the
  * same applied index and digest? */
 static bool is_converged(const struct raft_view *view)
@@ -237,36 +315,13 @@ static bool is_converged(const struct raft_view *view)
     if (leader == NULL) {
         return false;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        bool is_starting = raft_view_is_voter(node) && node->process == RAFT_SHM_PROCESS_STARTING;
-        if (is_starting || raft_condition_awaits_vote(view, node)) {
-            return false;
-        }
-        if (!raft_view_is_voter(node) || !raft_view_is_up(node)) {
-            continue;
-        }
-        if (raft_view_hides_log(view, leader)) {
-            if (!agrees_by_probe(node, leader)) {
-                return false;
-            }
-            continue;
-        }
-        const struct raft_shm_node *record = &node->node;
-        bool has_state = raft_view_knows(node, RAFT_KNOWN_APPLIED) &&
-                         raft_view_knows(leader, RAFT_KNOWN_APPLIED);
-        /* Unless a user has put it there, an entry of this term is from the leader, whose record
-         * may not show it yet. */
-        bool is_ahead =
-            !view->edited && record->last > leader->node.last && record->last_term == record->term;
-        if (is_ahead || !raft_view_is_current(node) || record->term != leader->node.term ||
-            (node != leader && record->leader != leader->id) ||
-            record->commit != leader->node.commit ||
-            (has_state &&
-             (record->commit != record->applied || record->digest != leader->node.digest))) {
+        if (lags(view, &view->nodes[i], leader)) {
             return false;
         }
     }
+
     /* An entry that is not committed could still be removed. */
     return raft_view_hides_log(view, leader) || leader->node.last == leader->node.commit;
 }
@@ -371,62 +426,117 @@ static bool is_comparison_known(const struct raft_condition_term *term,
                                   raft_compare(UINT64_MAX, term->test, wanted));
 }
 
+/* The fields (raft/known.h) that each kind of term needs. */
+static const struct {
+    uint32_t cluster; /* of the cluster */
+    uint32_t nodes;   /* of each node that is up, in the target or else among the voters */
+} needs[RAFT_CONDITION_KINDS] = {
+    [RAFT_CONDITION_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
+    [RAFT_CONDITION_NO_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
+    [RAFT_CONDITION_NEW_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
+    [RAFT_CONDITION_STABLE] = {.cluster = RAFT_KNOWN_LEADER},
+    [RAFT_CONDITION_TERM] = {.cluster = RAFT_KNOWN_TERM},
+    [RAFT_CONDITION_COMMIT] = {.cluster = RAFT_KNOWN_COMMIT},
+    [RAFT_CONDITION_CONVERGED] = {.cluster = RAFT_KNOWN_LEADER,
+                                  .nodes = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER | RAFT_KNOWN_LOG |
+                                           RAFT_KNOWN_COMMIT},
+    [RAFT_CONDITION_STATE] = {.nodes = RAFT_KNOWN_ROLE},
+    [RAFT_CONDITION_SUBSTATE] = {.nodes = RAFT_KNOWN_SUBSTATE},
+    [RAFT_CONDITION_LAST] = {.nodes = RAFT_KNOWN_LOG}};
+
+/* Returns the target whose nodes the term looks at; NULL = none. */
+static const char *find_needed_target(const struct raft_condition_term *term,
+                                      const struct raft_view *view)
+{
+    /* A single voter always agrees with itself. */
+    if (term->kind == RAFT_CONDITION_CONVERGED) {
+        return view->voters > 1 ? "voters" : NULL;
+    }
+
+    /* The target of `leader=NAME` is only a name to compare with. */
+    if (term->kind == RAFT_CONDITION_LEADER || term->target[0] == 0) {
+        return NULL;
+    }
+
+    return term->target;
+}
+
+static uint32_t find_needed_fields(const struct raft_condition_term *term,
+                                   const struct raft_view *view)
+{
+    /* agrees_by_probe() needs a commit index only if the leader shows one. */
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (term->kind == RAFT_CONDITION_CONVERGED && leader != NULL &&
+        raft_view_hides_log(view, leader)) {
+        return RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
+    }
+
+    return needs[term->kind].nodes;
+}
+
+static bool is_node_known(const struct raft_condition_term *term, const struct raft_view_node *node,
+                          uint32_t fields)
+{
+    /* For a node that runs elsewhere, `up` means that it answers. */
+    if (node->is_silent && term->kind != RAFT_CONDITION_UP) {
+        return false;
+    }
+
+    /* A node that is not up has no role or substate, but it has a log. */
+    if (!raft_view_is_up(node) && term->kind != RAFT_CONDITION_LAST) {
+        return true;
+    }
+
+    return fields == 0 || raft_view_knows(node, fields);
+}
+
+static bool is_cluster_known(const struct raft_condition_term *term, const struct raft_view *view)
+{
+    uint32_t fields = needs[term->kind].cluster;
+    if ((view->unknown & fields) != 0) {
+        return false;
+    }
+
+    if (term->kind == RAFT_CONDITION_TERM || term->kind == RAFT_CONDITION_COMMIT) {
+        return is_comparison_known(term, view, fields);
+    }
+
+    /* A quorum is unknown if it depends on nodes that do not answer. */
+    if (term->kind == RAFT_CONDITION_QUORUM) {
+        return view->has_quorum == view->has_seen_quorum;
+    }
+
+    if (term->kind == RAFT_CONDITION_HEALTHY) {
+        return view->health != RAFT_HEALTH_UNKNOWN;
+    }
+
+    /* Only built-in nodes report all their substates. */
+    if (term->kind == RAFT_CONDITION_SUBSTATE) {
+        return raft_view_can(view, RAFT_CAN_REPORT) || raft_condition_can_infer(term->number);
+    }
+
+    return true;
+}
+
 /* Does the view have all that this term needs? If not, neither the term nor its negation holds. */
 static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
 {
-    static const struct {
-        uint32_t cluster; /* the fields that must be known of the cluster */
-        uint32_t nodes;   /* and of each node that is up, in the target or else among the voters */
-    } needs[RAFT_CONDITION_KINDS] = {
-        [RAFT_CONDITION_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
-        [RAFT_CONDITION_NO_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
-        [RAFT_CONDITION_NEW_LEADER] = {.cluster = RAFT_KNOWN_LEADER},
-        [RAFT_CONDITION_STABLE] = {.cluster = RAFT_KNOWN_LEADER},
-        [RAFT_CONDITION_TERM] = {.cluster = RAFT_KNOWN_TERM},
-        [RAFT_CONDITION_COMMIT] = {.cluster = RAFT_KNOWN_COMMIT},
-        [RAFT_CONDITION_CONVERGED] = {.cluster = RAFT_KNOWN_LEADER,
-                                      .nodes = RAFT_KNOWN_TERM | RAFT_KNOWN_LEADER |
-                                               RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT},
-        [RAFT_CONDITION_STATE] = {.nodes = RAFT_KNOWN_ROLE},
-        [RAFT_CONDITION_SUBSTATE] = {.nodes = RAFT_KNOWN_SUBSTATE},
-        [RAFT_CONDITION_LAST] = {.nodes = RAFT_KNOWN_LOG}};
     struct raft_target target = {.count = 0};
     char message[160];
-    const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    uint32_t cluster = needs[term->kind].cluster;
-    uint32_t fields = needs[term->kind].nodes;
-    bool is_converged_term = term->kind == RAFT_CONDITION_CONVERGED;
-    bool is_last = term->kind == RAFT_CONDITION_LAST; /* A node that is down has a log too. */
-    if (is_converged_term && leader != NULL && raft_view_hides_log(view, leader)) {
-        fields = RAFT_KNOWN_ROLE | (RAFT_KNOWN_COMMIT & ~leader->node.unknown);
+    const char *text = find_needed_target(term, view);
+    if (text != NULL &&
+        raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
+        return view->health != RAFT_HEALTH_UNKNOWN; /* The target may need unknown roles. */
     }
-    bool names_nodes = term->target[0] != 0 && term->kind != RAFT_CONDITION_LEADER;
-    /* For `converged`, a single voter always agrees with itself. */
-    bool needs_nodes = is_converged_term ? view->voters > 1 : names_nodes;
-    if (needs_nodes) {
-        const char *text = term->target[0] != 0 ? term->target : "voters";
-        if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
-            return view->health != RAFT_HEALTH_UNKNOWN; /* The target may need unknown roles. */
-        }
-    }
+
+    uint32_t fields = find_needed_fields(term, view);
     for (uint32_t i = 0; i < target.count; i++) {
-        const struct raft_view_node *node = raft_view_find(view, target.ids[i]);
-        bool needs_fields = fields != 0 && (is_last || raft_view_is_up(node));
-        /* For a node that runs elsewhere, `up` means that it answers. */
-        if ((needs_fields && !raft_view_knows(node, fields)) ||
-            (node->is_silent && term->kind != RAFT_CONDITION_UP)) {
+        if (!is_node_known(term, raft_view_find(view, target.ids[i]), fields)) {
             return false;
         }
     }
-    bool is_comparison = (cluster & (RAFT_KNOWN_TERM | RAFT_KNOWN_COMMIT)) != 0;
-    /* A quorum is unknown if it depends on nodes that do not answer. */
-    bool is_quorum_known = view->has_quorum == view->has_seen_quorum;
-    bool is_shown = term->kind != RAFT_CONDITION_SUBSTATE || raft_view_can(view, RAFT_CAN_REPORT) ||
-                    raft_condition_can_infer(term->number);
-    return (view->unknown & cluster) == 0 && is_shown &&
-           (term->kind != RAFT_CONDITION_QUORUM || is_quorum_known) &&
-           (term->kind != RAFT_CONDITION_HEALTHY || view->health != RAFT_HEALTH_UNKNOWN) &&
-           (!is_comparison || is_comparison_known(term, view, cluster));
+
+    return is_cluster_known(term, view);
 }
 
 /* Returns the value of a known term, before its negation. The first call for `commit+N` stores the

@@ -69,10 +69,36 @@ static void print_health(const struct raft_view *view, FILE *file)
     }
 }
 
+/* Says so if the leader has an entry that is not committed, which keeps `converged` false. */
+static void print_uncommitted(const struct raft_view *view, const struct raft_view_node *leader,
+                              FILE *file)
+{
+    const struct raft_shm_node *record = &leader->node;
+    if (raft_view_hides_log(view, leader) ||
+        !raft_view_knows(leader, RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT)) {
+        return;
+    }
+
+    if (record->last <= record->commit) {
+        return;
+    }
+
+    /* A former leader may have committed an entry of its term, and no node may know that. */
+    fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed%s", record->last,
+            record->last_term == record->term ? "" : " as far as the leader knows");
+
+    if (record->last_term != 0 && record->last_term < record->term) {
+        fputs(". That is correct: it is of an older term, so the leader commits it only with "
+              "an entry of its own term (section 5.4.2). A write, such as put, adds one",
+              file);
+    }
+}
+
 static void print_converged(const struct raft_condition_term *term, const struct raft_view *view,
                             FILE *file)
 {
     print_leader(view, file);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         char text[RAFT_FIELD_TEXT_BYTES];
@@ -85,50 +111,64 @@ static void print_converged(const struct raft_condition_term *term, const struct
                   file);
         }
     }
+
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader != NULL && term->is_unknown) {
+    if (leader == NULL) {
+        return;
+    }
+
+    if (term->is_unknown) {
         print_unknown_voter(view, leader, file);
     }
-    bool knows_indexes = leader != NULL && !raft_view_hides_log(view, leader) &&
-                         raft_view_knows(leader, RAFT_KNOWN_LOG) &&
-                         raft_view_knows(leader, RAFT_KNOWN_COMMIT);
-    if (knows_indexes && leader->node.last > leader->node.commit) {
-        /* A former leader may have committed an entry of its term, and no node may know that. */
-        fprintf(file, "; the last entry of the leader, %" PRIu64 ", is not committed%s",
-                leader->node.last,
-                leader->node.last_term == leader->node.term ? "" : " as far as the leader knows");
-        if (leader->node.last_term != 0 && leader->node.last_term < leader->node.term) {
-            fputs(". That is correct: it is of an older term, so the leader commits it only with "
-                  "an entry of its own term (section 5.4.2). A write, such as put, adds one",
-                  file);
+    print_uncommitted(view, leader, file);
+}
+
+/* Returns what a running node shows of the value that the term asks for; NULL = it asks for none.
+ */
+static const char *name_node_value(const struct raft_condition_term *term,
+                                   const struct raft_view_node *node)
+{
+    /* A frozen node was told to stop, and a parked one has stopped. */
+    if (term->kind == RAFT_CONDITION_FROZEN) {
+        if (node->parked) {
+            return "frozen";
         }
+        return node->frozen ? "still works" : "runs";
     }
+
+    if (term->kind == RAFT_CONDITION_STATE) {
+        bool is_known = raft_view_knows(node, RAFT_KNOWN_ROLE);
+        return is_known ? raft_role_name((enum raft_role)node->node.role) : "-";
+    }
+
+    if (term->kind == RAFT_CONDITION_SUBSTATE) {
+        bool is_known = raft_view_knows(node, RAFT_KNOWN_SUBSTATE);
+        return is_known ? raft_substate_name((enum raft_substate)node->node.substate) : "-";
+    }
+
+    return NULL;
 }
 
 static void print_node(const struct raft_condition_term *term, const struct raft_view_node *node,
                        FILE *file)
 {
     fprintf(file, "n%u %s", node->id, raft_view_process_name(node));
+
+    /* A node that is down has a log too. */
     if (term->kind == RAFT_CONDITION_LAST) {
         fprintf(file,
                 raft_view_knows(node, RAFT_KNOWN_LOG) ? ", last entry %" PRIu64 : ", last entry -",
                 node->node.last);
         return;
     }
+
     if (!node->has_record || node->process == RAFT_SHM_PROCESS_DOWN) {
         return;
     }
-    if (term->kind == RAFT_CONDITION_FROZEN) { /* frozen: told to stop; parked: has stopped */
-        const char *unparked = node->frozen ? " still works" : " runs";
-        fprintf(file, "%s", node->parked ? " frozen" : unparked);
-    }
-    if (term->kind == RAFT_CONDITION_STATE || term->kind == RAFT_CONDITION_SUBSTATE) {
-        bool is_role = term->kind == RAFT_CONDITION_STATE;
-        const char *name = is_role ? raft_role_name((enum raft_role)node->node.role)
-                                   : raft_substate_name((enum raft_substate)node->node.substate);
-        fprintf(file, " %s",
-                raft_view_knows(node, is_role ? RAFT_KNOWN_ROLE : RAFT_KNOWN_SUBSTATE) ? name
-                                                                                       : "-");
+
+    const char *value = name_node_value(term, node);
+    if (value != NULL) {
+        fprintf(file, " %s", value);
     }
 }
 
