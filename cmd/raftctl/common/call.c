@@ -384,6 +384,41 @@ static int check_client(const struct call *call)
                     name);
 }
 
+/* Does the command change nodes, faults or time in a way that a watched cluster does not allow? */
+static bool lacks_control(const struct call *call)
+{
+    if (raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+        return false;
+    }
+
+    enum command_group group = call->command->group;
+    return group == GROUP_NODES || group == GROUP_FAULTS || group == GROUP_TIME;
+}
+
+/* Complains if the command does not work on this running cluster. Returns the exit code. */
+static int check_command(const struct call *call)
+{
+    const struct command *command = call->command;
+    if (lacks_control(call)) {
+        /* Some changes are only requests to the leader, which may run elsewhere. */
+        if ((command->flags & COMMAND_ASKS_LEADER) != 0 &&
+            raft_view_can(call->view, RAFT_CAN_ASK_LEADER)) {
+            return EXIT_DONE;
+        }
+        return complain(call, EXIT_REFUSED,
+                        "cluster %s runs elsewhere, and raftctl only watches it (raftctl "
+                        "help connect)",
+                        call->paths.name);
+    }
+
+    int code = command->group == GROUP_DATA ? check_client(call) : EXIT_DONE;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    return (command->flags & COMMAND_OWN_NODES) != 0 ? call_own_nodes(call) : EXIT_DONE;
+}
+
 int call_open(struct call *call, bool stopped_is_fine)
 {
     if (call->shm != NULL) {
@@ -396,27 +431,11 @@ int call_open(struct call *call, bool stopped_is_fine)
     }
 
     int code = open_table(call, stopped_is_fine);
-
-    enum command_group group = call->command->group;
-    bool needs_control = group == GROUP_NODES || group == GROUP_FAULTS || group == GROUP_TIME;
-    if (code == EXIT_DONE && needs_control && call->view != NULL &&
-        !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
-        bool asks_leader = (call->command->flags & COMMAND_ASKS_LEADER) != 0;
-        if (asks_leader && raft_view_can(call->view, RAFT_CAN_ASK_LEADER)) {
-            return EXIT_DONE;
-        }
-        return complain(call, EXIT_REFUSED,
-                        "cluster %s runs elsewhere, and raftctl only watches it (raftctl "
-                        "help connect)",
-                        call->paths.name);
+    if (code != EXIT_DONE || call->view == NULL) {
+        return code;
     }
 
-    if (code == EXIT_DONE && group == GROUP_DATA && call->view != NULL) {
-        code = check_client(call);
-    }
-
-    bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
-    return code == EXIT_DONE && needs_own ? call_own_nodes(call) : code;
+    return check_command(call);
 }
 
 void call_refresh(struct call *call)

@@ -103,45 +103,73 @@ void explain_unlisted(const struct call *call)
     }
 }
 
-void explain_status(const struct call *call, const struct raft_target *only)
+static void say_reason(const struct call *call, const struct raft_reason *reason)
 {
-    struct raft_reason reason;
-    (void)fflush(stdout); /* The table comes first. A write error is reported at exit. */
-
-    if (explain_find(call, &reason) &&
-        reason.kind != RAFT_REASON_FROZEN) { /* The headline of `status` shows that. */
-        say(call, "%s", reason.text);
-        if (reason.more[0] != 0) { /* A node's failure is not indented, like the lines below. */
-            bool is_failure = reason.kind == RAFT_REASON_DOWN && reason.node != 0;
-            say(call, "%s%s", is_failure ? "" : "  ", reason.more);
-        }
+    /* The headline of `status` shows a freeze. */
+    if (reason->kind == RAFT_REASON_FROZEN) {
+        return;
     }
 
-    if (raft_view_reads_traffic(call->view) && call->view->health == RAFT_HEALTH_UNKNOWN) {
+    say(call, "%s", reason->text);
+
+    /* A node's failure is not indented, like the lines of explain_node(). */
+    if (reason->more[0] != 0) {
+        bool is_failure = reason->kind == RAFT_REASON_DOWN && reason->node != 0;
+        say(call, "%s%s", is_failure ? "" : "  ", reason->more);
+    }
+}
+
+/* Says how far the roles of a program or a server are known. */
+static void explain_roles(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    if (raft_view_reads_traffic(view) && view->health == RAFT_HEALTH_UNKNOWN) {
         explain_traffic(call);
     }
 
-    if (call->view->nodes_count == 1 && call->view->leader != 0 &&
-        raft_view_can(call->view, RAFT_CAN_SHOW_AT_ONCE) &&
-        !raft_view_can(call->view, RAFT_CAN_REPORT)) {
+    bool reads_messages =
+        raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE) && !raft_view_can(view, RAFT_CAN_REPORT);
+    if (reads_messages && view->nodes_count == 1 && view->leader != 0) {
         say(call, "n%u is assumed to lead: a single node sends no messages that show its role",
-            call->view->leader);
+            view->leader);
+    }
+}
+
+/* Prints the trouble of a node, unless the reason has already told the same one. */
+static void explain_node(const struct call *call, const struct raft_view_node *node,
+                         const struct raft_reason *reason)
+{
+    const struct raft_view_node *explained = raft_view_find(call->view, reason->node);
+    if (raft_view_is_down(node)) {
+        explain_down(call, node, explained);
+        return;
     }
 
-    /* The reason may have told the trouble of one node. The same trouble is not printed again. */
-    const struct raft_view_node *explained = raft_view_find(call->view, reason.node);
+    if (node->cause.kind == RAFT_SHM_CAUSE_NONE) {
+        return;
+    }
+
+    bool is_told = explained != NULL && reason->kind != RAFT_REASON_DOWN &&
+                   strcmp(explained->cause.text, node->cause.text) == 0;
+    if (!is_told) {
+        say(call, "n%u: %s", node->id, node->cause.text);
+    }
+}
+
+void explain_status(const struct call *call, const struct raft_target *only)
+{
+    (void)fflush(stdout); /* The table comes first. A write error is reported at exit. */
+
+    struct raft_reason reason;
+    if (explain_find(call, &reason)) {
+        say_reason(call, &reason);
+    }
+    explain_roles(call);
+
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        if (!status_is_wanted(only, node->id)) {
-            continue;
-        }
-
-        bool has_same_cause = explained != NULL && reason.kind != RAFT_REASON_DOWN &&
-                              strcmp(explained->cause.text, node->cause.text) == 0;
-        if (raft_view_is_down(node)) {
-            explain_down(call, node, explained);
-        } else if (node->cause.kind != RAFT_SHM_CAUSE_NONE && !has_same_cause) {
-            say(call, "n%u: %s", node->id, node->cause.text);
+        if (status_is_wanted(only, node->id)) {
+            explain_node(call, node, &reason);
         }
     }
 

@@ -49,56 +49,72 @@ static struct option_value *find_by_code(struct options *options, int code)
     return &options->values[i];
 }
 
+/* Returns the last word that getopt has read, or "". Its words begin with the program's name, so
+ * that is argv[optind - 2]. It is taken from argv, where negative numbers are intact. */
+static const char *find_last_word(int argc, char *const *argv)
+{
+    return optind >= 2 && optind - 2 < argc ? argv[optind - 2] : "";
+}
+
+/* Stores what one call of getopt_long has returned. `word` is the last one that it has read. */
+static bool take_result(struct options *options, int result, const char *word, const char *text,
+                        char *message, size_t message_bytes)
+{
+    if (result == 1) { /* an argument, see make_tables() */
+        options->argv[options->argc++] = word;
+        return true;
+    }
+
+    /* The value is missing, and this option has a default for that. */
+    if (result == ':' && find_by_code(options, optopt)->row->bare != NULL) {
+        struct option_value *value = find_by_code(options, optopt);
+        value->given = true;
+        value->text = value->row->bare;
+        return true;
+    }
+
+    if (result == '?' || result == ':') {
+        return explain_bad_option(options, result, word, message, message_bytes);
+    }
+
+    return set_value(find_by_code(options, result), text, message, message_bytes);
+}
+
 bool options_parse(struct options *options, int argc, char *const *argv, bool stop_at_argument,
                    char *message, size_t message_bytes)
 {
-    struct getopt_tables tables;
     char **words = hide_numbers(argc, argv);
     options->argv = raft_calloc((size_t)argc + 1, sizeof *options->argv);
     options->argc = 0;
-
-    bool ok = true;
     optind = 0; /* Resets getopt. */
     opterr = 0;
 
-    /* words begins with the program's name, so words[i] is argv[i - 1]. The last word that getopt
-     * has read is argv[optind - 2]. It is taken from argv, where negative numbers are intact. */
+    bool ok = true;
     while (ok) {
+        struct getopt_tables tables;
         make_tables(options, stop_at_argument, words[optind == 0 ? 1 : optind], &tables);
         int result = getopt_long(argc + 1, words, tables.letters, tables.longs, NULL);
-        const char *word = optind >= 2 && optind - 2 < argc ? argv[optind - 2] : "";
         if (result == -1) {
             break;
         }
 
-        if (result == 1) { /* an argument, see make_tables() */
-            options->argv[options->argc++] = word;
-        } else if (result == ':' && find_by_code(options, optopt)->row->bare != NULL) {
-            /* The value is missing, and this option has a default for that. */
-            struct option_value *value = find_by_code(options, optopt);
-            value->given = true;
-            value->text = value->row->bare;
-        } else if (result == '?' || result == ':') {
-            ok = explain_bad_option(options, result, word, message, message_bytes);
-        } else {
-            bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
-            const char *text = is_value_separate ? word : optarg;
-            ok = set_value(find_by_code(options, result), text, message, message_bytes);
-        }
+        /* A value that is a word of its own may be a hidden negative number. */
+        const char *word = find_last_word(argc, argv);
+        bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
+        ok = take_result(options, result, word, is_value_separate ? word : optarg, message,
+                         message_bytes);
     }
+    free(words);
 
     /* getopt stops at "--", or with stop_at_argument at the first argument. The rest are
      * arguments. */
-    options->plain = options->argc; /* the arguments before "--", if there is one */
+    int before_stop = options->argc;
     for (int i = optind; ok && i <= argc; i++) {
         options->argv[options->argc++] = argv[i - 1];
     }
-    bool has_dashes = optind >= 2 && optind - 2 < argc && strcmp(argv[optind - 2], "--") == 0;
-    if (!has_dashes) {
-        options->plain = options->argc;
-    }
 
-    free(words);
+    bool has_dashes = strcmp(find_last_word(argc, argv), "--") == 0;
+    options->plain = has_dashes ? before_stop : options->argc;
     return ok;
 }
 
@@ -301,12 +317,57 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
     return true;
 }
 
+/* These three check value->text, and set value->number if the option has one. */
+static bool read_choice(const struct option_value *value, char *message, size_t message_bytes)
+{
+    const struct option_row *row = value->row;
+    if (row->choices == NULL || is_choice(row->choices, value->text)) {
+        return true;
+    }
+
+    snprintf(message, message_bytes, "--%s: \"%s\" is none of %s", row->name, value->text,
+             row->choices);
+    return false;
+}
+
+static bool read_count(struct option_value *value, char *message, size_t message_bytes)
+{
+    const struct option_row *row = value->row;
+    uint64_t max = row->max != 0 ? row->max : UINT64_MAX;
+    if (!raft_text_number(value->text, &value->number) || value->number < row->min ||
+        value->number > max) {
+        return refuse_count(row, value->text, message, message_bytes);
+    }
+    return true;
+}
+
+static bool read_duration(struct option_value *value, char *message, size_t message_bytes)
+{
+    const char *name = value->row->name;
+    bool is_seconds = value->row->kind == OPTION_SECONDS;
+    if (options_duration(value->text, is_seconds ? 1000 : 1, &value->number)) {
+        return true;
+    }
+
+    /* options_duration() refuses a number above 10^9. */
+    if (strspn(value->text, "0123456789") > 9) {
+        snprintf(message, message_bytes, "--%s: %s is too long a time", name, value->text);
+        return false;
+    }
+
+    snprintf(message, message_bytes,
+             "--%s: \"%s\" is not a duration (500ms, 30s, 2m; a bare number is %s)", name,
+             value->text, is_seconds ? "seconds" : "milliseconds");
+    return false;
+}
+
 static bool set_value(struct option_value *value, const char *text, char *message,
                       size_t message_bytes)
 {
     const struct option_row *row = value->row;
-    if (value->given && row->repeated != OPTION_REPLACED && strcmp(value->text, text) != 0 &&
-        !join_or_refuse(value, &text, message, message_bytes)) {
+    bool is_second =
+        value->given && row->repeated != OPTION_REPLACED && strcmp(value->text, text) != 0;
+    if (is_second && !join_or_refuse(value, &text, message, message_bytes)) {
         return false;
     }
 
@@ -318,29 +379,12 @@ static bool set_value(struct option_value *value, const char *text, char *messag
     case OPTION_END:
         return true;
     case OPTION_TEXT:
-        if (row->choices != NULL && !is_choice(row->choices, text)) {
-            snprintf(message, message_bytes, "--%s: \"%s\" is none of %s", row->name, text,
-                     row->choices);
-            return false;
-        }
-        return true;
+        return read_choice(value, message, message_bytes);
     case OPTION_COUNT:
-        return (raft_text_number(text, &value->number) && value->number >= row->min &&
-                (row->max == 0 || value->number <= row->max)) ||
-               refuse_count(row, text, message, message_bytes);
+        return read_count(value, message, message_bytes);
     case OPTION_SECONDS:
     case OPTION_MILLIS:
-        if (!options_duration(text, row->kind == OPTION_SECONDS ? 1000 : 1, &value->number)) {
-            if (strspn(text, "0123456789") > 9) {
-                snprintf(message, message_bytes, "--%s: %s is too long a time", row->name, text);
-                return false;
-            }
-            snprintf(message, message_bytes,
-                     "--%s: \"%s\" is not a duration (500ms, 30s, 2m; a bare number is %s)",
-                     row->name, text, row->kind == OPTION_SECONDS ? "seconds" : "milliseconds");
-            return false;
-        }
-        return true;
+        return read_duration(value, message, message_bytes);
     }
     return false;
 }

@@ -208,23 +208,42 @@ static void print_successor(const struct watch *watch)
     raft_json_add_bool(json, "approximate", is_timed && is_approximate);
 }
 
+/* Prints the leader if the fault has had its outcome. Returns whether it has. */
+static bool print_outcome(const struct watch *watch)
+{
+    const struct raft_failovers *failovers = &watch->timeline.failovers;
+    const struct raft_leadership *leader = &failovers->succession.leader;
+
+    /* Both the events and the view must show a leader that works. */
+    if (leader->id == 0 || failovers->succession.is_out ||
+        watch->call->view->leader != leader->id) {
+        return false;
+    }
+
+    if (failovers->count > watch->earlier_count || watch->former.id == 0) {
+        print_successor(watch);
+        return true;
+    }
+
+    if (watch->has_outage) {
+        print_leader(watch->call, *leader, "still leads", "");
+        return true;
+    }
+
+    if (was_leader_signalled(watch)) {
+        return false;
+    }
+
+    const char *why = watch->target != NULL ? ": it was not hit" : ": it reaches a majority";
+    print_leader(watch->call, *leader, "still leads", why);
+    return true;
+}
+
 /* Returns the exit code, or KEEP_WAITING. */
 static int decide(struct watch *watch)
 {
     struct call *call = watch->call;
-    const struct raft_succession *succession = &watch->timeline.failovers.succession;
-    const struct raft_leadership *leader = &succession->leader;
-    bool works = leader->id != 0 && !succession->is_out && call->view->leader == leader->id;
-    bool is_new = watch->timeline.failovers.count > watch->earlier_count || watch->former.id == 0;
-
-    if (works && is_new) {
-        print_successor(watch);
-        return EXIT_DONE;
-    }
-
-    if (works && (watch->has_outage || !was_leader_signalled(watch))) {
-        const char *why = watch->target != NULL ? ": it was not hit" : ": it reaches a majority";
-        print_leader(call, *leader, "still leads", watch->has_outage ? "" : why);
+    if (print_outcome(watch)) {
         return EXIT_DONE;
     }
 
@@ -232,22 +251,27 @@ static int decide(struct watch *watch)
         return complain(call, EXIT_NOT_RUNNING, "the cluster went down");
     }
 
-    int code = KEEP_WAITING;
     if (!may_elect(watch)) {
         call->view->leader = 0; /* The view keeps it for a timeout, and would explain only that. */
-        code = complain(call, EXIT_NO_LEADER, "no leader can be elected");
-    } else if (!watch->has_time_limit && stays_frozen(watch)) {
+        (void)complain(call, EXIT_NO_LEADER, "no leader can be elected");
+        explain_cause(call);
+        return EXIT_NO_LEADER;
+    }
+
+    if (!watch->has_time_limit && stays_frozen(watch)) {
         return complain(call, EXIT_TIMEOUT,
                         "no leader is elected while the cluster is frozen (raftctl thaw, then "
                         "raftctl wait new-leader)");
-    } else if (raft_clock_ms() >= watch->end_ms) {
-        code = complain(call, EXIT_TIMEOUT, "no new leader within %.1f s",
-                        (double)watch->timeout_ms / 1000);
     }
-    if (code != KEEP_WAITING) {
+
+    if (raft_clock_ms() >= watch->end_ms) {
+        (void)complain(call, EXIT_TIMEOUT, "no new leader within %.1f s",
+                       (double)watch->timeout_ms / 1000);
         explain_cause(call);
+        return EXIT_TIMEOUT;
     }
-    return code;
+
+    return KEEP_WAITING;
 }
 
 int successor_wait(struct call *call, const struct raft_target *target)

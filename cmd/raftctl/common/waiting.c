@@ -271,34 +271,53 @@ static bool was_asked(const struct call *call, const struct raft_shm_event *even
            service.exit_asked != 0;
 }
 
+static void note_exit(struct wait_run *run, const struct raft_shm_event *event)
+{
+    if (run->waiting->node != 0 && event->node == run->waiting->node) {
+        run->has_node_ended = true;
+    }
+
+    const struct raft_view *view = run->call->view;
+    const struct raft_view_node *node = view != NULL ? raft_view_find(view, event->node) : NULL;
+    if (node != NULL && !was_asked(run->call, event, node->slot)) {
+        run->dead = event->node;
+        run->died_slots |= UINT64_C(1) << node->slot;
+    }
+}
+
+/* Notes what an event after waiting->after means for the wait itself. */
+static void note_event(struct wait_run *run, const struct raft_shm_event *event)
+{
+    const struct waiting *waiting = run->waiting;
+    if (!run->has_awaited_event && waiting->is_awaited != NULL) {
+        run->has_awaited_event = waiting->is_awaited(event, waiting);
+    }
+
+    /* A user's program has sent fields that cannot be read, so its leader stays unknown. */
+    if (event->type == RAFT_SHM_EVENT_PROGRAM && event->program.check_number == 0 &&
+        event->program.hides_leader) {
+        run->hides_leader = true;
+    }
+
+    if (event->type == RAFT_SHM_EVENT_PROCESS && raft_shm_has_ended(event)) {
+        note_exit(run, event);
+    }
+}
+
 static void follow_events(struct wait_run *run)
 {
+    struct waiting *waiting = run->waiting;
     struct raft_shm_event event;
-    while (read_event(run->call, run->record, run->waiting->after, &run->cursor, &event)) {
-        raft_condition_event(run->waiting->condition, &event);
-        if (run->waiting->or_fail != NULL) {
-            raft_condition_event(run->waiting->or_fail, &event);
+
+    while (read_event(run->call, run->record, waiting->after, &run->cursor, &event)) {
+        /* A condition also needs the older events, for example to know since when a node leads. */
+        raft_condition_event(waiting->condition, &event);
+        if (waiting->or_fail != NULL) {
+            raft_condition_event(waiting->or_fail, &event);
         }
-        if (event.seq <= run->waiting->after) {
-            continue;
-        }
-        run->has_awaited_event =
-            run->has_awaited_event ||
-            (run->waiting->is_awaited != NULL && run->waiting->is_awaited(&event, run->waiting));
-        /* A user's program has sent fields that cannot be read, so its leader stays unknown. */
-        run->hides_leader |= event.type == RAFT_SHM_EVENT_PROGRAM &&
-                             event.program.check_number == 0 && event.program.hides_leader;
-        bool is_death = event.type == RAFT_SHM_EVENT_PROCESS &&
-                        (event.process.state == RAFT_SHM_PROCESS_DOWN ||
-                         event.process.state == RAFT_SHM_PROCESS_BACKOFF);
-        run->has_node_ended |=
-            is_death && run->waiting->node != 0 && event.node == run->waiting->node;
-        const struct raft_view_node *node = is_death && run->call->view != NULL
-                                                ? raft_view_find(run->call->view, event.node)
-                                                : NULL;
-        if (node != NULL && !was_asked(run->call, &event, node->slot)) {
-            run->dead = event.node;
-            run->died_slots |= UINT64_C(1) << node->slot;
+
+        if (event.seq > waiting->after) {
+            note_event(run, &event);
         }
     }
 }
@@ -373,70 +392,158 @@ static bool awaits_vote(const struct waiting *waiting, const struct raft_view *v
     return waiting->needs_vote && node != NULL && raft_condition_awaits_vote(view, node);
 }
 
-/* Returns the exit code, or KEEP_WAITING. */
-static int decide(struct wait_run *run)
+/* Has everything happened that the caller waits for beside the condition? */
+static bool is_ready(const struct wait_run *run)
 {
-    struct waiting *waiting = run->waiting;
-    const struct raft_view *view = run->call->view;
-    uint64_t now = raft_clock_ns();
-    run->tested_at = now;
-    bool is_ready = (!waiting->quorum_matters || have_all_started(view)) &&
-                    !awaits_vote(waiting, view) &&
-                    (waiting->is_awaited == NULL || run->has_awaited_event);
-    bool holds = test_condition(waiting->condition, view, &run->cursor) && is_ready;
-    /* The same, except that any leader counts as `stable`. */
-    bool is_holding = raft_condition_is_holding(waiting->condition) && is_ready;
-    /* The condition `stable` measures hold_ms itself. */
-    bool stable = raft_condition_is_only_stable(waiting->condition);
-    if (!is_holding) {
+    const struct waiting *waiting = run->waiting;
+    if (waiting->quorum_matters && !have_all_started(run->call->view)) {
+        return false;
+    }
+
+    if (awaits_vote(waiting, run->call->view)) {
+        return false;
+    }
+
+    return waiting->is_awaited == NULL || run->has_awaited_event;
+}
+
+/* Tests the condition, and notes since when it has been true. */
+static bool test_goal(struct wait_run *run)
+{
+    struct raft_condition *condition = run->waiting->condition;
+    run->tested_at = raft_clock_ns();
+    bool holds = test_condition(condition, run->call->view, &run->cursor);
+
+    /* Any leader counts as `stable` here, so that its time and hold_ms pass side by side. */
+    if (!is_ready(run) || !raft_condition_is_holding(condition)) {
         run->true_since = 0;
-    } else if (run->true_since == 0) {
-        run->true_since = now;
+        return false;
     }
-    if (holds && (stable || now - run->true_since >= waiting->hold_ms * 1000000)) {
-        return EXIT_DONE;
+
+    if (run->true_since == 0) {
+        run->true_since = run->tested_at;
     }
-    if (waiting->or_fail != NULL && test_condition(waiting->or_fail, view, &run->cursor)) {
+    return holds;
+}
+
+static bool has_held_long_enough(const struct wait_run *run)
+{
+    /* The condition `stable` measures hold_ms itself. */
+    if (raft_condition_is_only_stable(run->waiting->condition)) {
+        return true;
+    }
+
+    return run->tested_at - run->true_since >= run->waiting->hold_ms * 1000000;
+}
+
+/* The functions from here to decide() return an exit code, or KEEP_WAITING. */
+static int check_or_fail(struct wait_run *run)
+{
+    struct raft_condition *or_fail = run->waiting->or_fail;
+    if (or_fail == NULL) {
+        return KEEP_WAITING;
+    }
+
+    if (test_condition(or_fail, run->call->view, &run->cursor)) {
         return explain(run, EXIT_FALSE, "the condition of --or-fail came true");
     }
-    if (waiting->or_fail != NULL && mark_unknown(waiting->or_fail, &run->cursor) &&
-        raft_condition_may_hold(waiting->or_fail)) {
+
+    if (mark_unknown(or_fail, &run->cursor) && raft_condition_may_hold(or_fail)) {
         return explain(run, EXIT_INCONCLUSIVE,
                        "the condition of --or-fail may have come true: events were overwritten");
     }
+
+    return KEEP_WAITING;
+}
+
+/* Ends the wait if the cluster cannot reach the condition any more. `holds`: it is true now, but
+ * not yet for long enough. */
+static int check_cluster(struct wait_run *run, bool holds)
+{
+    const struct waiting *waiting = run->waiting;
+    const struct raft_view *view = run->call->view;
+
     /* In a cluster that is only watched, the process that died is not the server itself. */
     if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
         return explain_death(run);
     }
-    /* A built-in node that still reads its log may have other voters, as after --recover. */
-    bool knows_voters = !raft_view_can(view, RAFT_CAN_REPORT) || have_all_started(view);
-    if (waiting->quorum_matters && knows_voters && lost_quorum(run)) {
-        return complain(run->call, EXIT_FALSE, "no majority of the nodes is up");
+
+    if (waiting->quorum_matters) {
+        /* A built-in node that still reads its log may have other voters, as after --recover. */
+        bool knows_voters = !raft_view_can(view, RAFT_CAN_REPORT) || have_all_started(view);
+        if (knows_voters && lost_quorum(run)) {
+            return complain(run->call, EXIT_FALSE, "no majority of the nodes is up");
+        }
+
+        if (run->hides_leader && !holds) {
+            return complain(run->call, EXIT_FALSE, "the nodes run, but it is not known who leads");
+        }
     }
-    if (waiting->quorum_matters && run->hides_leader && !holds) {
-        return complain(run->call, EXIT_FALSE, "the nodes run, but it is not known who leads");
-    }
+
     if (view->cluster.going_down != 0 && !view_runs(view)) {
         return explain(run, EXIT_NOT_RUNNING, "the cluster went down");
     }
-    if (run->has_node_ended && run->has_awaited_event) {
+
+    return KEEP_WAITING;
+}
+
+/* Ends the wait if waiting->node has exited. */
+static int check_node(const struct wait_run *run)
+{
+    if (!run->has_node_ended) {
+        return KEEP_WAITING;
+    }
+
+    if (run->has_awaited_event) {
         return EXIT_DONE;
     }
-    if (run->has_node_ended && view->cluster.going_down == 0) {
-        return complain(run->call, EXIT_FALSE,
-                        "another command has ended the node before it reported success (raftctl "
-                        "start n%u, then try again)",
-                        waiting->node);
+
+    /* check_cluster() reports a `down` when it is complete. */
+    if (run->call->view->cluster.going_down != 0) {
+        return KEEP_WAITING;
     }
-    if (now >= run->end && waiting->late != NULL) {
+
+    return complain(run->call, EXIT_FALSE,
+                    "another command has ended the node before it reported success (raftctl "
+                    "start n%u, then try again)",
+                    run->waiting->node);
+}
+
+static int check_time(struct wait_run *run)
+{
+    const struct waiting *waiting = run->waiting;
+    if (run->tested_at < run->end) {
+        return KEEP_WAITING;
+    }
+
+    if (waiting->late != NULL) {
         return complain(run->call, EXIT_TIMEOUT, "%s", waiting->late);
     }
-    if (now >= run->end) {
-        char text[64];
-        snprintf(text, sizeof text, "not true within %.1f s", (double)waiting->timeout_ms / 1000);
-        return explain(run, EXIT_TIMEOUT, text);
+
+    char text[64];
+    snprintf(text, sizeof text, "not true within %.1f s", (double)waiting->timeout_ms / 1000);
+    return explain(run, EXIT_TIMEOUT, text);
+}
+
+static int decide(struct wait_run *run)
+{
+    /* Success wins over each reason to fail that has come at the same time. */
+    bool holds = test_goal(run);
+    if (holds && has_held_long_enough(run)) {
+        return EXIT_DONE;
     }
-    return KEEP_WAITING;
+
+    int code = check_or_fail(run);
+    if (code == KEEP_WAITING) {
+        code = check_cluster(run, holds);
+    }
+    if (code == KEEP_WAITING) {
+        code = check_node(run);
+    }
+    if (code == KEEP_WAITING) {
+        code = check_time(run);
+    }
+    return code;
 }
 
 static uint64_t min_of(uint64_t a, uint64_t b)

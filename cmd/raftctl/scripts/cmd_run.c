@@ -196,23 +196,47 @@ static void print_warnings(const struct script_run *run, const struct script_lin
     }
 }
 
-static void play_command(struct script_run *run, const struct script_line *line)
+/* Returns why a command that has run does not do what its line demands; NULL = it does. */
+static const char *judge_exit(const struct script_line *line, int code)
 {
-    char why[300] = "";
-    if (run->child.shown != NULL) {
-        fputs("> ", run->child.shown);
-        raft_text_print(run->child.shown, line->text);
-        fputc('\n', run->child.shown);
-        fflush(run->child.shown);
+    /* A command that a signal has ended is no expected failure either. */
+    if (code >= EXIT_SIGNAL) {
+        return "it failed";
     }
 
-    run->exit = run_child(run, line, why, sizeof why);
+    if (line->shall_fail) {
+        return code == EXIT_DONE ? "it was to fail" : NULL;
+    }
+    return code == EXIT_DONE ? NULL : "it failed";
+}
+
+/* Runs the command between its echo and its warnings. Sets run->exit; -1 = see `why`. */
+static void run_shown(struct script_run *run, const struct script_line *line, char *why,
+                      size_t why_bytes)
+{
+    FILE *shown = run->child.shown;
+    if (shown != NULL) {
+        fputs("> ", shown);
+        raft_text_print(shown, line->text);
+        fputc('\n', shown);
+        fflush(shown);
+    }
+
+    run->exit = run_child(run, line, why, why_bytes);
+
+    /* The next echo begins a line, also after a user's program. */
     bool lacks_newline = run->child.bytes > 0 && run->child.output[run->child.bytes - 1] != '\n';
-    if (line->runs_program && lacks_newline && run->child.shown != NULL) {
-        fputc('\n', run->child.shown);
+    if (line->runs_program && lacks_newline && shown != NULL) {
+        fputc('\n', shown);
     }
 
     print_warnings(run, line);
+}
+
+static void play_command(struct script_run *run, const struct script_line *line)
+{
+    char why_not_run[300] = "";
+    run_shown(run, line, why_not_run, sizeof why_not_run);
     struct raft_spawn_result result = raft_spawn_result_take(run->child.result);
     run->last = line;
     run->commands++;
@@ -222,22 +246,15 @@ static void play_command(struct script_run *run, const struct script_line *line)
               run->script.file, line->number, line->text);
     }
 
-    bool has_exited =
-        run->exit >= 0 && run->exit < EXIT_SIGNAL; /* it ran, and no signal ended it */
-    bool has_failed = run->exit != EXIT_DONE;
-    bool is_good = has_exited && has_failed == line->shall_fail;
-    if (is_good) {
-        if (result.has_seq) {
-            script_set_number(&run->variables, "seq", result.seq);
-        }
-        if (line->name[0] != 0) { /* let NAME = COMMAND */
-            store_output(run, line->name);
-        }
-    } else if (run->exit >= 0) { /* Else it did not start, and `why` has the reason. */
-        snprintf(why, sizeof why, has_exited && line->shall_fail ? "it was to fail" : "it failed");
-    }
+    /* This returns only after a success. */
+    finish_line(run, line, run->exit < 0 ? why_not_run : judge_exit(line, run->exit));
 
-    finish_line(run, line, is_good ? NULL : why);
+    if (result.has_seq) {
+        script_set_number(&run->variables, "seq", result.seq);
+    }
+    if (line->name[0] != 0) { /* let NAME = COMMAND */
+        store_output(run, line->name);
+    }
 }
 
 static void play_expect(struct script_run *run, const struct script_line *line)
