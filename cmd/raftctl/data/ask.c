@@ -175,47 +175,65 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
     return verb;
 }
 
-/* Ends the program if the command does not suit the cluster: because it runs elsewhere, or has
- * another app. In the second case, names the commands for that app. */
-static void check_app(const struct call *call)
+/* Ends the program if the command must not be sent to a cluster that runs elsewhere. */
+static void check_watched(const struct call *call)
 {
     const char *app = call->view->cluster.app;
-    const char *needed = call->command->app;
-    char names[128] = "";
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL) && strcmp(app, "kv") != 0) {
+    if (strcmp(app, "kv") != 0) {
         fatal(call, EXIT_REFUSED,
               "cluster %s runs elsewhere: raftctl sends it no requests of the app %s (man "
               "raftctl-rest)",
               call->paths.name, app);
     }
 
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL) &&
-        (call->command == &command_load || call->command == &command_bench)) {
+    if (call->command == &command_load || call->command == &command_bench) {
         fatal(call, EXIT_REFUSED,
               "cluster %s runs elsewhere, and %s would overwrite keys there (raftctl -c NAME "
               "chooses a cluster of this machine)",
               call->paths.name, call->command->name);
     }
+}
 
-    if (needed == NULL || strcmp(app, needed) == 0) { /* NULL: any app */
+/* Appends the commands that work with the cluster's app: "put, get, cas". */
+static void list_app_commands(const struct raft_view *view, char *names, size_t bytes)
+{
+    unsigned refused = raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : COMMAND_OWN_NODES;
+    for (uint32_t i = 0; i < commands_count; i++) {
+        const struct command *command = commands[i];
+        bool is_of_app = command->app != NULL && strcmp(command->app, view->cluster.app) == 0;
+        if (!is_of_app || (command->flags & refused) != 0) {
+            continue;
+        }
+
+        append(names, bytes, "%s%s", names[0] == 0 ? "" : ", ", command->name);
+        if (command->completes != NULL) { /* It has verbs. */
+            append(names, bytes, " %s", command->usage);
+        }
+    }
+}
+
+/* Ends the program if the command does not suit the cluster: because it runs elsewhere, or has
+ * another app. In the second case, names the commands for that app. */
+static void check_app(const struct call *call)
+{
+    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+        check_watched(call);
+    }
+
+    const char *app = call->view->cluster.app;
+    const char *needed = call->command->app; /* NULL: any app */
+    if (needed == NULL || strcmp(app, needed) == 0) {
         return;
     }
 
-    if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) { /* Its recipe may lack any verb. */
+    /* The recipe of a server may lack any verb, so none is named. */
+    if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) {
         fatal(call, EXIT_USAGE, "cluster %s runs the app %s, this is for %s", call->paths.name, app,
               needed);
     }
 
-    unsigned refused = raft_view_can(call->view, RAFT_CAN_MANAGE) ? 0 : COMMAND_OWN_NODES;
-    for (uint32_t i = 0; i < commands_count; i++) {
-        const struct command *command = commands[i];
-        if (command->app != NULL && strcmp(command->app, app) == 0 &&
-            (command->flags & refused) == 0) {
-            bool has_verbs = command->completes != NULL;
-            append(names, sizeof names, "%s%s%s%s", names[0] == 0 ? "" : ", ", command->name,
-                   has_verbs ? " " : "", has_verbs ? command->usage : "");
-        }
-    }
+    char names[128] = "";
+    list_app_commands(call->view, names, sizeof names);
     fatal(call, EXIT_USAGE, "cluster %s runs the app %s, this is for %s (for %s there is: %s)",
           call->paths.name, app, needed, app, names);
 }
@@ -307,50 +325,85 @@ static raft_id guess_leader(const struct raft_view *view)
     return id;
 }
 
-/* Explains why the request found no leader. */
-static void explain_no_leader(const struct call *call, raft_id only)
+/* Explains why the node of --at has not served the request. Returns false if it shows no reason. */
+static bool explain_asked_node(const struct raft_view *view, const struct raft_view_node *node)
 {
-    const struct raft_view *view = call->view;
-    const struct raft_view_node *node = raft_view_find(view, only);
-    uint32_t reached = node != NULL ? raft_reasons_reached(view, node, RAFT_MEMBER_VOTER) : 0;
-    raft_id explained_node = 0;
-    if (view->frozen && view->up > 0) {
-        struct raft_reason reason;
-        fprintf(stderr, "  the cluster is FROZEN: raftctl thaw lets time go on\n");
-        if (explain_find(call, &reason) && reason.kind != RAFT_REASON_FROZEN) {
-            fprintf(stderr, "  %s\n", reason.text);
+    /* Without a quorum no node reaches a majority, and the cluster has the better reason. */
+    if (raft_view_is_up(node) && view->has_quorum && raft_view_knows_voters(view)) {
+        uint32_t reached = raft_reasons_reached(view, node, RAFT_MEMBER_VOTER);
+        if (reached < view->quorum) {
+            fprintf(stderr, "  n%u reaches no majority (%u of %u, a quorum is %u%s)\n", node->id,
+                    reached, view->voters, view->quorum, raft_view_premise(view));
+            return true;
         }
-    } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->has_quorum &&
-               reached < view->quorum && raft_view_knows_voters(view)) {
-        fprintf(stderr, "  n%u reaches no majority (%u of %u, a quorum is %u%s)\n", only, reached,
-                view->voters, view->quorum, raft_view_premise(view));
-    } else if (node != NULL && view->leader != 0 && node->cause.kind == RAFT_SHM_CAUSE_FOREIGN) {
-        fprintf(stderr, "  n%u is out of sync with the leader n%u: %s\n", only, view->leader,
-                node->cause.text);
-    } else if (node != NULL && node->process == RAFT_SHM_PROCESS_UP && view->leader != 0 &&
-               only != view->leader) {
-        fprintf(stderr, /* A user's program may pass commands on. */
-                raft_view_can(view, RAFT_CAN_REDIRECT)
-                    ? "  n%u leads, and only the leader takes commands: --via n%u goes on to it\n"
-                    : "  n%u leads, and n%u was asked\n",
-                view->leader, only);
-    } else {
-        explained_node = explain_cause(call);
     }
+
+    if (view->leader == 0) {
+        return false;
+    }
+
+    if (node->cause.kind == RAFT_SHM_CAUSE_FOREIGN) {
+        fprintf(stderr, "  n%u is out of sync with the leader n%u: %s\n", node->id, view->leader,
+                node->cause.text);
+        return true;
+    }
+
+    if (!raft_view_is_up(node) || node->id == view->leader) {
+        return false;
+    }
+
+    /* A user's program may pass commands on, so only the facts are given for it. */
+    fprintf(stderr,
+            raft_view_can(view, RAFT_CAN_REDIRECT)
+                ? "  n%u leads, and only the leader takes commands: --via n%u goes on to it\n"
+                : "  n%u leads, and n%u was asked\n",
+            view->leader, node->id);
+    return true;
+}
+
+static void explain_freeze(const struct call *call)
+{
+    fprintf(stderr, "  the cluster is FROZEN: raftctl thaw lets time go on\n");
+
+    struct raft_reason reason;
+    if (explain_find(call, &reason) && reason.kind != RAFT_REASON_FROZEN) {
+        fprintf(stderr, "  %s\n", reason.text);
+    }
+}
+
+/* Names the programs that have exited, except that of `explained`, and the nodes under repair. */
+static void explain_nodes(const struct raft_view *view, raft_id explained)
+{
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        node = &view->nodes[i];
-        if (node->node.exit_reason == RAFT_SHM_EXIT_PROGRAM && node->id != explained_node) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->node.exit_reason == RAFT_SHM_EXIT_PROGRAM && node->id != explained) {
             fprintf(stderr, "  n%u: %s (raftctl logs n%u)\n", node->id, node->node.exit_text,
                     node->id);
         }
-        if (node->process == RAFT_SHM_PROCESS_UP &&
-            node->node.substate == RAFT_SUBSTATE_REPAIRING) {
+
+        if (raft_view_is_up(node) && node->node.substate == RAFT_SUBSTATE_REPAIRING) {
             fprintf(stderr,
                     "  n%u waits for entries that its disk has lost; if no node has them: raftctl "
                     "help start\n",
                     node->id);
         }
     }
+}
+
+/* Explains why the request found no leader. `only` is the node of --at, or 0. */
+static void explain_no_leader(const struct call *call, raft_id only)
+{
+    const struct raft_view *view = call->view;
+    const struct raft_view_node *asked = raft_view_find(view, only);
+
+    raft_id explained = 0;
+    if (view->frozen && view->up > 0) {
+        explain_freeze(call);
+    } else if (asked == NULL || !explain_asked_node(view, asked)) {
+        explained = explain_cause(call);
+    }
+
+    explain_nodes(view, explained);
 }
 
 /* Returns whether the node's own text (`said`) replaces the client's reason (`why`). */
@@ -369,25 +422,33 @@ void ask_describe_failure(const struct raft_client_answer *answer, char text[ASK
     }
 }
 
+static int find_failure_code(const struct raft_view *view, const struct raft_client_answer *answer)
+{
+    if (answer->outcome == RAFT_CLIENT_UNKNOWN) {
+        return EXIT_UNKNOWN;
+    }
+
+    if (answer->outcome == RAFT_CLIENT_NO_LEADER || answer->status == RAFT_REPLY_NOT_LEADER ||
+        answer->status == RAFT_REPLY_NO_LEADER) {
+        return EXIT_NO_LEADER;
+    }
+
+    /* A node that does not campaign keeps its former leader, and is busy waiting for it. */
+    if (answer->status == RAFT_REPLY_BUSY && view->leader == 0) {
+        return EXIT_NO_LEADER;
+    }
+
+    return EXIT_FALSE;
+}
+
 int ask_explain(struct call *call, raft_id only, const struct raft_client_answer *answer)
 {
-    bool is_unknown = answer->outcome == RAFT_CLIENT_UNKNOWN;
     call_refresh(call);
-    /* A node that does not campaign keeps its former leader, and is busy waiting for it. */
-    bool is_leaderless = answer->outcome == RAFT_CLIENT_NO_LEADER ||
-                         (answer->status == RAFT_REPLY_BUSY && call->view->leader == 0) ||
-                         answer->status == RAFT_REPLY_NOT_LEADER ||
-                         answer->status == RAFT_REPLY_NO_LEADER;
+    int code = find_failure_code(call->view, answer);
 
-    int code = EXIT_FALSE;
-    if (is_unknown) {
-        code = EXIT_UNKNOWN;
-    } else if (is_leaderless) {
-        code = EXIT_NO_LEADER;
-    }
-    complain(call, code, "%s: %s",
-             is_unknown ? "outcome unknown, it may or may not have been applied" : "not done",
-             prefers_node_text(answer) ? answer->said : answer->why);
+    const char *outcome =
+        code == EXIT_UNKNOWN ? "outcome unknown, it may or may not have been applied" : "not done";
+    complain(call, code, "%s: %s", outcome, prefers_node_text(answer) ? answer->said : answer->why);
 
     if (!prefers_node_text(answer) && answer->said[0] != 0) {
         fputs("  ", stderr);
@@ -395,7 +456,7 @@ int ask_explain(struct call *call, raft_id only, const struct raft_client_answer
         fputc('\n', stderr);
     }
 
-    if (is_unknown || is_leaderless) {
+    if (code != EXIT_FALSE) {
         explain_no_leader(call, only);
     }
     return code;

@@ -64,35 +64,53 @@ static bool read_value(struct client_request *request, struct raft_span value)
     return !request->is_doubted;
 }
 
-/* A failed cas does not return the present value. It counts as refused, with the status MISMATCH.
- */
+/* Notes a request that was not done. A failed cas does not return the present value. It counts as
+ * refused, with the status MISMATCH. */
+static void read_refusal(struct client_request *request, const struct raft_client_answer *answer,
+                         enum raft_kv_status status)
+{
+    (void)snprintf(request->result, sizeof request->result, "refused");
+    request->is_refused = true;
+
+    if (status == RAFT_KV_MISMATCH || status == RAFT_KV_NOT_FOUND) {
+        request->facts.status = RAFT_HISTORY_MISMATCH;
+        return;
+    }
+
+    /* Some servers answer a write with an error, and apply it later. */
+    bool is_write = request->facts.action != RAFT_HISTORY_GET;
+    if (is_write && answer->outcome == RAFT_CLIENT_OK && request->doubts_errors) {
+        request->is_refused = false;
+    }
+}
+
 bool client_request_read(struct client_request *request, const struct raft_client_answer *answer)
 {
     struct raft_history_operation *operation = &request->facts;
-    struct raft_kv_result result = {.status = RAFT_KV_BAD};
     bool is_read = operation->action == RAFT_HISTORY_GET;
-    const char *word = "ok";
-    if (answer->outcome == RAFT_CLIENT_UNKNOWN ||
-        (answer->outcome == RAFT_CLIENT_OK && !app_decode(request->app, answer->result, &result))) {
+
+    struct raft_kv_result result = {.status = RAFT_KV_BAD};
+    bool is_unknown = answer->outcome == RAFT_CLIENT_UNKNOWN;
+    if (answer->outcome == RAFT_CLIENT_OK) {
+        is_unknown = !app_decode(request->app, answer->result, &result);
+    }
+
+    if (is_unknown) {
         /* A read has no effect, but a write or the get of a queue may have had one. */
         request->is_refused = is_read && app_only_reads(request->app, APP_GET);
-        word = "outcome unknown";
+        (void)snprintf(request->result, sizeof request->result, "outcome unknown");
     } else if (is_read && result.status == RAFT_KV_OK) {
         return read_value(request, result.value);
     } else if (is_read && result.status == RAFT_KV_NOT_FOUND) {
         operation->status = RAFT_HISTORY_ABSENT;
-        word = request->app == APP_QUEUE ? "no message" : "no such key";
-    } else if (result.status != RAFT_KV_OK) {
-        bool differs = result.status == RAFT_KV_MISMATCH || result.status == RAFT_KV_NOT_FOUND;
-        if (differs) {
-            operation->status = RAFT_HISTORY_MISMATCH;
-        }
-        bool is_error = answer->outcome == RAFT_CLIENT_OK && !differs;
-        request->is_refused = is_read || !is_error || !request->doubts_errors;
-        word = "refused";
+        (void)snprintf(request->result, sizeof request->result, "%s",
+                       request->app == APP_QUEUE ? "no message" : "no such key");
+    } else if (result.status == RAFT_KV_OK) {
+        (void)snprintf(request->result, sizeof request->result, "ok");
+    } else {
+        read_refusal(request, answer, result.status);
     }
 
-    (void)snprintf(request->result, sizeof request->result, "%s", word);
     return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
 }
 

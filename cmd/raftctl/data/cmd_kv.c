@@ -139,38 +139,53 @@ static int explain_refusal(const struct call *call, int code,
                         : complain(call, code, "n%u called the command malformed", answer->node);
 }
 
+/* Returns the value in a result, after its status byte; data is NULL if it has none. */
+static struct raft_span find_value(const struct call *call, enum raft_kv_op op,
+                                   struct raft_span result)
+{
+    const uint8_t *bytes = result.data;
+    const struct raft_span value = {bytes + 1, result.bytes - 1};
+    if (bytes[0] == RAFT_KV_OK && op == RAFT_KV_GET) {
+        return value;
+    }
+
+    /* If a failed cas does not return the present value, no bytes do not mean an empty one. */
+    if (bytes[0] == RAFT_KV_MISMATCH &&
+        (value.bytes > 0 || raft_view_can(call->view, RAFT_CAN_SHOW_VALUE))) {
+        return value;
+    }
+
+    return (struct raft_span){NULL, 0};
+}
+
 /* Prints the result of an applied command. Its first byte is the status; a value may follow. */
 static int print_result(const struct call *call, enum raft_kv_op op,
                         const struct raft_client_answer *answer)
 {
-    const uint8_t *bytes = answer->result.data;
-    const uint8_t status = bytes[0];
-    struct raft_span value = {NULL, 0};
-    bool has_value = raft_view_can(call->view, RAFT_CAN_SHOW_VALUE) || answer->result.bytes > 1;
-    if ((status == RAFT_KV_MISMATCH && has_value) || (status == RAFT_KV_OK && op == RAFT_KV_GET)) {
-        value = (struct raft_span){bytes + 1, answer->result.bytes - 1};
-    }
-
     static const char *const names[] = {"ok", "not_found", "mismatch", "bad"};
-    const char *name = status < sizeof names / sizeof names[0] ? names[status] : "unknown";
+    const uint8_t status = *(const uint8_t *)answer->result.data;
+    struct raft_span value = find_value(call, op, answer->result);
+
     if (call->json) {
-        print_json(call, answer, name, value);
-    } else if (status == RAFT_KV_OK && op == RAFT_KV_GET) {
-        print_value(value, options_given(&call->options, "raw"));
-    }
-    if (status == RAFT_KV_OK && op != RAFT_KV_GET) {
-        ask_done(call, answer, "ok");
+        print_json(call, answer,
+                   status < sizeof names / sizeof names[0] ? names[status] : "unknown", value);
     }
 
-    switch (status) {
-    case RAFT_KV_OK:
-        return EXIT_DONE;
-    case RAFT_KV_NOT_FOUND:
-    case RAFT_KV_MISMATCH:
+    if (status == RAFT_KV_NOT_FOUND || status == RAFT_KV_MISMATCH) {
         return call->json ? EXIT_FALSE : explain_miss(call, status == RAFT_KV_MISMATCH, value);
-    default: /* Only put may use EXIT_FALSE: for the others it means "no key" or "mismatch". */
+    }
+
+    /* Only put may use EXIT_FALSE: for the others it means "no key" or "mismatch". */
+    if (status != RAFT_KV_OK) {
         return explain_refusal(call, op == RAFT_KV_PUT ? EXIT_FALSE : EXIT_REFUSED, answer);
     }
+
+    if (op != RAFT_KV_GET) {
+        ask_done(call, answer, "ok");
+    } else if (!call->json) {
+        print_value(value, options_given(&call->options, "raw"));
+    }
+    return EXIT_DONE;
 }
 
 static int run_kv(struct call *call)

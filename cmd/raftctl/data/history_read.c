@@ -84,42 +84,65 @@ static bool read_number(struct history_operation *operation, const struct raft_j
     return true;
 }
 
-/* Returns NULL or what is wrong. */
-static const char *read_call(struct history *record, const struct raft_json *json, const char *name)
+/* Reads the arguments that the verb takes, and adds them to the text. Returns NULL or what is
+ * wrong.
+ */
+static const char *read_arguments(struct history_operation *operation, const struct raft_json *json)
 {
-    const char *verb = raft_json_string(json, "verb", "");
-    struct history_operation operation = {.name = hash_text(name)};
-    struct raft_history_operation *facts = &operation.facts;
-    uint64_t key = hash_field(json, "key");
-    if (!find_action(verb, &facts->action)) {
-        return "verb must be put, get, del, cas, push, pop, query, credit or debit";
-    }
-    if (key == 0 && !history_is_of_bank(facts->action)) {
-        return "this verb needs a key, a text in quotes";
-    }
-    facts->call = record->line;
-    facts->done = RAFT_HISTORY_NEVER;
-    const char *cluster = raft_json_string(json, "cluster", NULL);
-    operation.cluster = cluster != NULL ? hash_text(cluster) : 0;
-    facts->object = key; /* add_clusters() completes it. */
+    struct raft_history_operation *facts = &operation->facts;
+    enum raft_history_action action = facts->action;
+    facts->object = hash_field(json, "key"); /* add_clusters() completes it. */
     facts->argument = hash_field(json, "value");
     facts->expected = hash_field(json, "expected");
-    bool needs_value = facts->action == RAFT_HISTORY_PUT || facts->action == RAFT_HISTORY_CAS ||
-                       facts->action == RAFT_HISTORY_PUSH;
-    if (needs_value && facts->argument == 0) {
+    append_field(operation, json, "key");
+    append_field(operation, json, "expected");
+    append_field(operation, json, "value");
+
+    if (history_is_of_bank(action)) {
+        if (action != RAFT_HISTORY_QUERY &&
+            !read_number(operation, json, "amount", &facts->argument)) {
+            return "this verb needs an amount, a whole number";
+        }
+        return NULL;
+    }
+
+    if (facts->object == 0) {
+        return "this verb needs a key, a text in quotes";
+    }
+
+    bool writes_value =
+        action == RAFT_HISTORY_PUT || action == RAFT_HISTORY_CAS || action == RAFT_HISTORY_PUSH;
+    if (writes_value && facts->argument == 0) {
         return "this verb needs a value, a text in quotes";
     }
-    if (facts->action == RAFT_HISTORY_CAS && facts->expected == 0) {
+
+    if (action == RAFT_HISTORY_CAS && facts->expected == 0) {
         return "this verb needs \"expected\", a text in quotes";
     }
-    append(operation.text, sizeof operation.text, "%s", verb);
-    append_field(&operation, json, "key");
-    append_field(&operation, json, "expected");
-    append_field(&operation, json, "value");
-    if (history_is_of_bank(facts->action) && facts->action != RAFT_HISTORY_QUERY &&
-        !read_number(&operation, json, "amount", &facts->argument)) {
-        return "this verb needs an amount, a whole number";
+    return NULL;
+}
+
+/* Adds a line such as {"call":"71.1","verb":"put","key":"a","value":"1"}. Returns NULL or what is
+ * wrong. */
+static const char *read_call(struct history *record, const struct raft_json *json, const char *name)
+{
+    const char *cluster = raft_json_string(json, "cluster", NULL);
+    struct history_operation operation = {
+        .name = hash_text(name),
+        .cluster = cluster != NULL ? hash_text(cluster) : 0,
+        .facts = {.call = record->line, .done = RAFT_HISTORY_NEVER}};
+
+    const char *verb = raft_json_string(json, "verb", "");
+    if (!find_action(verb, &operation.facts.action)) {
+        return "verb must be put, get, del, cas, push, pop, query, credit or debit";
     }
+    append(operation.text, sizeof operation.text, "%s", verb);
+
+    const char *wrong = read_arguments(&operation, json);
+    if (wrong != NULL) {
+        return wrong;
+    }
+
     record->operations = raft_array_reserve(record->operations, &record->capacity,
                                             (size_t)record->count + 1, sizeof *record->operations);
     record->operations[record->count++] = operation;
@@ -141,48 +164,73 @@ static bool read_result(struct raft_history_operation *facts, const struct raft_
     return facts->result != 0 || !needs_text;
 }
 
-/* Completes the newest call with this name. Returns NULL or what is wrong. */
+/* Returns the newest call with this name, or NULL. */
+static struct history_operation *find_call(const struct history *record, const char *name)
+{
+    uint64_t hash = hash_text(name);
+    for (uint32_t i = record->count; i-- > 0;) {
+        if (record->operations[i].name == hash) {
+            return &record->operations[i];
+        }
+    }
+    return NULL;
+}
+
+/* Sets the status of an operation with a known outcome. False: there is no such word. */
+static bool read_status(struct history_operation *operation, const char *word)
+{
+    struct raft_history_operation *facts = &operation->facts;
+    facts->status = RAFT_HISTORY_OK;
+
+    if (strcmp(word, "not_found") == 0) {
+        facts->status = RAFT_HISTORY_ABSENT;
+    } else if (strcmp(word, "mismatch") == 0) {
+        facts->status = RAFT_HISTORY_MISMATCH;
+    } else if (strcmp(word, "refused") == 0) {
+        facts->status = RAFT_HISTORY_REFUSED;
+    } else if (strcmp(word, "failed") == 0) {
+        operation->is_dropped = true;
+    } else {
+        return strcmp(word, "ok") == 0;
+    }
+    return true;
+}
+
+/* Completes a call with a line such as {"answer":"71.1","status":"ok","index":5}. Returns NULL or
+ * what is wrong. */
 static const char *read_answer(struct history *record, const struct raft_json *json,
                                const char *name)
 {
-    const char *status = raft_json_string(json, "status", "");
-    uint64_t hash = hash_text(name);
-    struct history_operation *operation = NULL;
-    for (uint32_t i = record->count; i-- > 0 && operation == NULL;) {
-        operation = record->operations[i].name == hash ? &record->operations[i] : NULL;
-    }
+    struct history_operation *operation = find_call(record, name);
     if (operation == NULL || operation->answered != 0) {
         return "there is no call for this answer";
     }
-    struct raft_history_operation *facts = &operation->facts;
+
+    const char *status = raft_json_string(json, "status", "");
     operation->answered = record->line;
     append(operation->text, sizeof operation->text, " -> %s", status);
     append_field(operation, json, "value");
+
+    /* It may take effect at any later time, like a call without an answer. */
     if (strcmp(status, "unknown") == 0) {
         return NULL;
     }
-    operation->is_dropped = strcmp(status, "failed") == 0;
-    bool is_banking = history_is_of_bank(facts->action) && !operation->is_dropped;
+
+    struct raft_history_operation *facts = &operation->facts;
     facts->done = record->line;
     facts->order = (uint64_t)raft_json_integer(json, "index", 0);
     facts->reads = facts->action == RAFT_HISTORY_GET || facts->action == RAFT_HISTORY_QUERY;
-    if (strcmp(status, "not_found") == 0) {
-        facts->status = RAFT_HISTORY_ABSENT;
-    } else if (strcmp(status, "mismatch") == 0) {
-        facts->status = RAFT_HISTORY_MISMATCH;
-    } else if (strcmp(status, "refused") == 0) {
-        facts->status = RAFT_HISTORY_REFUSED;
-    } else {
-        facts->status = RAFT_HISTORY_OK;
-    }
+    bool is_known = read_status(operation, status);
+
     if (!read_result(facts, json, status)) {
         return "this answer needs a value, a text in quotes";
     }
-    if (is_banking && !read_number(operation, json, "balance", &facts->result)) {
+
+    bool needs_balance = history_is_of_bank(facts->action) && !operation->is_dropped;
+    if (needs_balance && !read_number(operation, json, "balance", &facts->result)) {
         return "an answer of the bank needs the balance, a whole number";
     }
-    bool is_known =
-        operation->is_dropped || facts->status != RAFT_HISTORY_OK || strcmp(status, "ok") == 0;
+
     return is_known ? NULL : "status must be ok, not_found, mismatch, refused, failed or unknown";
 }
 

@@ -185,35 +185,49 @@ static void add_result(struct raft_json *json, struct raft_span command, struct 
     }
 }
 
+/* Adds the status of an answer, and its result if the checker may rely on it. */
+static void add_answer(const struct call *call, struct raft_json *json, struct raft_span command,
+                       const struct raft_client_answer *answer)
+{
+    if (answer->outcome != RAFT_CLIENT_OK) {
+        raft_json_add_string(json, "status",
+                             answer->outcome == RAFT_CLIENT_UNKNOWN ? "unknown" : "failed");
+        return;
+    }
+
+    struct raft_kv_result result;
+    if (raft_kv_result(answer->result, &result)) {
+        /* Some nodes do not return the present value after a failed cas. */
+        if (result.status == RAFT_KV_MISMATCH && !raft_view_can(call->view, RAFT_CAN_SHOW_VALUE)) {
+            raft_json_add_string(json, "status", "mismatch");
+            return;
+        }
+
+        /* A server may answer HTTP 400 to a write that it applies later. */
+        if (result.status == RAFT_KV_BAD && !raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) {
+            raft_json_add_string(json, "status", "unknown");
+            return;
+        }
+    }
+
+    add_result(json, command, answer->result);
+    raft_json_add_count(json, "index", answer->index);
+}
+
 void history_end(const struct call *call, struct history_record *record,
                  const struct raft_client_answer *answer)
 {
     if (record->fd < 0) {
         return;
     }
-    struct raft_kv_result result;
+
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "answer", record->name);
-    /* Some nodes do not return the present value after a failed cas. */
-    bool hides_value = answer->outcome == RAFT_CLIENT_OK &&
-                       !raft_view_can(call->view, RAFT_CAN_SHOW_VALUE) &&
-                       raft_kv_result(answer->result, &result) && result.status == RAFT_KV_MISMATCH;
-    /* A server may answer HTTP 400 to a write that it applies later. */
-    bool is_doubtful = answer->outcome == RAFT_CLIENT_OK &&
-                       !raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) &&
-                       raft_kv_result(answer->result, &result) && result.status == RAFT_KV_BAD;
-    if (hides_value || is_doubtful) {
-        raft_json_add_string(json, "status", hides_value ? "mismatch" : "unknown");
-    } else if (answer->outcome == RAFT_CLIENT_OK) {
-        add_result(json, record->command, answer->result);
-        raft_json_add_count(json, "index", answer->index);
-    } else {
-        raft_json_add_string(json, "status",
-                             answer->outcome == RAFT_CLIENT_UNKNOWN ? "unknown" : "failed");
-    }
+    add_answer(call, json, record->command, answer);
     if (!write_line(record, &json)) {
         say(call, "RAFTCTL_HISTORY: the answer is missing in the file: %s", strerror(errno));
     }
+
     (void)close(record->fd);
     record->fd = -1;
 }

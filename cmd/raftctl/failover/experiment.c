@@ -471,14 +471,27 @@ struct writes_seen {
     bool went_on;     /* to the end of the round, although no new leader was seen */
 };
 
+/* Can the round have a first timeout, also one that is over? */
+static bool shows_timeout(const struct experiment *run, const struct failover_election *election)
+{
+    /* A server does not report that it hands over, and its successor then needs no timeout. */
+    if (run->subject.by->may_hand_over && !raft_view_can(run->call->view, RAFT_CAN_USE_TRANSPORT)) {
+        return false;
+    }
+
+    if (election->timeout_at != 0) {
+        return true;
+    }
+
+    /* None was seen. That means "over" only if there was no election, and one would have shown. */
+    return election->leader == 0 && !run->subject.may_hide_followers;
+}
+
 /* With has_late_roles, the election is timed only if there are no writes to time. */
 static void add_round(struct experiment *run, const struct failover_election *election,
                       struct writes_seen writes, bool has_late_roles)
 {
     const struct raft_view *view = run->call->view;
-    bool may_lack_timeout =
-        (election->timeout_at == 0 && (election->leader != 0 || run->subject.may_hide_followers)) ||
-        (run->subject.by->may_hand_over && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT));
     struct failover_round *round = &run->result->rounds[run->result->count++];
     *round = (struct failover_round){.seq = election->hit_seq,
                                      .hit = election->hit,
@@ -486,18 +499,22 @@ static void add_round(struct experiment *run, const struct failover_election *el
                                      .split_votes = -1,
                                      .has_kept_writing = writes.went_on,
                                      .ms = {NAN, NAN, NAN, NAN}};
+
     if (!has_late_roles) {
         round->split_votes = failover_election_split_votes(election, view->term, view->leader != 0);
+        if (shows_timeout(run, election)) {
+            round->ms[FAILOVER_TIMEOUT] = phase_ms(run, election, election->timeout_at);
+        }
     }
-    if (!has_late_roles && !may_lack_timeout) {
-        round->ms[FAILOVER_TIMEOUT] = phase_ms(run, election, election->timeout_at);
-    }
+
     if (!has_late_roles || !run->subject.can_write) {
         round->ms[FAILOVER_LEADER] = phase_ms(run, election, election->leader_at);
     }
+
     if (run->subject.can_write && !writes.went_on) {
         round->ms[FAILOVER_WRITE] = phase_ms(run, election, writes.next_at);
     }
+
     round->is_over = isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE]);
 }
 
@@ -516,35 +533,60 @@ static void show_round(struct experiment *run, const struct failover_round *roun
     show_progress(run, text);
 }
 
+/* Has the old leader served writes up to the end of a round that began at `begun`? */
+static bool have_writes_gone_on(struct experiment *run, const struct failover_election *election,
+                                uint64_t written_at, uint64_t begun, uint64_t now)
+{
+    if (election->leader != 0) {
+        return false;
+    }
+
+    /* After other faults, an answer of another node proves a leader that was not seen. */
+    if (written_at != 0 && !run->subject.by->holds_disk) {
+        return false;
+    }
+
+    uint64_t last_quarter = now - (now - begun) / 4;
+    return failover_writer_last(&run->writer) > last_quarter;
+}
+
+/* Gives the election its new events. False: the round cannot be timed. */
+static bool follow_election(const struct experiment *run, struct failover_election *election,
+                            struct raft_shm_cursor *cursor)
+{
+    struct raft_shm_event event;
+    while (raft_shm_event_next(run->call->shm, cursor, &event)) {
+        failover_election_event(election, &event);
+    }
+    return !election->is_spoiled && election->hit_at != 0 && cursor->lost == 0;
+}
+
 /* Follows the failover to its end, and adds the round unless it is spoiled. */
 static void measure(struct experiment *run, struct failover_election *election,
                     struct raft_shm_cursor *cursor, bool has_late_roles)
 {
-    struct raft_shm_event event;
     /* The old leader may have committed an earlier write, although another node answers it. */
     struct failover_span after = {.begun = raft_shm_wall(run->call->shm)};
+
     while (look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
-        while (raft_shm_event_next(run->call->shm, cursor, &event)) {
-            failover_election_event(election, &event);
-        }
-        if (election->is_spoiled || election->hit_at == 0 || cursor->lost > 0) {
+        if (!follow_election(run, election, cursor)) {
             run->spoiled++;
             return;
         }
+
         after.ended = election->leader != 0 ? election->leader_at : UINT64_MAX;
         uint64_t written_at = failover_writer_find(&run->writer, after);
         bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
-        if (is_done || isinf(phase_ms(run, election, now))) {
-            run->spoiled = 0;
-            /* After other faults, an answer of another node proves a leader that was not seen. */
-            bool may_still_lead =
-                election->leader == 0 && (written_at == 0 || run->subject.by->holds_disk);
-            uint64_t last_quarter = now - (now - after.begun) / 4;
-            bool went_on = may_still_lead && failover_writer_last(&run->writer) > last_quarter;
-            add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
-            return;
+        bool is_over = isinf(phase_ms(run, election, now));
+        if (!is_done && !is_over) {
+            continue;
         }
+
+        run->spoiled = 0;
+        bool went_on = have_writes_gone_on(run, election, written_at, after.begun, now);
+        add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
+        return;
     }
 }
 
