@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Evaluates a parsed condition. A `term` is one part of a condition, such as `leader=n3`. Only
- * values of the type raft_term, such as view->term and role_term, are terms of Raft.
+ * values of the type raft_term, such as view->term, are terms of Raft.
  *
  * There are two inputs:
  * 1. raft_condition_event() gets each event. It notes what a later view may not show: a breakpoint
@@ -55,9 +55,12 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
     raft_reading_event(&condition->reading, event);
     raft_stability_event(&condition->stability, &condition->reading, event);
     (void)raft_succession_event(&condition->succession, &condition->reading, event, event->real);
+
     if (event->seq <= condition->after) {
         return;
     }
+
+    /* `event REGEX` is matched against a line such as "n3 role SENTENCE". */
     char sentence[RAFT_SHM_SENTENCE];
     char line[RAFT_SHM_SENTENCE + 32];
     raft_shm_event_text(event, sentence, sizeof sentence);
@@ -67,6 +70,7 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
     }
     snprintf(line, sizeof line, "%s %s %s", source, raft_shm_event_type_name(event->type),
              sentence);
+
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         if (term->kind == RAFT_CONDITION_EVENT && !term->seen) {
@@ -188,6 +192,7 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
 {
     raft_stability_view(&condition->stability, view);
     condition->deadline = UINT64_MAX;
+
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         term->is_unknown = !is_known(term, view);
@@ -195,6 +200,7 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
         term->is_unknown |= term->kind == RAFT_CONDITION_STABLE && is_stable_unknown(condition);
         term->holds = !term->is_unknown && value != term->negated;
     }
+
     return join_terms(condition, STRICT);
 }
 
@@ -232,6 +238,7 @@ static bool is_leader_wanted(const struct raft_condition_term *term, const struc
     if (leader == NULL || (term->id == 0 && term->target[0] == 0)) {
         return view->leader != 0;
     }
+
     bool is_named =
         term->id != 0 ? leader->id == term->id : strcmp(leader->service.name, term->target) == 0;
     return term->test == RAFT_BREAK_EQUAL ? is_named : !is_named;
@@ -380,6 +387,7 @@ static bool node_meets(const struct raft_condition_term *term, const struct raft
     if (term->kind == RAFT_CONDITION_STATE) {
         return raft_view_has_role(node, (enum raft_role)term->number);
     }
+
     /* The remaining kind is SUBSTATE: the node was in it, or is in it now. */
     return has_seen(term, node->id) ||
            (is_up && raft_view_is_current(node) && node->node.substate == term->number);
@@ -392,6 +400,7 @@ static bool all_meet(const struct raft_condition_term *term, const struct raft_v
     if (raft_target_parse(term->target, view, NULL, &target, message, sizeof message) != RAFT_OK) {
         return false;
     }
+
     for (uint32_t i = 0; i < target.count; i++) {
         if (!node_meets(term, raft_view_find(view, target.ids[i]))) {
             return false;
@@ -414,12 +423,14 @@ static bool is_comparison_known(const struct raft_condition_term *term,
 {
     uint64_t highest = field == RAFT_KNOWN_TERM ? view->term : view->commit;
     uint64_t wanted = find_compared_number(term);
+
     bool may_be_higher = false;
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         may_be_higher |= node->is_silent || (raft_view_is_up(node) && raft_view_is_polled(node) &&
                                              !raft_view_knows(node, field));
     }
+
     bool has_base = term->seen || !term->is_relative; /* see evaluate() */
     return !may_be_higher || (has_base && highest >= wanted &&
                               raft_compare(highest, term->test, wanted) ==

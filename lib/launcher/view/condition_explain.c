@@ -22,11 +22,13 @@ static void print_leader(const struct raft_view *view, FILE *file)
               file);
         return;
     }
+
     bool knows_voters = raft_view_knows_voters(view);
     fprintf(file, "%s (term %s, %u of %u up",
             (view->unknown & RAFT_KNOWN_LEADER) != 0 ? "not known" : "none", term,
             knows_voters ? view->voters_up : view->up,
             knows_voters ? view->voters : view->nodes_count);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_PAUSED) {
@@ -47,6 +49,7 @@ static void print_unknown_voter(const struct raft_view *view, const struct raft_
     bool is_polled = raft_view_hides_log(view, leader);
     bool needs_commit = !is_polled || raft_view_knows(leader, RAFT_KNOWN_COMMIT);
     fputs("; it is not known whether the nodes have converged", file);
+
     for (const struct raft_view_node *node = view->nodes; node < view->nodes + view->nodes_count;
          node++) {
         bool lacks_commit = needs_commit && !raft_view_knows(node, RAFT_KNOWN_COMMIT);
@@ -123,8 +126,7 @@ static void print_converged(const struct raft_condition_term *term, const struct
     print_uncommitted(view, leader, file);
 }
 
-/* Returns what a running node shows of the value that the term asks for; NULL = it asks for none.
- */
+/* Returns what a running node shows of the value in the term; NULL = the term has none. */
 static const char *name_node_value(const struct raft_condition_term *term,
                                    const struct raft_view_node *node)
 {
@@ -182,10 +184,12 @@ static void print_target(const struct raft_condition_term *term, const struct ra
         fprintf(file, "%s", message);
         return;
     }
+
     for (uint32_t i = 0; i < target.count; i++) {
         fprintf(file, "%s", i == 0 ? "" : ", ");
         print_node(term, raft_view_find(view, target.ids[i]), file);
     }
+
     if (term->kind == RAFT_CONDITION_SUBSTATE && !raft_view_can(view, RAFT_CAN_REPORT) &&
         !raft_condition_can_infer(term->number)) {
         fputs("; messages and probes do not show this substate", file);
@@ -202,6 +206,7 @@ static void print_faults(const struct raft_view *view, FILE *file)
             count++;
         }
     }
+
     if (count == 0) {
         fprintf(file, "no faults");
     }
@@ -220,6 +225,7 @@ static void print_breaks(const struct raft_condition_term *term, const struct ra
             count++;
         }
     }
+
     if (count == 0) {
         fprintf(file, term->number == 0 ? "there is no breakpoint" : "it does not exist");
     }
@@ -254,8 +260,7 @@ static void print_stable(const struct raft_condition *condition,
     }
 }
 
-/* `quorum` counts the voters that are up. A user who has cut their links wants another condition.
- */
+/* `quorum` counts the voters that are up. After a partition the user wants another condition. */
 static void print_partition_hint(const struct raft_view *view, FILE *file)
 {
     struct raft_reach reach;
@@ -274,6 +279,7 @@ static void print_quorum(const struct raft_view *view, FILE *file)
               file);
         return;
     }
+
     if (!raft_view_knows_voters(view)) {
         fputs(view->has_seen_quorum
                   ? "a leader is seen"
@@ -281,6 +287,7 @@ static void print_quorum(const struct raft_view *view, FILE *file)
               file);
         return;
     }
+
     fprintf(file, "%u of %u up, needs %u%s", view->voters_up, view->voters, view->quorum,
             view->joint ? ", and a majority of the outgoing members" : raft_view_premise(view));
     for (uint32_t i = 0; i < view->nodes_count; i++) {

@@ -76,6 +76,7 @@ enum raft_error raft_condition_parse_with(raft_condition_extension *extension, i
                             .condition = *condition,
                             .message = message,
                             .message_bytes = message_bytes};
+
     if (!parse_terms(&parser)) {
         raft_condition_free(condition);
         return RAFT_INVALID;
@@ -88,11 +89,13 @@ void raft_condition_free(struct raft_condition **condition)
     if (*condition == NULL) {
         return;
     }
+
     for (uint32_t i = 0; i < (*condition)->terms_count; i++) {
         if ((*condition)->terms[i].has_regex) {
             regfree(&(*condition)->terms[i].regex);
         }
     }
+
     free(*condition);
     *condition = NULL;
 }
@@ -145,6 +148,7 @@ static bool read_word(struct parser *parser, char *word, size_t bytes)
     if (n == 0 || n >= bytes) {
         return false;
     }
+
     memcpy(word, parser->at, n);
     word[n] = 0;
     parser->at += n;
@@ -180,6 +184,7 @@ static bool parse_number(struct parser *parser, struct raft_condition_term *term
     if (bytes == 0) {
         return refuse(parser, "needs a comparison like >=7:", term->text);
     }
+
     rest += bytes;
     bool is_huge = rest[0] != 0 && rest[strspn(rest, "0123456789")] == 0;
     return raft_text_number(rest, &term->number) ||
@@ -192,12 +197,14 @@ static bool parse_leader(struct parser *parser, struct raft_condition_term *term
     if (*rest == 0) {
         return true;
     }
+
     size_t bytes = raft_compare_read(rest, &term->test);
     rest += bytes;
     if (bytes == 0 || (term->test != RAFT_BREAK_EQUAL && term->test != RAFT_BREAK_DIFFERENT) ||
         (!raft_spec_is_node_name(rest) && raft_text_node(rest) == 0)) {
         return refuse(parser, "not a node in", term->text);
     }
+
     term->id = raft_text_node(rest);
     if (term->id == 0) {
         raft_text_append(term->target, sizeof term->target, "%s", rest);
@@ -209,6 +216,7 @@ static bool check_target(struct parser *parser, const char *target)
 {
     static const char *const random_words[] = {",follower,", ",minority,", ",majority,",
                                                "!follower,", "!minority,", "!majority,"};
+
     char items[RAFT_CONDITION_TEXT] = "";
     raft_text_append(items, sizeof items, ",%s,", target);
     for (size_t i = 0; i < sizeof random_words / sizeof random_words[0]; i++) {
@@ -216,6 +224,7 @@ static bool check_target(struct parser *parser, const char *target)
             return refuse(parser, "a condition cannot choose at random:", target);
         }
     }
+
     return raft_target_is_well_formed(target, NULL) || refuse(parser, "not a node:", target);
 }
 
@@ -245,7 +254,9 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
             parser,
             is_long ? "too many nodes (write a range like n1-n9):" : "needs a node:", term->text);
     }
+
     raft_text_append(term->text, sizeof term->text, " %s", word);
+
     if (kinds[term->kind].follows == NODE_VALUE) {
         char *value = strchr(word, '=');
         if (value == NULL) {
@@ -256,6 +267,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
             return false;
         }
     }
+
     if (kinds[term->kind].follows == NODE_NUMBER) {
         size_t name = strcspn(word, "=<>+"); /* A "!" ends the target only in "!=". */
         if (name > 0 && word[name - 1] == '!') {
@@ -266,6 +278,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
         }
         word[name] = 0;
     }
+
     snprintf(term->target, sizeof term->target, "%s", word);
     return check_target(parser, word);
 }
@@ -311,6 +324,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
     if (!next_word(parser)) {
         return refuse(parser, "needs a regular expression:", term->text);
     }
+
     const char *end = parser->at + strlen(parser->at);
     for (const char *at = parser->at; parser->argument == argument && *at != 0; at++) {
         if (is_space(at[0]) && (at[1] == '&' || at[1] == '|') && is_space(at[2])) {
@@ -318,6 +332,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
             break;
         }
     }
+
     size_t bytes = (size_t)(end - parser->at);
     if (bytes >= sizeof regex) {
         return refuse(parser, "too long:", term->text);
@@ -326,6 +341,7 @@ static bool parse_regex(struct parser *parser, struct raft_condition_term *term)
     regex[bytes] = 0;
     parser->at = end;
     raft_text_append(term->text, sizeof term->text, " %s", regex);
+
     int error = regcomp(&term->regex, regex, REG_EXTENDED | REG_NOSUB);
     if (error != 0) {
         char why[80];
@@ -349,13 +365,16 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
         parser->at = strchr(parser->argv[parser->argument], 0);
         return true;
     }
+
     if (!read_word(parser, term->text, sizeof term->text)) {
         return refuse(parser, "a condition is missing before", parser->at);
     }
+
     size_t bytes = strcspn(term->text, "=!<>+");
     if (!find_kind(term->text, bytes, &term->kind)) {
         return refuse(parser, "no such condition:", term->text);
     }
+
     const char *rest = term->text + bytes;
     switch (kinds[term->kind].follows) {
     case COMPARISON:
@@ -389,6 +408,7 @@ static bool parse_terms(struct parser *parser)
     bool expects_term = true;
     bool negated = false;
     enum raft_condition_join join = RAFT_CONDITION_CLAUSE; /* no & or | before the term */
+
     while (next_word(parser)) {
         bool is_and = skip_symbol(parser, '&');
         if (is_and || skip_symbol(parser, '|')) {
@@ -399,24 +419,29 @@ static bool parse_terms(struct parser *parser)
             expects_term = true;
             continue;
         }
+
         if (skip_not(parser)) {
             negated = !negated;
             expects_term = true;
             continue;
         }
+
         if (condition->terms_count ==
             (parser->extension != NULL ? RAFT_CONDITION_EXTENDED_MAX : RAFT_CONDITION_TERMS_MAX)) {
             return refuse(parser, "too many conditions (32 at most)", "");
         }
+
         struct raft_condition_term *term = &condition->terms[condition->terms_count++];
         term->join = join;
         term->negated = negated;
         if (!parse_term(parser, term)) {
             return false;
         }
+
         join = RAFT_CONDITION_CLAUSE;
         negated = false;
         expects_term = false;
     }
+
     return !expects_term || refuse(parser, "a condition is missing at the end", "");
 }
