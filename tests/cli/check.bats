@@ -206,6 +206,22 @@ write_history() {
   write_history '"verb":"put","key":"a","value":"1";"status":"fine"'
   run -2 raftctl check --history "$RAFTCTL_HOME/history"
   assert_output --partial "history, line 2: status must be ok,"
+  while IFS='|' read -r operation message; do
+    write_history "$operation"
+    run -2 raftctl check --history "$RAFTCTL_HOME/history"
+    assert_output --partial "$message"
+  done << 'END'
+"verb":"swap","key":"a";"status":"ok"|line 1: verb must be
+"verb":"get";"status":"ok"|line 1: this verb needs a key
+"verb":"push","key":"a";"status":"ok"|line 1: this verb needs a value
+"verb":"cas","key":"a","value":"1";"status":"ok"|line 1: this verb needs "expected"
+"verb":"debit";"status":"ok"|line 1: this verb needs an amount
+"verb":"get","key":"a";"status":"ok"|line 2: this answer needs a value
+"verb":"query";"status":"ok"|line 2: an answer of the bank needs the balance
+END
+  echo '{"answer":"1","status":"ok"}' > "$RAFTCTL_HOME/history"
+  run -2 raftctl check --history "$RAFTCTL_HOME/history"
+  assert_output --partial "line 1: there is no call for this answer"
   echo "put a 1" > "$RAFTCTL_HOME/history"
   run -2 raftctl check --history "$RAFTCTL_HOME/history"
   assert_output --partial "history, line 1: column 3: "

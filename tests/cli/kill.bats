@@ -50,6 +50,10 @@ PYTHON
 @test "--wait says if the leader was not hit, or none can be elected, or none comes in time" {
   cluster_up -f "$BATS_TEST_DIRNAME/../../clusters/exercises/patient3.yaml"
   old=$(leader)
+  run -0 raftctl partition isolate follower --wait
+  assert_line --regexp "^$old still leads term [0-9]+: it reaches a majority$"
+  raftctl heal
+  raftctl wait converged
   run -0 raftctl kill follower --wait
   assert_line --regexp "^$old still leads term [0-9]+: it was not hit$"
   run -6 raftctl partition isolate leader --wait

@@ -177,6 +177,7 @@ static void a_condition_on_an_unknown_field_is_false_both_ways(void **state)
     } rows[] = {{"leader", RAFT_KNOWN_ROLE},
                 {"no-leader", RAFT_KNOWN_ROLE},
                 {"stable", RAFT_KNOWN_ROLE},
+                {"healthy", RAFT_KNOWN_ALL},
                 {"term<5", RAFT_KNOWN_TERM},
                 {"commit=0", RAFT_KNOWN_COMMIT},
                 {"converged", RAFT_KNOWN_COMMIT},
