@@ -23,13 +23,19 @@ freeze_with_leader() {
 
   raftctl partition isolate "$old"
   run -1 raftctl assert stable --hold 10ms
-  assert_output --partial 'it is cut off from a majority'
+  assert_output --partial 'it reaches no majority'
 
   raftctl rate 1
   raftctl thaw
   raftctl wait stable --hold 10ms
   raftctl wait "leader!=$old"
   raftctl events --type role | grep -v "$old" | grep -q -- '-> leader'
+}
+
+@test "a leader whose followers were killed is not stable" {
+  freeze_with_leader
+  raftctl kill followers
+  run -1 raftctl assert stable --hold 10ms
 }
 
 @test "for new-leader, a loss on the leader alone is a hit, but no delay and no loss on all" {

@@ -243,7 +243,7 @@ static void print_stable(const struct raft_condition *condition,
         fputs(" for 0 ms", file);
         if (leader != NULL) {
             bool is_paused = leader->process == RAFT_SHM_PROCESS_PAUSED;
-            fputs(is_paused ? "; it is paused" : "; it is cut off from a majority", file);
+            fputs(is_paused ? "; it is paused" : "; it reaches no majority", file);
         }
         return;
     }

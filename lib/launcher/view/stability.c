@@ -107,8 +107,20 @@ void raft_stability_event(struct raft_stability *stability, const struct raft_re
     note_break(stability, reading, event);
 }
 
+static bool reaches_majority(const struct raft_view *view, raft_id id)
+{
+    /* Voters that are no nodes of the cluster may run, so then only cuts tell. */
+    if (!raft_view_knows_voters(view)) {
+        return view->faults.used == 0 || !raft_view_is_cut_off(view, id);
+    }
+
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    return raft_reach_has_majority(&reach, id);
+}
+
 /* Returns the leader of the view if it can be stable, else NULL. */
-static const struct raft_view_node *find_unhurt_leader(const struct raft_view *view)
+static const struct raft_view_node *find_working_leader(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
 
@@ -118,7 +130,7 @@ static const struct raft_view_node *find_unhurt_leader(const struct raft_view *v
     }
 
     /* The view keeps a leader for an election timeout after its last contact with a majority. */
-    if (view->faults.used != 0 && raft_view_is_cut_off(view, leader->id)) {
+    if (!reaches_majority(view, leader->id)) {
         return NULL;
     }
 
@@ -132,7 +144,7 @@ void raft_stability_view(struct raft_stability *stability, const struct raft_vie
     bool is_first_view = !stability->has_view;
     stability->has_view = true;
 
-    const struct raft_view_node *leader = find_unhurt_leader(view);
+    const struct raft_view_node *leader = find_working_leader(view);
     struct raft_tenure seen = {.since = view->now, .may_be_older = is_first_view};
     if (leader != NULL) {
         seen.id = leader->id;
