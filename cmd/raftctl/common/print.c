@@ -36,6 +36,7 @@ bool print_wants_colour(const char *when, FILE *file)
     if (strcmp(when, "auto") != 0) {
         return strcmp(when, "always") == 0;
     }
+
     const char *force = getenv("CLICOLOR_FORCE");
     const char *term = getenv("TERM");
     if (print_refuses_colour()) {
@@ -44,6 +45,7 @@ bool print_wants_colour(const char *when, FILE *file)
     if (force != NULL && force[0] != 0 && strcmp(force, "0") != 0) {
         return true;
     }
+
     return isatty(fileno(file)) == 1 && term != NULL && strcmp(term, "dumb") != 0;
 }
 
@@ -72,6 +74,7 @@ void table_add(struct table *table, enum colour colour, const char *format, ...)
         raft_array_reserve(table->cells, &table->room, table->count + 1, sizeof *table->cells);
     struct table_cell *cell = &table->cells[table->count++];
     cell->colour = colour;
+
     va_list arguments;
     va_start(arguments, format);
     int bytes = vasprintf(&cell->text, format, arguments);
@@ -86,10 +89,12 @@ static void print_cell(const struct table *table, uint32_t i, int width, FILE *f
     if ((table->hidden >> column & 1) != 0) {
         return;
     }
+
     bool is_row_end = column + 1 == table->columns || i + 1 == table->count;
     bool paint = colour && cell->colour != PLAIN;
     int padding = width - (int)strlen(cell->text);
     bool is_right_aligned = (table->right >> column & 1) != 0;
+
     if (is_right_aligned) {
         fprintf(file, "%*s", padding, "");
     }
@@ -121,11 +126,13 @@ static void hide_spare_columns(struct table *table, const int *widths, FILE *fil
     if (width == 0) {
         return;
     }
+
     for (uint32_t c = 0; c < table->columns; c++) {
         if ((table->hidden >> c & 1) == 0) {
             total += widths[c] + GAP;
         }
     }
+
     for (uint32_t c = table->columns; c-- > 0 && total > width;) {
         uint64_t bit = UINT64_C(1) << c;
         if ((table->spare & ~table->hidden & bit) != 0) {
@@ -139,15 +146,18 @@ void table_print(struct table *table, FILE *file, bool colour)
 {
     int widths[COLUMNS_MAX] = {0};
     ASSERT(table->columns <= COLUMNS_MAX);
+
     for (uint32_t i = 0; i < table->count; i++) {
         int *width = &widths[i % table->columns];
         int bytes = (int)strlen(table->cells[i].text);
         *width = MAX(*width, bytes);
     }
+
     hide_spare_columns(table, widths, file);
     for (uint32_t i = 0; i < table->count; i++) {
         print_cell(table, i, widths[i % table->columns], file, colour);
     }
+
     table_free(table);
 }
 
@@ -168,6 +178,7 @@ void print_value(struct raft_span value, bool is_raw)
         fwrite(at, 1, value.bytes, stdout);
         at = end;
     }
+
     while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
         size_t line = (size_t)((stop != NULL ? stop : end) - at);
@@ -178,6 +189,7 @@ void print_value(struct raft_span value, bool is_raw)
             at++;
         }
     }
+
     if (!is_raw) {
         putchar('\n');
     }

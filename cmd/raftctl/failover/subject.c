@@ -24,6 +24,7 @@ static int check_cluster(const struct failover_subject *subject)
             "chooses a cluster of this machine)",
             call->paths.name);
     }
+
     /* The traffic of new servers shows roles only after their first election. */
     bool may_show_soon =
         subject->scratch_guard != NULL && raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
@@ -35,6 +36,7 @@ static int check_cluster(const struct failover_subject *subject)
         return complain(call, EXIT_REFUSED,
                         "the recipe has no probe that shows the leader (man raftctl-servers)");
     }
+
     if (view->voters < FAILOVER_VOTERS_MIN) {
         return complain(call, EXIT_REFUSED,
                         "a failover needs %d voters, and cluster %s has %u (raftctl -c NAME up 3)",
@@ -61,6 +63,7 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
     if (view->up < view->nodes_count) {
         append(text, FAILOVER_TEXT, " (%u up)", view->up);
     }
+
     if (raft_spec_is_foreign(spec)) {
         raft_text_escape((struct raft_span){summary.program, strlen(summary.program)}, words,
                          sizeof words);
@@ -68,6 +71,7 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
     } else {
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
     }
+
     if (raft_view_reads_traffic(view)) {
         append(text, FAILOVER_TEXT, "; a leader counts from its deciding vote");
     }
@@ -85,6 +89,7 @@ static void note_faults(const struct raft_view *view, struct failover_result *re
             append(text, sizeof text, "; %s %s %s", fault->kind, fault->target, words);
         }
     }
+
     append(result->setting, sizeof result->setting, "%s", text);
     raft_json_add_string(result->settings, "faults", text[0] != 0 ? text + strlen("; ") : "none");
 }
@@ -98,12 +103,14 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     print_timestamp(raft_clock_read(CLOCK_REALTIME), result->began, sizeof result->began);
     describe_setting(call, spec, result->setting);
     result->settings = raft_variant_settings(spec);
+
     snprintf(text, sizeof text, "%u", view->nodes_count);
     if (view->voters_up < view->nodes_count) {
         append(text, sizeof text, " (%u of %u voters up)", view->voters_up, view->voters);
     }
     raft_json_add_string(result->settings, "nodes", text);
     note_faults(view, result);
+
     snprintf(text, sizeof text, "%g s", (double)(result->timeout_ms - result->keep_ms) / 1000);
     raft_json_add_string(result->settings, "--timeout", text);
     if (result->keep_ms > 0) {
@@ -152,11 +159,13 @@ static void note_command(const char *const *words, struct failover_result *resul
     for (; words[count] != NULL; count++) {
         digest = raft_hash_bytes(digest, words[count], strlen(words[count]) + 1);
     }
+
     size_t first = skip_exec(words, count);
     raft_summary_program(words + first, count - first, text);
     append(text, sizeof text, "%s", first > 0 ? " under exec" : "");
     raft_text_escape((struct raft_span){text, strlen(text)}, result->command,
                      sizeof result->command);
+
     raft_text_format(text, sizeof text, "%s, digest %08x", result->command, (uint32_t)digest);
     raft_json_add_string(result->settings, "command", text);
     result->runs.normal_ms = NAN;
@@ -181,10 +190,12 @@ static void read_recipe(const struct raft_recipe *recipe, struct failover_subjec
     if (role == NULL) {
         role = leader;
     }
+
     bool asks_role = role != NULL && role->source != RAFT_RECIPE_FILE;
     bool asks_leader = leader != NULL && leader->source != RAFT_RECIPE_FILE;
     subject->has_late_roles = asks_role || (role != NULL && strcmp(role->target, "log") != 0);
     subject->may_hide_followers = !asks_role && !asks_leader;
+
     subject->can_write = recipe->put.source != RAFT_RECIPE_NONE;
     subject->can_read = recipe->get.source != RAFT_RECIPE_NONE;
     subject->has_stale_reads = !recipe->is_linearizable;
@@ -203,22 +214,26 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
     if (code != EXIT_DONE) {
         return code;
     }
+
     must(call_spec(call, &spec));
     if (subject->by->holds_disk) {
         disk_faults_require(call);
     }
+
     subject->can_write = true;
     subject->can_read = strcmp(spec.app, "kv") == 0;
     if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) {
         must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
         read_recipe(&recipe, subject);
     }
+
     subject->result->timeout_ms = plan->timeout_ms;
     subject->result->keep_ms = plan->keep_ms;
     bool is_program = spec.program[0] != 0 && spec.recipe[0] == 0;
     bool reads_messages =
         is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);
     subject->result->method = reads_messages ? FAILOVER_FROM_VOTE : FAILOVER_FROM_ROLE;
+
     note_settings(call, &spec, subject->result);
     note_tuning(&spec, subject->result);
     if (plan->command != NULL) {
