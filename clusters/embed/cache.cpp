@@ -27,39 +27,58 @@ static void write(raftctl_output *to, const std::string &text)
     raftctl_write(to, text.data(), text.size());
 }
 
-static void query(void *context, const void *question, size_t bytes, raftctl_output *answer)
+// A stream hides an exception, such as bad_alloc, unless it is asked to pass it on.
+static std::istringstream read(const void *data, size_t bytes)
+{
+    std::istringstream stream(std::string(static_cast<const char *>(data), bytes));
+    stream.exceptions(std::ios::badbit);
+    return stream;
+}
+
+// The four functions are noexcept: an exception prints its cause and ends the process. If they
+// caught it and returned, the node would take half a change or half a snapshot for the state.
+static void query(void *context, const void *question, size_t bytes, raftctl_output *answer) noexcept
 {
     auto &cache = *static_cast<Cache *>(context);
-    auto found = cache.find(std::string(static_cast<const char *>(question), bytes).substr(4));
+    std::string verb, key;
+    read(question, bytes) >> verb >> key;
+    auto found = cache.find(key);
     write(answer, found == cache.end() ? "no" : "ok " + found->second);
 }
 
-static void apply(void *context, uint64_t, const void *command, size_t bytes, raftctl_output *result)
+// A bad command is in the log of each node, so it must not end them. It gets an error as its result.
+static void apply(void *context, uint64_t, const void *command, size_t bytes,
+                  raftctl_output *result) noexcept
 {
     auto &cache = *static_cast<Cache *>(context);
-    std::istringstream words(std::string(static_cast<const char *>(command), bytes));
+    std::istringstream words = read(command, bytes);
     std::string verb, key, value;
-    words >> verb >> key >> std::ws;
-    if (verb == "set" && std::getline(words, value))
+    std::getline(words >> verb >> key >> std::ws, value);
+    if (verb == "set" && !value.empty())
         cache[key] = value;
-    else
+    else if (verb == "del" && !key.empty())
         cache.erase(key);
+    else
+        return write(result, "error the commands are set KEY VALUE, get KEY and del KEY");
     write(result, "ok");
 }
 
-static void snapshot(void *context, raftctl_output *image)
+static void snapshot(void *context, raftctl_output *image) noexcept
 {
     for (auto &[key, value] : *static_cast<Cache *>(context))
         write(image, key + ' ' + value + '\n');
 }
 
-static int restore(void *context, const void *image, size_t bytes)
+static int restore(void *context, const void *image, size_t bytes) noexcept
 {
-    std::istringstream lines(std::string(static_cast<const char *>(image), bytes));
+    std::istringstream lines = read(image, bytes);
     std::string key, value;
     Cache cache;
-    while (lines >> key && lines.get() && std::getline(lines, value))
+    while (lines >> key) {
+        if (lines.get() != ' ' || !std::getline(lines, value) || lines.eof())
+            return 1; // The node says that the snapshot is malformed, and keeps its log.
         cache[key] = value;
+    }
     static_cast<Cache *>(context)->swap(cache);
     return 0;
 }

@@ -32,7 +32,12 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
                   struct raftctl_output *result)
 {
     (void)index;
-    count += bytes == 3 && memcmp(command, "inc", 3) == 0;
+    if (bytes != 3 || memcmp(command, "inc", 3) != 0) {
+        raftctl_write(result, "unknown command", strlen("unknown command"));
+        return;
+    }
+
+    count++;
     query(context, command, bytes, result);
 }
 
@@ -45,10 +50,15 @@ static int restore(void *context, const void *image, size_t bytes)
 {
     char text[24] = "";
     (void)context;
-    if (bytes >= sizeof text) {
+    if (bytes == 0 || bytes >= sizeof text) {
         return 1;
     }
+
     memcpy(text, image, bytes);
+    if (strspn(text, "0123456789") != bytes) {
+        return 1;
+    }
+
     count = strtoull(text, NULL, 10);
     return 0;
 }

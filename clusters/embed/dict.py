@@ -3,7 +3,9 @@
 """A dict that three nodes share. dict.py DIRECTORY PORT runs them in one program."""
 import ctypes
 import json
+import os
 import sys
+import traceback
 
 lib = ctypes.CDLL("libraftctl-node.so.1")
 pointer, size = ctypes.c_void_p, ctypes.c_size_t
@@ -15,6 +17,8 @@ APPLY = ctypes.CFUNCTYPE(None, pointer, ctypes.c_uint64, pointer, size, pointer)
 QUERY = ctypes.CFUNCTYPE(None, pointer, pointer, size, pointer)
 SNAPSHOT = ctypes.CFUNCTYPE(None, pointer, pointer)
 RESTORE = ctypes.CFUNCTYPE(ctypes.c_int, pointer, pointer, size)
+ERROR = b"error: "  # begins the result of a bad command; no JSON text does
+DEPTH_MAX = 100  # of nested values; json cannot write very deep ones into a snapshot
 
 
 def check_field(error, _, arguments):
@@ -35,17 +39,65 @@ def read(data, count):
     return json.loads(ctypes.string_at(data, count))
 
 
+def write_error(output, error):
+    text = ERROR + str(error).encode()
+    lib.raftctl_write(pointer(output), text, size(len(text)))
+
+
+def or_exit(function):
+    """ctypes ignores an exception in a callback. The node would take half a change or an empty
+    snapshot for the state, and delete its log. So an exception ends the process at once."""
+    def call(*arguments):
+        try:
+            return function(*arguments)
+        except BaseException:
+            try:
+                traceback.print_exc()
+                sys.stderr.flush()
+            finally:
+                os._exit(1)  # sys.exit() only raises another exception
+    return call
+
+
+def is_shallow(value, depth=DEPTH_MAX):
+    if isinstance(value, dict):
+        value = list(value.values())
+    if not isinstance(value, list):
+        return True
+    return depth > 0 and all(is_shallow(part, depth - 1) for part in value)
+
+
+def read_input(data, count):
+    """Reads a command or a question. The text of the error is the same on all nodes."""
+    try:
+        value = read(data, count)
+        if is_shallow(value):
+            return value
+    except (ValueError, RecursionError):
+        pass
+    raise ValueError("this is no JSON, or it is nested too deeply")
+
+
+def check_key(key):
+    if isinstance(key, (list, dict)):
+        raise ValueError("a key is a text, a number, a boolean or None")
+    return key
+
+
+def check_command(command):
+    if not isinstance(command, list) or len(command) != 2:
+        raise ValueError("a command is a key and a value")
+    return check_key(command[0]), command[1]
+
+
 class Dict:
     def __init__(self, **config):
         self.state = {}
         self.functions = {  # kept here as long as the node calls them
-            "apply": APPLY(lambda _, index, data, count, out:
-                           write(out, self.change(*read(data, count)))),
-            "query": QUERY(lambda _, data, count, out:
-                           write(out, self.state.get(read(data, count)))),
-            # A JSON object has only text keys.
-            "snapshot": SNAPSHOT(lambda _, out: write(out, list(self.state.items()))),
-            "restore": RESTORE(lambda _, data, count: self.restore(read(data, count)))}
+            "apply": APPLY(or_exit(self.on_apply)),
+            "query": QUERY(or_exit(self.on_query)),
+            "snapshot": SNAPSHOT(or_exit(self.on_snapshot)),
+            "restore": RESTORE(or_exit(self.on_restore))}
         given = pointer(lib.raftctl_config_new())
         why = ctypes.create_string_buffer(256)
         try:
@@ -58,6 +110,28 @@ class Dict:
             lib.raftctl_config_free(given)
         if not self.node:
             raise RuntimeError(why.value.decode())
+
+    def on_apply(self, _, index, data, count, out):
+        # A bad command stays in the log. If it ended the process, it would end each node at each
+        # start. So it is checked before the state changes, and gets an error as its result.
+        try:
+            key, value = check_command(read_input(data, count))
+        except ValueError as error:
+            return write_error(out, error)
+        write(out, self.change(key, value))
+
+    def on_query(self, _, data, count, out):
+        try:
+            key = check_key(read_input(data, count))
+        except ValueError as error:
+            return write_error(out, error)
+        write(out, self.state.get(key))
+
+    def on_snapshot(self, _, out):
+        write(out, list(self.state.items()))  # A JSON object has only text keys.
+
+    def on_restore(self, _, data, count):
+        return int(self.restore(read(data, count)))
 
     def change(self, key, value):
         old, self.state[key] = self.state.get(key), value
@@ -73,6 +147,8 @@ class Dict:
         error = function(self.node, text, size(len(text)), 10000, result, ctypes.byref(room))
         if error:
             raise RuntimeError(lib.raftctl_error_text(error).decode())
+        if result.raw.startswith(ERROR):
+            raise ValueError(result.raw[len(ERROR):room.value].decode())
         return read(result, room.value)
 
     def put(self, key, value):

@@ -83,7 +83,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
     struct words *words = (struct words *)app;
     MDB_txn *txn;
     if (command.bytes == 0 || command.bytes > WORD_MAX) {
-        return 0; /* Without a change, applied() may stay where it is. */
+        return 0; /* The empty result is the error. Without a change, applied() may stay. */
     }
     MDB_val word = value_of(command.data, command.bytes);
     must(mdb_txn_begin(words->env, NULL, 0, &txn));
@@ -136,10 +136,12 @@ static void note_stored(struct raft_app *app, raft_index index)
     MDB_val key, value;
     must(mdb_txn_begin(words->env, NULL, 0, &txn));
     must(mdb_cursor_open(txn, words->results, &cursor));
-    while (mdb_cursor_get(cursor, &key, &value, MDB_FIRST) == 0 &&
+    int code;
+    while ((code = mdb_cursor_get(cursor, &key, &value, MDB_FIRST)) == 0 &&
            *(const raft_index *)key.mv_data <= index) {
         must(mdb_cursor_del(cursor, 0));
     }
+    must(code);
     mdb_cursor_close(cursor);
     if (words->meta.applied < index) {
         words->meta.applied = index;
@@ -261,7 +263,9 @@ static struct raft_app *open_words(const char *path)
     must(mdb_dbi_open(txn, "counts", MDB_CREATE, &words->counts));
     must(mdb_dbi_open(txn, "results", MDB_CREATE | MDB_INTEGERKEY, &words->results));
     must(mdb_dbi_open(txn, "meta", MDB_CREATE, &words->metas));
-    if (mdb_get(txn, words->metas, &key, &value) == 0) {
+    int code = mdb_get(txn, words->metas, &key, &value);
+    must(code);
+    if (code == 0) {
         memcpy(&words->meta, value.mv_data, sizeof words->meta);
     }
     must(mdb_txn_commit(txn));

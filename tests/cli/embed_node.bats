@@ -145,6 +145,8 @@ C
   start_nodes cache
   assert_equal "$(say 1 "set colour deep green" "get colour")" $'ok\nok deep green'
   assert_equal "$(say 2 "get colour" "del colour" "get colour")" $'ok deep green\nok\nno'
+  run say 3 "set size large" "sett size small" "set size" "get size"
+  assert_output --regexp $'^ok\nerror [^\n]*\nerror [^\n]*\nok large$'
 }
 
 @test "embed: three nodes in Python share a dict, without a struct of the library" {
@@ -174,6 +176,64 @@ for image in example.lib.raftctl_write.call_args[0][1], b"{\"b\": 2}":
 {'b': 2}"
   run -1 env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/clusters/embed" "$python" -B -c 'import dict; dict.Dict(keyfile="key")'
   assert_line --partial "ValueError: keyfile: there is no such field"
+}
+
+# run_dict PYTHON: runs this code with a function `start` that opens a node of a class like Dict, on a port that is free.
+run_dict() {
+  local sanitizer python
+  sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.1" | awk '/[at]san/ { print $3 }')
+  python=$(python3 -c 'import sys; print(sys.executable)')
+  for _ in {1..20}; do
+    run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/clusters/embed" "$python" -Bu -c "
+from dict import Dict, lib
+def start(kind):
+    return kind(cluster='one', id=1, members='1=127.0.0.1:$((16000 - RANDOM % 6000))', directory='data')
+$1"
+    [[ $output == *"in use"* ]] || return 0
+  done
+}
+
+@test "embed: an exception in Python ends the process and loses no write, and a bad command gets an error" {
+  local acknowledged
+  run_dict '
+class Wrong(Dict):
+    def change(self, key, value):
+        self.state["seen"] = {key}  # JSON has no sets, so the first snapshot fails
+        return super().change(key, value)
+node = start(Wrong)
+for command in [1], "ab", [[], 1], ["key", eval("[" * 150 + "]" * 150)]:
+    try:
+        node.send(lib.raftctl_call, command)
+    except ValueError:
+        print("refused")
+for i in range(1000):
+    node.put(i, "x" * 60000)
+    print("stored")'
+  assert_failure 1
+  assert_line --partial "TypeError: Object of type set"
+  assert_equal "$(grep -c '^refused' <<< "$output")" 4
+  acknowledged=$(grep -c '^stored' <<< "$output")
+
+  run_dict '
+class Wrong(Dict):
+    def change(self, key, value):
+        raise KeyError("in apply")
+start(Wrong).get(0)'
+  assert_failure 1
+  assert_line "KeyError: 'in apply'"
+
+  run_dict "
+node = start(Dict)
+print(all(node.get(i) for i in range($acknowledged)))
+node.close()"
+  assert_output True
+
+  run_dict '
+start(Dict).close()
+Dict.restore = lambda self, state: 1 / 0
+start(Dict).functions["restore"](None, b"[]", 2)'
+  assert_failure 1
+  assert_line --partial ZeroDivisionError
 }
 
 # run_grown PROGRAM [LATER]: on a port that is free.
