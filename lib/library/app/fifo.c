@@ -10,8 +10,10 @@
 #include "app/fifo.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 
@@ -28,6 +30,9 @@ struct raft_fifo_block {
 };
 
 static void add_block(struct raft_fifo *fifo, uint32_t bytes);
+static void index_block(struct raft_fifo_index *index, struct raft_fifo_block *block);
+static const struct raft_fifo_block *find_block(const struct raft_fifo_index *index,
+                                                uint64_t number);
 static size_t free_reader_block(struct raft_fifo_frozen *frozen);
 static struct raft_span read_message(const struct raft_fifo_block *block, uint32_t at);
 
@@ -39,6 +44,7 @@ size_t raft_fifo_shrink(struct raft_fifo *fifo)
     struct raft_fifo_block *block = fifo->first;
     if (block == NULL) {
         free(fifo->frozen);
+        free(fifo->index.all);
         *fifo = (struct raft_fifo){.taken = fifo->taken};
         return 0;
     }
@@ -84,8 +90,11 @@ void raft_fifo_drop(struct raft_fifo *fifo)
         return;
     }
     fifo->first = block->next;
+    fifo->index.begin++;
     if (fifo->first == NULL) {
         fifo->last = NULL;
+        free(fifo->index.all);
+        fifo->index = (struct raft_fifo_index){.all = NULL};
     }
     struct raft_fifo_frozen *frozen = fifo->frozen;
     /* The reader needs the blocks from its present one to that of its last message. */
@@ -143,16 +152,18 @@ void raft_fifo_thaw(struct raft_fifo *fifo)
 
 void raft_fifo_seek(const struct raft_fifo *fifo, uint64_t number, struct raft_fifo_walk *walk)
 {
-    const struct raft_fifo_block *block = fifo->first;
-    uint64_t to_skip = number > fifo->taken + 1 ? number - fifo->taken - 1 : 0;
-    struct raft_span message;
-    while (block != NULL && to_skip >= block->count) {
-        to_skip -= block->count;
-        block = block->next;
+    const uint64_t oldest = fifo->taken + 1;
+    number = MAX(number, oldest);
+    if (number - oldest >= fifo->count) {
+        *walk = (struct raft_fifo_walk){.block = NULL};
+        return;
     }
-    *walk = (struct raft_fifo_walk){.block = block, .at = block != NULL ? block->begin : 0};
-    while (block != NULL && to_skip-- > 0) {
-        (void)raft_fifo_next(walk, &message); /* The block has enough messages. */
+
+    const struct raft_fifo_block *block = find_block(&fifo->index, number);
+    *walk = (struct raft_fifo_walk){.block = block, .at = block->begin};
+    for (uint64_t at = MAX(block->number, oldest); at < number; at++) {
+        struct raft_span skipped;
+        (void)raft_fifo_next(walk, &skipped); /* The block has enough messages. */
     }
 }
 
@@ -183,6 +194,39 @@ static void add_block(struct raft_fifo *fifo, uint32_t bytes)
         fifo->first = block;
     }
     fifo->last = block;
+    index_block(&fifo->index, block);
+}
+
+static void index_block(struct raft_fifo_index *index, struct raft_fifo_block *block)
+{
+    /* The rest moves only when half has been dropped, so the work for a block stays constant. */
+    size_t count = index->end - index->begin;
+    if (index->begin > count) {
+        memmove(index->all, index->all + index->begin, count * sizeof(struct raft_fifo_block *));
+        index->begin = 0;
+        index->end = count;
+    }
+
+    index->all = raft_array_reserve(index->all, &index->room, index->end + 1,
+                                    sizeof(struct raft_fifo_block *));
+    index->all[index->end++] = block;
+}
+
+/* Returns the block of a message that the queue has. */
+static const struct raft_fifo_block *find_block(const struct raft_fifo_index *index,
+                                                uint64_t number)
+{
+    size_t low = index->begin;
+    size_t high = index->end;
+    while (high - low > 1) {
+        size_t middle = low + (high - low) / 2;
+        if (index->all[middle]->number <= number) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    return index->all[low];
 }
 
 /* Frees the reader's block, which the queue does not have any more, and goes to the next one.

@@ -151,11 +151,37 @@ static void a_frozen_queue_can_be_destroyed(void **state)
     assert_null(fifo.frozen);
 }
 
+/* Each page of a view seeks its first message. If a seek walked from the head, this test would take
+ * 8 * 10^9 steps. */
+static void a_seek_in_a_long_queue_does_not_walk(void **state)
+{
+    enum { COUNT = 800000, TAKEN = 1000 };
+    struct raft_fifo fifo = {0};
+    struct raft_fifo_walk walk;
+    struct raft_span message;
+    (void)state;
+    for (uint64_t number = 1; number <= COUNT; number++) {
+        raft_fifo_put(&fifo, (struct raft_span){pattern + number % 256, 100});
+    }
+    for (int i = 0; i < TAKEN; i++) {
+        raft_fifo_drop(&fifo);
+    }
+
+    for (uint64_t number = TAKEN + 1; number <= COUNT; number++) {
+        raft_fifo_seek(&fifo, number, &walk);
+        assert_true(raft_fifo_next(&walk, &message));
+        assert_int_equal(*(const uint8_t *)message.data, pattern[number % 256]);
+    }
+    while (raft_fifo_shrink(&fifo) > 0) {
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_leave_in_order),
         cmocka_unit_test(a_walk_can_start_at_any_message),
+        cmocka_unit_test(a_seek_in_a_long_queue_does_not_walk),
         cmocka_unit_test(a_frozen_queue_keeps_what_is_not_read),
         cmocka_unit_test(a_frozen_queue_can_be_destroyed),
     };
