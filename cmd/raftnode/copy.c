@@ -28,6 +28,7 @@
 #include "server/errors.h"
 
 enum { BATCH_ENTRIES = 1024, BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX, FD_PATH_BYTES = 32 };
+enum { FIRST_PAGE_BYTES = 4096 };
 
 static uint8_t buffer[BUFFER_BYTES];
 
@@ -38,11 +39,12 @@ enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path)
                           "cannot %s %s: %s", verb, path, strerror(code));
 }
 
-/* Copies up to the end of the input. Returns false with errno. */
-static bool copy_to_end(int from, int to)
+/* Copies up to the end of the input, but at most `bytes`. Returns false with errno. */
+static bool copy_bytes(int from, int to, uint64_t bytes)
 {
-    ssize_t got;
-    while ((got = read(from, buffer, sizeof buffer)) > 0) {
+    ssize_t got = 0;
+    while (bytes > 0 && (got = read(from, buffer, MIN(bytes, sizeof buffer))) > 0) {
+        bytes -= (uint64_t)got;
         for (ssize_t done = 0, put; done < got; done += put) {
             put = write(to, buffer + done, (size_t)(got - done));
             if (put < 0) {
@@ -51,7 +53,22 @@ static bool copy_to_end(int from, int to)
         }
     }
 
-    return got == 0;
+    return got >= 0;
+}
+
+static bool copy_to_end(int from, int to)
+{
+    return copy_bytes(from, to, UINT64_MAX);
+}
+
+/* Leaves out the rest of a file whose first page shows that it is no backup. It may be very large,
+ * and the open refuses that page. */
+static bool copy_backup(int from, int to)
+{
+    if (!copy_bytes(from, to, FIRST_PAGE_BYTES)) {
+        return false;
+    }
+    return !raft_table_has_magic(to) || copy_to_end(from, to);
 }
 
 /* Returns a new file without a name, or -1. On a file system without O_TMPFILE, it has a name for a
@@ -187,7 +204,7 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     }
 
     int to = make_unnamed_file(directory);
-    bool is_copied = to >= 0 && copy_to_end(from, to);
+    bool is_copied = to >= 0 && copy_backup(from, to);
     enum raft_error error = is_copied ? copy_open_folder(copy, path_of(to, path))
                                       : copy_fail(copy, "copy the backup to", directory);
 

@@ -84,6 +84,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   LC_ALL=C sed 's/green/great/g' file > changed # in the snapshot
   run -65 raftnode --dump changed --first -1
   run -65 raftnode --dump - < <(head -c 10000 file)
+  run -65 prlimit --fsize=1000000 "$(dirname "$RAFTCTL_BIN")/raftnode" --dump /dev/zero # It has no end.
+  assert_output --partial "is no complete file of raftnode --backup"
 }
 
 # A name that exists for a moment changes the time of its folder, and would stay after kill -9.

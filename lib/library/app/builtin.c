@@ -237,3 +237,8 @@ static const struct raft_app_ops ops = {
     .shrinks = shrinks,
     .items = count_items,
 };
+
+bool raft_app_is_builtin(const struct raft_app *app)
+{
+    return app != NULL && app->ops == &ops;
+}

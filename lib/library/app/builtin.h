@@ -45,4 +45,7 @@ struct raft_builtin_kind {
 
 struct raft_app *raft_builtin_create(const struct raft_builtin_kind *kind);
 
+/* Whether raft_builtin_create() has made this app. */
+bool raft_app_is_builtin(const struct raft_app *app);
+
 #endif

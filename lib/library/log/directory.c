@@ -5,15 +5,20 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/file.h"
 #include "base/forks.h"
 
@@ -124,28 +129,91 @@ static bool lacks_space(int fd, uint64_t bytes)
            bytes > (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
 }
 
+/* Returns 0 or errno. */
+static int allocate_range(int fd, uint64_t from, uint64_t to)
+{
+    int result;
+    do {
+        result = fallocate(fd, 0, (off_t)from, (off_t)(to - from));
+    } while (result != 0 && errno == EINTR);
+    return result == 0 ? 0 : errno;
+}
+
+/* Finds the first blocks that the file has in [from, to). Both offsets are `to` if there are none.
+ * Returns false if the file system does not tell. SEEK_HOLE would not do: it takes blocks that are
+ * allocated and not yet written for a hole. */
+static bool find_extent(int fd, uint64_t from, uint64_t to, uint64_t *begin, uint64_t *end)
+{
+    struct fiemap *map = raft_calloc(1, sizeof *map + sizeof map->fm_extents[0]);
+    *map = (struct fiemap){.fm_start = from, .fm_length = to - from, .fm_extent_count = 1};
+    bool is_known = ioctl(fd, FS_IOC_FIEMAP, map) == 0;
+
+    *begin = to;
+    *end = to;
+    if (is_known && map->fm_mapped_extents > 0) {
+        *begin = map->fm_extents[0].fe_logical;
+        *end = *begin + map->fm_extents[0].fe_length;
+    }
+
+    free(map);
+    return is_known;
+}
+
+/* Allocates only the parts of a range that have no blocks. Returns 0 or errno; ENOSPC also if these
+ * parts are not known. */
+static int allocate_holes(int fd, uint64_t from, uint64_t to)
+{
+    while (from < to) {
+        uint64_t begin;
+        uint64_t end;
+        if (!find_extent(fd, from, to, &begin, &end) || end <= from) {
+            return ENOSPC;
+        }
+
+        int code = begin > from ? allocate_range(fd, from, MIN(begin, to)) : 0;
+        if (code != 0) {
+            return code;
+        }
+        from = end;
+    }
+    return 0;
+}
+
 /* Returns 0 or errno. On ext4, a failed fallocate() keeps the blocks that it got, which fills the
  * disk. So this checks the free space first, and truncates the file after a failure. The caller
  * must be the only writer of the file. */
 static int allocate_blocks(int fd, uint64_t from, uint64_t to)
 {
     struct stat before;
-    int result;
     if (fstat(fd, &before) != 0) {
         return errno;
     }
-    bool grows = to > (uint64_t)before.st_size;
-    if (grows && lacks_space(fd, to - (uint64_t)before.st_size)) {
+
+    const uint64_t size = (uint64_t)before.st_size;
+    bool grows = to > size;
+    if (grows && lacks_space(fd, to - size)) {
         return ENOSPC;
     }
-    do {
-        result = fallocate(fd, 0, (off_t)from, (off_t)(to - from));
-    } while (result != 0 && errno == EINTR);
-    int code = result == 0 ? 0 : errno;
+
+    /* XFS demands free space for the whole range, also where the file has its blocks already. */
+    int code = allocate_range(fd, from, to);
+    if ((code == ENOSPC || code == EDQUOT) && from < size) {
+        code = allocate_holes(fd, from, MIN(to, size));
+        if (code == 0 && grows) {
+            code = allocate_range(fd, size, to);
+        }
+    }
+
     if (code != 0 && grows) {
         (void)!ftruncate(fd, before.st_size); /* If it fails, the file only stays larger. */
     }
     return code;
+}
+
+bool raft_directory_is_full(int fd, int code)
+{
+    /* LMDB reports a write that has stored only a part of its bytes as EIO. */
+    return code == ENOSPC || code == EDQUOT || (code == EIO && lacks_space(fd, SPACE_STEP_BYTES));
 }
 
 /* For a file system without fallocate(): glibc then writes to each new block. With another C

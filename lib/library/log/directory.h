@@ -39,6 +39,10 @@ bool raft_directory_is_open_file(const char *directory);
 /* Returns the maximum size of a file (ulimit -f). A write beyond it raises SIGXFSZ. */
 uint64_t raft_directory_file_limit(void);
 
+/* Whether a write or sync of this file has failed with this errno because the disk is full. That
+ * happens in spite of allocated blocks where the file system never overwrites them, as btrfs. */
+bool raft_directory_is_full(int fd, int code);
+
 /* How much of a file has disk space. */
 struct raft_directory_space {
     uint64_t bytes;      /* allocated */

@@ -72,23 +72,44 @@ static void warn_once(const struct raft_table_options *options)
     }
 }
 
-/* Returns the release of LMDB that writes such a first page, or NULL. Its header is followed by a
- * magic number and the version of the format. LMDB 1.0 has added 8 bytes to that header. */
+/* The header of the first page is followed by a magic number and the version of the format. LMDB
+ * 1.0 has added 8 bytes to that header. */
+static const struct {
+    off_t offset;
+    uint32_t format;
+    const char *release;
+} formats[] = {{sizeof(size_t) + 8, 1, "0.9"}, {2 * sizeof(size_t) + 8, 3, "1.0"}};
+
+/* Returns whether the magic number is at this offset, and reads the version after it. */
+static bool read_format(int fd, off_t offset, uint32_t *format)
+{
+    uint32_t words[2] = {0};
+    bool is_read = pread(fd, words, sizeof words, offset) == (ssize_t)sizeof words;
+    *format = words[1];
+    return is_read && words[0] == LMDB_MAGIC;
+}
+
+/* Returns the release of LMDB that writes such a first page, or NULL. */
 static const char *name_release(int fd)
 {
-    static const struct {
-        off_t offset;
-        uint32_t format;
-        const char *release;
-    } formats[] = {{sizeof(size_t) + 8, 1, "0.9"}, {2 * sizeof(size_t) + 8, 3, "1.0"}};
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
-        uint32_t words[2];
-        if (pread(fd, words, sizeof words, formats[i].offset) == (ssize_t)sizeof words &&
-            words[0] == LMDB_MAGIC && words[1] == formats[i].format) {
+        uint32_t format;
+        if (read_format(fd, formats[i].offset, &format) && format == formats[i].format) {
             return formats[i].release;
         }
     }
     return NULL;
+}
+
+bool raft_table_has_magic(int fd)
+{
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        uint32_t format;
+        if (read_format(fd, formats[i].offset, &format)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char *message,

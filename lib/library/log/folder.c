@@ -138,7 +138,7 @@ static const char *keep_first_fault(struct raft_folder *folder, const char *faul
     return folder->fault;
 }
 
-static const char *first_fault(const struct raft_folder *folder)
+const char *raft_folder_fault(const struct raft_folder *folder)
 {
     return folder != NULL ? folder->fault : NULL;
 }
@@ -189,7 +189,7 @@ const char *raft_folder_check_files(struct raft_folder *folder)
         fault = check_file(folder, "journal", &folder->journal,
                            "its data folder or the journal in it was deleted or replaced");
     }
-    return fault != NULL ? keep_first_fault(folder, fault) : first_fault(folder);
+    return fault != NULL ? keep_first_fault(folder, fault) : raft_folder_fault(folder);
 }
 
 bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name)
@@ -213,13 +213,7 @@ bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, cons
 const char *raft_folder_check(struct raft_folder *folder)
 {
     if (folder == NULL || raft_folder_check_files(folder) != NULL) {
-        return first_fault(folder);
+        return raft_folder_fault(folder);
     }
     return is_unmounted(folder) ? keep_first_fault(folder, unmounted) : NULL;
-}
-
-const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error)
-{
-    const char *fault = first_fault(folder);
-    return fault != NULL ? fault : raft_error_text(error);
 }

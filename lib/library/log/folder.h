@@ -35,8 +35,8 @@ void raft_folder_follow_parent(struct raft_folder *folder);
 const char *raft_folder_check_files(struct raft_folder *folder);
 const char *raft_folder_check(struct raft_folder *folder);
 
-/* Returns what a check has found, or else the text of the error. */
-const char *raft_folder_explain(const struct raft_folder *folder, enum raft_error error);
+/* Returns what a check has found, or NULL. folder may be NULL. */
+const char *raft_folder_fault(const struct raft_folder *folder);
 
 /* Returns the folder of a writable log with a journal, also inside a codec log; else NULL. */
 struct raft_folder *raft_log_folder(struct raft_log *log);

@@ -287,7 +287,11 @@ enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, 
     memset(journal->buffer + sizeof head + bytes, 0, frame_bytes - sizeof head - bytes);
     enum raft_error error =
         write_all(journal->fd, journal->buffer, frame_bytes, position % journal->bytes);
-    if (error == RAFT_OK && (fdatasync(journal->fd) != 0 || !are_files_in_place(journal))) {
+    if (error == RAFT_OK && fdatasync(journal->fd) != 0) {
+        journal->has_failed_for_space = raft_directory_is_full(journal->fd, errno);
+        error = RAFT_IO;
+    }
+    if (error == RAFT_OK && !are_files_in_place(journal)) {
         error = RAFT_IO;
     }
     if (error == RAFT_OK) {

@@ -39,6 +39,7 @@ struct raft_journal {
     uint8_t *copy;              /* read only: the content of the file */
     struct raft_folder *folder; /* borrowed: checked with the frames (folder.h); NULL = none */
     uint64_t checked_ms;        /* rate limit of these checks: see are_files_in_place() */
+    bool has_failed_for_space;  /* the sync of a frame has found the disk full */
 };
 
 /* Makes a new file for a journal, or replaces it. Its size is rounded up to whole blocks. */

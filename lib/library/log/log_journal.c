@@ -36,11 +36,6 @@ enum {
     ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
 };
 
-/* Parts of the reserve. A leader may have FLIGHT_BYTES of entries under way when it hears of a full
- * disk; a smaller log reserves only its own size for them. A log that has lacked its reserve needs
- * MARGIN_BYTES more, so that its state does not change with each write. */
-enum { BASE_BYTES = 512 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024, MARGIN_BYTES = 256 * 1024 };
-
 static const struct raft_log_ops journal_ops;
 
 static void record_transaction(struct raft_log_journal *self);
@@ -87,7 +82,8 @@ static void copy_frames(void *context)
         self->trim_error = self->task_error;
     }
     if (self->is_trimming && self->task_error == RAFT_OK) {
-        self->trim_error = raft_store_trim(self->store, BASE_BYTES, self->folder);
+        self->trim_error =
+            raft_store_trim(self->store, raft_log_journal_copy_room(self), self->folder);
     }
 }
 
@@ -175,7 +171,8 @@ static void trim_store(struct raft_log_journal *self)
         return;
     }
     if (!self->is_active) {
-        self->trim_error = raft_store_trim(self->store, BASE_BYTES, self->folder);
+        self->trim_error =
+            raft_store_trim(self->store, raft_log_journal_copy_room(self), self->folder);
         finish_trim(self);
         return;
     }
@@ -194,17 +191,6 @@ static void trim_if_shrunk(struct raft_log_journal *self, const struct raft_snap
     }
     self->may_be_oversized |= self->lacks_reserve;
     trim_store(self);
-}
-
-/* Allocates what is missing of the reserve. */
-static void keep_reserve(struct raft_log_journal *self)
-{
-    uint64_t frames = MIN(self->uncopied_bytes, FLIGHT_BYTES);
-    uint64_t bytes = self->uncopied_bytes + frames + BASE_BYTES + self->app_bytes;
-    if (self->lacks_reserve) {
-        bytes += MARGIN_BYTES;
-    }
-    self->lacks_reserve = !raft_table_keep_room(self->store->table, bytes, FLIGHT_BYTES - frames);
 }
 
 /* Counts what a write in the journal will take in the store. */
@@ -403,7 +389,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
         trim_if_shrunk(self, &former);
     }
     if (error == RAFT_OK) {
-        keep_reserve(self);
+        raft_log_journal_keep_reserve(self);
     }
     return error;
 }
@@ -451,8 +437,7 @@ bool raft_log_is_quick(const struct raft_log *log)
            raft_journal_has_room(self->journal, self->journal->bytes / ROOM_SHARE);
 }
 
-/* Returns NULL for a log without a journal. */
-static struct raft_log_journal *find_journal_log(struct raft_log *log)
+struct raft_log_journal *raft_log_journal_find(struct raft_log *log)
 {
     log = raft_log_codec_inner(log);
     return log->ops == &journal_ops ? cast_log(log) : NULL;
@@ -460,7 +445,7 @@ static struct raft_log_journal *find_journal_log(struct raft_log *log)
 
 void raft_log_store_snapshots(struct raft_log *log, bool at_once)
 {
-    struct raft_log_journal *self = find_journal_log(log);
+    struct raft_log_journal *self = raft_log_journal_find(log);
     if (self != NULL) {
         self->stores_snapshots = at_once;
     }
@@ -468,22 +453,26 @@ void raft_log_store_snapshots(struct raft_log *log, bool at_once)
 
 struct raft_folder *raft_log_folder(struct raft_log *log)
 {
-    const struct raft_log_journal *self = find_journal_log(log);
+    const struct raft_log_journal *self = raft_log_journal_find(log);
     return self != NULL ? self->folder : NULL;
 }
 
-void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes)
+const char *raft_log_explain(struct raft_log *log, enum raft_error error)
 {
-    struct raft_log_journal *self = find_journal_log(log);
-    if (self != NULL) {
-        atomic_store_explicit(&self->app_bytes, app_bytes, memory_order_relaxed);
+    const struct raft_log_journal *self = raft_log_journal_find(log);
+    if (self == NULL) {
+        return raft_error_text(error);
     }
-}
 
-bool raft_log_lacks_reserve(struct raft_log *log)
-{
-    const struct raft_log_journal *self = find_journal_log(log);
-    return self != NULL && self->lacks_reserve;
+    const char *fault = raft_folder_fault(self->folder);
+    if (fault != NULL) {
+        return fault;
+    }
+
+    if (self->journal != NULL && self->journal->has_failed_for_space) {
+        return RAFT_STORE_NO_SPACE;
+    }
+    return raft_store_explain(self->store, error);
 }
 
 /* Copies the journal, whose size in the store is only estimated, and removes what a snapshot has
@@ -498,7 +487,7 @@ static void tidy_store(struct raft_log_journal *self)
 
 bool raft_log_renew_reserve(struct raft_log *log)
 {
-    struct raft_log_journal *self = find_journal_log(log);
+    struct raft_log_journal *self = raft_log_journal_find(log);
     if (self == NULL || self->store->lock_fd < 0) {
         return true;
     }
@@ -509,10 +498,10 @@ bool raft_log_renew_reserve(struct raft_log *log)
         self->trim_error = RAFT_OK;
         trim_store(self);
     }
-    keep_reserve(self);
+    raft_log_journal_keep_reserve(self);
     if (self->lacks_reserve && !self->is_broken) {
         tidy_store(self);
-        keep_reserve(self);
+        raft_log_journal_keep_reserve(self);
     }
     return !self->lacks_reserve;
 }
@@ -540,7 +529,7 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     enum raft_error error = store_compaction(log, snapshot, image, first);
     if (error == RAFT_OK) {
         trim_if_shrunk(cast_log(log), &former);
-        keep_reserve(cast_log(log));
+        raft_log_journal_keep_reserve(cast_log(log));
     }
     return error;
 }
@@ -575,7 +564,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     error = adopt_store_state(self, error);
     if (error == RAFT_OK) {
         trim_store(self);
-        keep_reserve(self);
+        raft_log_journal_keep_reserve(self);
     }
     return error;
 }

@@ -40,9 +40,12 @@ struct raft_log_journal {
     bool may_be_oversized;      /* the store: after the open, and after the state has shrunk */
     bool stores_snapshots;      /* at once: see raft_log_store_snapshots() */
     enum raft_error task_error;
-    uint64_t uncopied_bytes;    /* that the frames of the journal will take in the store */
-    uint64_t copy_bytes;        /* of these, up to copy_end */
-    _Atomic uint64_t app_bytes; /* see raft_log_set_reserve() */
+    uint64_t uncopied_bytes;         /* that the frames of the journal will take in the store */
+    uint64_t copy_bytes;             /* of these, up to copy_end */
+    _Atomic uint64_t app_bytes;      /* see raft_log_set_reserve() */
+    _Atomic uint64_t snapshot_bytes; /* see raft_log_set_snapshot_room(); 0 = none is wanted */
+    atomic_bool is_state_loaded;     /* snapshot_bytes is that of the whole state */
+    atomic_bool lacks_snapshot_room; /* it goes on with app_bytes instead */
     bool lacks_reserve;
 };
 
@@ -91,6 +94,28 @@ void raft_log_store_snapshots(struct raft_log *log, bool at_once);
 void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes);
 bool raft_log_lacks_reserve(struct raft_log *log);
 bool raft_log_renew_reserve(struct raft_log *log);
+
+/* With set_snapshot_room(), the reserve has room for a snapshot of this size in place of app_bytes.
+ * `is_loaded` is false while the node still reads its state, and the size may be too low.
+ *
+ * A store that has never had this room, as one of an older version, must not refuse writes for the
+ * lack of it. It keeps app_bytes, and lacks_snapshot_room() is true. Any thread may call both. */
+void raft_log_set_snapshot_room(struct raft_log *log, uint64_t bytes, bool is_loaded);
+bool raft_log_lacks_snapshot_room(struct raft_log *log);
+
+/* Returns the size of the memory map of data.mdb if the reserve lacks room there, and not on the
+ * disk; else 0. Any thread may call it. */
+uint64_t raft_log_short_map_bytes(struct raft_log *log);
+
+/* Returns the cause of an error after which the log writes nothing more. */
+const char *raft_log_explain(struct raft_log *log, enum raft_error error);
+
+/* For log_journal.c and journal_reserve.c. find() returns NULL for a log without a journal.
+ * keep_reserve() allocates what is missing of the reserve, and sets lacks_reserve. copy_room()
+ * returns the part of the reserve that a compact copy of data.mdb must have from its start. */
+struct raft_log_journal *raft_log_journal_find(struct raft_log *log);
+void raft_log_journal_keep_reserve(struct raft_log_journal *self);
+uint64_t raft_log_journal_copy_room(const struct raft_log_journal *self);
 
 /* Whether the next writes of a log need only one disk sync: it has a journal with room. False for
  * any other log. */

@@ -58,6 +58,11 @@ enum raft_error raft_table_sync(struct raft_table *table)
     return RAFT_OK;
 }
 
+bool raft_table_has_failed_for_space(const struct raft_table *table)
+{
+    return table->has_failed_for_space;
+}
+
 uint64_t raft_table_transaction(struct raft_table *table)
 {
     MDB_envinfo info;
@@ -200,6 +205,7 @@ enum raft_error raft_table_commit(struct raft_table *table)
         int code = mdb_txn_commit(table->txn);
         if (code != 0) {
             error = code == MDB_MAP_FULL ? RAFT_FULL : RAFT_IO;
+            table->has_failed_for_space = raft_directory_is_full(table->environment->file_fd, code);
         } else {
             raft_table_note_used(table, used);
         }

@@ -113,6 +113,12 @@ static enum raft_error put_lost(struct raft_store *self, const struct raft_log_s
     return error == RAFT_OK && is_format_new ? raft_store_put_identity(self) : error;
 }
 
+const char *raft_store_explain(const struct raft_store *self, enum raft_error error)
+{
+    bool is_full = error == RAFT_IO && raft_table_has_failed_for_space(self->table);
+    return is_full ? RAFT_STORE_NO_SPACE : raft_error_text(error);
+}
+
 void raft_store_set_mark(struct raft_store *self, const struct raft_record_journal *mark)
 {
     self->mark = *mark;
@@ -175,7 +181,7 @@ enum raft_error raft_store_commit(struct raft_store *self, enum raft_error error
 
 /* Stores the named records that each transaction ends with, and removes some old entries. */
 static enum raft_error put_final_records(struct raft_store *self,
-                                         const struct raft_log_summary *summary)
+                                         const struct raft_log_summary *summary, bool writes_room)
 {
     enum raft_error error = put_state(self, summary);
     if (error == RAFT_OK) {
@@ -187,6 +193,10 @@ static enum raft_error put_final_records(struct raft_store *self,
     if (error == RAFT_OK && self->origin.next.files != 0) {
         error = put_record(self, "origin", &self->origin.next, sizeof self->origin.next);
     }
+    if (error == RAFT_OK && writes_room) {
+        struct raft_record_reserve record = {.zero = 0};
+        error = put_record(self, "reserve", &record, sizeof record);
+    }
     if (error == RAFT_OK && self->is_mark_new) {
         error = put_mark(self);
     }
@@ -196,8 +206,14 @@ static enum raft_error put_final_records(struct raft_store *self,
 enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_summary *summary,
                                enum raft_error error)
 {
-    error = raft_store_commit(self, error == RAFT_OK ? put_final_records(self, summary) : error);
+    bool writes_room = self->had_snapshot_room && !self->is_room_stored;
     if (error == RAFT_OK) {
+        error = put_final_records(self, summary, writes_room);
+    }
+
+    error = raft_store_commit(self, error);
+    if (error == RAFT_OK) {
+        self->is_room_stored |= writes_room;
         self->summary = *summary;
         self->is_marked = self->mark.salt != 0;
         if (!self->is_marked || summary->snapshot.index >= self->claimed) {

@@ -102,6 +102,12 @@ struct raft_record_origin {
     uint64_t changed; /* its ctime, in nanoseconds */
 };
 
+/* It exists once the reserve has had room for a snapshot. Other versions ignore this record. */
+struct raft_record_reserve {
+    uint64_t hash; /* over the rest */
+    uint64_t zero;
+};
+
 /* The journal's format; raft_hash_words() is a part of it. */
 enum { RAFT_JOURNAL_VERSION = 2 }; /* version 1 had no images of snapshots and no raft_frame_end */
 

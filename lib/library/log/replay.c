@@ -201,6 +201,6 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
         return error;
     }
     snprintf(message, message_bytes, "log: cannot copy %s/journal to data.mdb: %s", directory,
-             raft_error_text(error));
+             raft_store_explain(store, error));
     return error;
 }

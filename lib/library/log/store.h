@@ -13,6 +13,7 @@
 #define RAFT_LOG_STORE_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "log/last_write.h"
 #include "log/log.h"
@@ -43,20 +44,30 @@ struct raft_store {
     bool has_lost;                   /* RAFT_LOG_FORMAT_LOST is in the table, or being written */
     struct raft_snapshot image;      /* of raft_store_prepare(); index 0 = none */
     bool is_image_whole;
-    bool repairable;       /* as in the options */
-    bool has_damage;       /* the journal has lost frames, which was accepted */
-    bool has_unknown_loss; /* RAFT_DAMAGE_UNKNOWN, or the journal cannot be opened */
-    bool accepts_loss;     /* also a loss of unknown size: raft_log_accept_loss() */
-    raft_index claimed;    /* no snapshot that only the journal has is newer; 0 = none */
-    uint64_t appended;     /* entries in the open transaction */
-    raft_index obsolete;   /* in this transaction: a later write removes the entries up to here */
-    bool has_old_entries;  /* entries up to base may still be in the table */
+    struct {
+        _Atomic raft_index index; /* of `image` */
+        _Atomic uint64_t bytes;   /* that are stored of it */
+    } progress;
+    atomic_bool had_snapshot_room; /* its reserve has had room for a snapshot (log_journal.h) */
+    bool is_room_stored;           /* the table has the record that says so */
+    bool repairable;               /* as in the options */
+    bool has_damage;               /* the journal has lost frames, which was accepted */
+    bool has_unknown_loss;         /* RAFT_DAMAGE_UNKNOWN, or the journal cannot be opened */
+    bool accepts_loss;             /* also a loss of unknown size: raft_log_accept_loss() */
+    raft_index claimed;            /* no snapshot that only the journal has is newer; 0 = none */
+    uint64_t appended;             /* entries in the open transaction */
+    raft_index obsolete;  /* in this transaction: a later write removes the entries up to here */
+    bool has_old_entries; /* entries up to base may still be in the table */
 };
 
 /* Opens or makes the store and leaves the journal alone. */
 enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
                                 struct raft_store **store, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
+
+/* Returns the text of an error of this store, with its cause if the disk was full. */
+const char *raft_store_explain(const struct raft_store *store, enum raft_error error);
+#define RAFT_STORE_NO_SPACE "no space left on its disk, where even overwriting a file needs some"
 
 /* The next transaction stores this mark; salt 0 removes it. */
 void raft_store_set_mark(struct raft_store *store, const struct raft_record_journal *mark);
@@ -100,6 +111,10 @@ enum raft_error raft_store_read_term(const struct raft_store *store, raft_index 
  * thread uses the store. *done begins with 0 and ends with snapshot->bytes. */
 enum raft_error raft_store_prepare(struct raft_store *store, const struct raft_snapshot *snapshot,
                                    const void *image, uint64_t *done) RAFT_MUST_USE;
+
+/* Returns the bytes that raft_store_prepare() has stored for a snapshot after the index `stored`.
+ * Any thread may call it, and it does not wait. */
+uint64_t raft_store_count_prepared(const struct raft_store *store, raft_index stored);
 
 /* Whether the image was stored by raft_store_prepare(). If so, it is kept for the journal, which is
  * about to contain the snapshot. */

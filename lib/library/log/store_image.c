@@ -40,7 +40,7 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done)
 {
     uint32_t pieces = REMOVED_PIECES;
-    raft_table_reserve(self->table, snapshot->bytes - *done); /* to see a full disk early */
+    raft_table_reserve_later(self->table, snapshot->bytes - *done); /* to see a full disk early */
     uint64_t end = *done + PART_BYTES;
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && *done < snapshot->bytes && *done < end) {
@@ -49,6 +49,19 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
     return error == RAFT_OK
                ? remove_old_images(self, self->summary.snapshot.index, snapshot->index, &pieces)
                : error;
+}
+
+/* Publishes how much of self->image is stored. The reader must not wait for the mutex, which is
+ * held during a sync. If it sees only one of the two changes, it errs for one write. */
+static void note_progress(struct raft_store *self, uint64_t done)
+{
+    self->progress.bytes = done;
+    self->progress.index = self->image.index;
+}
+
+uint64_t raft_store_count_prepared(const struct raft_store *self, raft_index stored)
+{
+    return self->progress.index > stored ? self->progress.bytes : 0;
 }
 
 /* Advances *done if the part is stored. If the last attempt fails, the image is given up. */
@@ -78,6 +91,7 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
     } else if (error != RAFT_FULL || is_last_attempt) {
         self->image.index = 0;
     }
+    note_progress(self, *done);
     raft_unlock(&self->mutex);
     return error;
 }
@@ -124,6 +138,7 @@ enum raft_error raft_store_put_image(struct raft_store *self, const struct raft_
         return RAFT_OK;
     }
     self->image.index = 0; /* gives up any prepared image */
+    note_progress(self, 0);
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && done < snapshot->bytes) {
         error = raft_log_image_put(self->table, snapshot, image, &done);

@@ -50,7 +50,7 @@ static enum raft_error create_store(struct raft_store *self,
         options->seed->written = true;
     }
     snprintf(message, message_bytes, "log: cannot create the store in %s: %s", options->directory,
-             raft_error_text(error));
+             raft_store_explain(self, error));
     return error;
 }
 
@@ -235,6 +235,9 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
         error = read_lost_entries(self, view);
     }
     if (error == RAFT_OK) {
+        struct raft_record_reserve reserve;
+        self->is_room_stored = read_record(view, "reserve", &reserve, sizeof reserve) == RAFT_OK;
+        self->had_snapshot_room = self->is_room_stored;
         error = read_log_end(self, view);
     }
     snprintf(message, message_bytes, "log: cannot read the store in %s: %s", options->directory,

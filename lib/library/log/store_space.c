@@ -149,7 +149,7 @@ static enum raft_error replace_file(struct raft_store *self, uint64_t room,
 {
     struct raft_table *copy = NULL;
     const bool is_renewed = self->origin.next.files != 0; /* by the open */
-    enum raft_error error = raft_table_copy(self->table, self->origin.directory_fd, &copy);
+    enum raft_error error = raft_table_copy(self->table, self->origin.directory_fd, room, &copy);
     if (error == RAFT_OK && !raft_table_keep_room(copy, room, 0)) {
         error = RAFT_FULL;
     }

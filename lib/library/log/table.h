@@ -43,6 +43,9 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
 bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char *message,
                                  size_t message_bytes);
 
+/* Whether the file begins as those of LMDB do. Only its first page has to be there. */
+bool raft_table_has_magic(int fd);
+
 /* *table becomes NULL; NULL is allowed. */
 void raft_table_close(struct raft_table **table);
 
@@ -59,7 +62,7 @@ struct raft_table_size {
     uint64_t used;      /* by records */
 };
 
-/* Any thread may call the next three. */
+/* Any thread may call the next five. */
 struct raft_table_size raft_table_measure(struct raft_table *table);
 
 /* Returns the disk space that a record needs at most. */
@@ -69,13 +72,21 @@ uint64_t raft_table_record_bytes(const struct raft_table *table, size_t bytes);
  * has now, up to `again_max`. Returns false if the disk is too full. */
 bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max);
 
+/* Returns the size of the memory map if that, and not the disk, made the last keep_room() fail;
+ * else 0. */
+uint64_t raft_table_short_map_bytes(struct raft_table *table);
+
+/* Whether a commit has returned RAFT_IO because the disk was full. */
+bool raft_table_has_failed_for_space(const struct raft_table *table);
+
 /* LMDB never shrinks its file, so a smaller one has to replace it. All three are called between two
  * transactions, by the only writer.
- * - copy() writes the records to RAFT_TABLE_COPY, syncs that and opens it.
+ * - copy() writes the records to RAFT_TABLE_COPY, syncs that and opens it. The copy has disk space
+ *   for `room` more bytes.
  * - replace() makes that file data.mdb, durably, and the table uses it from then on. After
  *   RAFT_BUSY nothing has changed; after RAFT_IO the table accepts no further transaction.
  * - drop_copy() closes *copy, which may be NULL, and removes what is left of the files. */
-enum raft_error raft_table_copy(struct raft_table *table, int directory_fd,
+enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint64_t room,
                                 struct raft_table **copy) RAFT_MUST_USE;
 enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *copy,
                                    int directory_fd, struct raft_folder *folder) RAFT_MUST_USE;
@@ -108,8 +119,8 @@ enum raft_error raft_table_find(struct raft_table *table,
  * such a time is a sign of damage. A signal handler may call it. */
 bool raft_table_is_in_use(void);
 
-/* The commit also reserves disk space for so many bytes of later transactions. */
-void raft_table_reserve(struct raft_table *table, size_t bytes);
+/* The commit also makes sure that the file has room for so many bytes of later transactions. */
+void raft_table_reserve_later(struct raft_table *table, uint64_t bytes);
 
 /* Adds a record after the last one; the caller fills *to at once. */
 enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size_t bytes,

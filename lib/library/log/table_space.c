@@ -35,6 +35,21 @@ void raft_table_reserve(struct raft_table *table, size_t bytes)
     table->new_bytes += raft_table_record_bytes(table, bytes);
 }
 
+/* Returns how many of these bytes must go after the last page. Only half of the free pages count,
+ * because a large record needs consecutive ones. The caller holds space_mutex. */
+static uint64_t count_growth(const struct raft_table *table, uint64_t bytes)
+{
+    uint64_t reusable = (table->end_bytes - table->used_bytes) / 2;
+    return bytes - MIN(bytes, reusable);
+}
+
+void raft_table_reserve_later(struct raft_table *table, uint64_t bytes)
+{
+    raft_lock(&table->space_mutex);
+    table->new_bytes += count_growth(table, bytes);
+    raft_unlock(&table->space_mutex);
+}
+
 enum raft_error raft_table_reserve_commit(struct raft_table *table)
 {
     MDB_envinfo info;
@@ -110,16 +125,23 @@ struct raft_table_size raft_table_measure(struct raft_table *table)
     return size;
 }
 
-/* Only half of the free pages count, because a large record needs consecutive ones. */
 bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max)
 {
     raft_lock(&table->space_mutex);
     uint64_t wanted = bytes + MIN(table->used_bytes, again_max);
-    uint64_t reusable = (table->end_bytes - table->used_bytes) / 2;
-    bool has_room = raft_directory_reserve_ahead(&table->space, table->environment->file_fd,
-                                                 table->end_bytes + wanted - MIN(wanted, reusable));
+    uint64_t end = table->end_bytes + count_growth(table, wanted);
+    bool has_room = raft_directory_reserve_ahead(&table->space, table->environment->file_fd, end);
+    table->is_map_short = end > table->space.bytes_max;
     raft_unlock(&table->space_mutex);
     return has_room;
+}
+
+uint64_t raft_table_short_map_bytes(struct raft_table *table)
+{
+    raft_lock(&table->space_mutex);
+    uint64_t bytes = table->is_map_short ? table->space.bytes_max : 0;
+    raft_unlock(&table->space_mutex);
+    return bytes;
 }
 
 /* -- the compact copy ---------------------------------------------------------------------------*/
@@ -139,12 +161,13 @@ static void cut_file(struct raft_table *table)
 }
 
 /* The copy gets the owner and the mode of data.mdb, as far as this process may set them. */
-static enum raft_error write_copy(struct raft_table *table, int fd, const struct stat *original)
+static enum raft_error write_copy(struct raft_table *table, int fd, uint64_t room,
+                                  const struct stat *original)
 {
     const struct raft_environment *environment = table->environment;
     struct raft_directory_space space = {.bytes_max = environment->map_bytes};
     uint64_t bytes =
-        raft_table_measure(table).used + (uint64_t)PAGES_SLACK * environment->page_bytes;
+        raft_table_measure(table).used + (uint64_t)PAGES_SLACK * environment->page_bytes + room;
     enum raft_error error = raft_directory_reserve(&space, fd, bytes);
     if (error == RAFT_FULL) {
         cut_file(table);
@@ -164,7 +187,7 @@ static enum raft_error write_copy(struct raft_table *table, int fd, const struct
     return raft_environment_error(code);
 }
 
-enum raft_error raft_table_copy(struct raft_table *table, int directory_fd,
+enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint64_t room,
                                 struct raft_table **copy)
 {
     char directory[32]; /* This path stays valid if the directory is renamed. */
@@ -181,7 +204,7 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd,
     if (fd < 0) {
         return raft_error_of_errno(errno);
     }
-    enum raft_error error = write_copy(table, fd, &original);
+    enum raft_error error = write_copy(table, fd, room, &original);
     raft_file_close(&fd);
     if (error != RAFT_OK) {
         return error;

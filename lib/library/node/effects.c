@@ -40,8 +40,14 @@ void raft_node_send_message(void *context, const struct raft_message *message)
     struct raft_packet packet = {
         .kind = RAFT_PACKET_MESSAGE, .to = message->to, .id = message->id, .message = *message};
 
+    /* The log may have room while the offered snapshot has none. The leader must not wait for this
+     * node then, and must offer a smaller snapshot when there is one. */
+    if (message->type == RAFT_MESSAGE_APPEND_REPLY && node->fetch.is_full) {
+        packet.message.append_reply.full = true;
+    }
+
     note_promise(node, message);
-    NOTIFY(node, message, true, message);
+    NOTIFY(node, message, true, &packet.message);
     raft_node_rtt_sent(node, message);
 
     raft_node_send(node, &packet, NULL);

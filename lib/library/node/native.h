@@ -45,6 +45,10 @@ void raft_native_stored(struct raft_node *base, enum raft_error error);
 void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error error,
                        struct raft_span data);
 
+/* Returns about the size of a snapshot of the present state, or RAFT_APP_BYTES_UNKNOWN. *is_loaded
+ * is false while committed entries are missing from that state. */
+uint64_t raft_native_snapshot_bytes(const struct raft_node *base, bool *is_loaded);
+
 /* Returns the client's command at an applied index; data NULL = it is not in memory. */
 struct raft_span raft_native_find_command(const struct raft_node *base, const uint8_t client[16],
                                           raft_index index);

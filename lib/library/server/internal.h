@@ -79,6 +79,7 @@ struct raft_server_publisher {
     struct raft_server_lines lines;
     bool has_no_readers;  /* the table is private to this process */
     bool wake_pending;    /* readers were woken too recently, and must be woken later */
+    uint32_t wake_after;  /* the bell's count after the newest change that they must see */
     bool members_changed; /* there may be nodes whose endpoints are not known */
     /* For each substate: the rate limit of its events, and the number of events that were skipped
      * since the last written one. */
@@ -110,9 +111,6 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
 /* At the end of each turn: writes the record if something changed or the record is old. */
 void raft_server_publish(struct raft_server_publisher *publisher, raft_time now);
 void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft_shm_exit reason);
-void raft_server_publish_space(struct raft_server_publisher *publisher, bool gone);
-#define RAFT_SERVER_NO_SPACE                                                                       \
-    "no space left on its disk, or ulimit -f is reached: it continues when there is room"
 /* Writes an event of this node; returns its seq. */
 uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
                                    const struct raft_shm_event *event);
@@ -281,6 +279,7 @@ struct raft_server {
     int signal_fd;
     uint64_t slice_began_ns; /* by the coarse clock, see raft_server_must_yield() */
     bool is_disk_full;       /* as it was reported */
+    bool has_warned_of_room; /* for a snapshot */
     bool has_requests;       /* of HTTP or the control socket, since the last round */
     uint32_t backlog;        /* rounds in a row that left datagrams unread */
     struct {

@@ -18,6 +18,7 @@
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/abilities.h"
+#include "shm/bell.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
@@ -486,26 +487,23 @@ void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
         fill_record(publisher, now);
         report_cause(publisher, now);
         raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
-        publisher->wake_pending |= publisher->is_dirty && !publisher->has_no_readers;
+        if (publisher->is_dirty && !publisher->has_no_readers) {
+            publisher->wake_pending = true;
+            publisher->wake_after = raft_shm_bell_after_write(publisher->shm);
+        }
         publisher->is_dirty = false;
         publisher->is_late = false;
     } else {
         publisher->is_late = raft_node_deadline(publisher->node) != publisher->record.timer;
     }
-    publisher->wake_pending = publisher->wake_pending && !raft_shm_ring(publisher->shm);
+
+    if (publisher->wake_pending) {
+        publisher->wake_pending = !raft_shm_ring_after(publisher->shm, publisher->wake_after);
+    }
 }
 
 void raft_server_publish_exit(struct raft_server_publisher *publisher, enum raft_shm_exit reason)
 {
     publisher->record.exit_reason = reason;
     raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
-}
-
-void raft_server_publish_space(struct raft_server_publisher *publisher, bool gone)
-{
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_STORAGE,
-                                   .storage.state =
-                                       gone ? RAFT_SHM_STORAGE_FULL : RAFT_SHM_STORAGE_ROOM};
-    raft_shm_event_set_text(&event, gone ? RAFT_SERVER_NO_SPACE : "its disk has room again");
-    (void)raft_server_publish_event(publisher, &event);
 }

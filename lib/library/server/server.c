@@ -25,14 +25,14 @@
 #include "server/leader_link.h"
 #include "server/mailbox.h"
 #include "server/open.h"
+#include "server/space.h"
 #include "shm/clients.h"
 
 enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
 enum { BACKLOG_MAX = 16 }; /* rounds in a row with unread datagrams; then the timers run anyway */
 enum { WAKE_RETRY_NS = 1000000 }; /* the longest sleep while readers of the table must be woken */
-enum { SLICE_NS = 5000000 };  /* for callbacks in one round; a third of the heartbeat of "fast" */
-enum { LATE_NS = 10000000 };  /* the longest sleep while the table shows an outdated timer */
-enum { REMOVAL_BYTES = 256 }; /* on disk, for a command that removes an item of the app */
+enum { SLICE_NS = 5000000 }; /* for callbacks in one round; a third of the heartbeat of "fast" */
+enum { LATE_NS = 10000000 }; /* the longest sleep while the table shows an outdated timer */
 
 /* -- the turn -----------------------------------------------------------------------------------*/
 
@@ -77,24 +77,12 @@ void raft_server_turn_end(struct raft_server *server)
     raft_server_loop_wake_soon(server->loop);
 }
 
-/* To get out of a full disk, the app needs room for the commands that empty its state, or else for
- * a snapshot of it. */
-static void set_reserve(struct raft_server *server)
-{
-    uint64_t bytes = raft_app_items(&server->app.base) * REMOVAL_BYTES;
-    if (bytes > 0) {
-        uint64_t state_bytes = raft_app_state_bytes(&server->app.base);
-        bytes = MIN(bytes, state_bytes);
-    }
-    raft_log_set_reserve(server->options.log, bytes);
-}
-
 /* Publishes the new state and sets the next wake-up. If work is left, the wake-up is at once. */
 static void finish_turn(struct raft_server *server, bool is_work_left)
 {
     raft_monitor_turn(&server->monitors);
     raft_server_control_turn(server->control);
-    set_reserve(server);
+    raft_server_set_reserve(server);
     if (server->publisher.members_changed) {
         server->publisher.members_changed = false;
         raft_server_update_peers(server);
@@ -200,7 +188,7 @@ static void fail_on_log_error(void *context, enum raft_error error)
 {
     struct raft_server *server = context;
     char text[RAFT_ERROR_TEXT];
-    const char *why = raft_folder_explain(raft_log_folder(server->options.log), error);
+    const char *why = raft_log_explain(server->options.log, error);
     (void)snprintf(text, sizeof text, "the log failed: %s", why);
     raft_server_fail(server, RAFT_TROUBLE_LOG_FAILED, error, text);
 }
@@ -255,20 +243,6 @@ static void on_image(void *context, uint64_t token, enum raft_error error, struc
     raft_node_image(server->node, token, error, data);
 }
 
-static void on_space(void *context, enum raft_space space)
-{
-    struct raft_server *server = context;
-    bool is_full = space != RAFT_SPACE_ENOUGH;
-    if (is_full && !server->is_disk_full) {
-        raft_errors_handled(server->errors, RAFT_TROUBLE_DISK_FULL, RAFT_SERVER_NO_SPACE);
-    }
-    if (is_full != server->is_disk_full) {
-        raft_server_publish_space(&server->publisher, is_full);
-    }
-    server->is_disk_full = is_full;
-    raft_node_set_space(server->node, space);
-}
-
 /* -- start and end ------------------------------------------------------------------------------*/
 
 static bool lacks_power(void *context, raft_id id)
@@ -320,7 +294,7 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
                                                            .entries = on_entries_read,
                                                            .stored = on_snapshot_stored,
                                                            .image = on_image,
-                                                           .space = on_space,
+                                                           .space = raft_server_note_space,
                                                            .failed = fail_on_log_error},
                                               .is_quick = raft_log_is_quick,
                                               .writing = on_writing};
@@ -404,6 +378,9 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     if (error != RAFT_OK) {
         char why[256];
         raft_watchdog_explain(&server->app, error, why, sizeof why);
+        if (error == RAFT_IO) {
+            raft_text_format(why, sizeof why, "%s", raft_log_explain(server->options.log, error));
+        }
         return raft_text_fail(message, message_bytes, error, "cannot start the node: %s", why);
     }
     raft_log_store_snapshots(server->options.log, server->app.is_durable);
@@ -415,6 +392,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     if (error != RAFT_OK) {
         return error;
     }
+    raft_server_set_reserve(server); /* The log's thread begins with a look at the reserve. */
     if (!raft_server_log_start(server->log_thread)) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                               "cannot start a thread: %s (ulimit -u limits the processes and "

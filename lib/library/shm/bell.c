@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Wakes the processes that wait for a change of the status table, with a futex: the "bell". */
+#include "shm/bell.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <linux/futex.h>
@@ -33,6 +35,19 @@ bool raft_shm_ring(struct raft_shm *shm)
 
     raft_shm_ring_now(shm);
     return true;
+}
+
+uint32_t raft_shm_bell_after_write(struct raft_shm *shm)
+{
+    /* A plain load could be done before the caller's stores. Adding 0 puts them into the order of
+     * the rings: each later ring continues this release sequence (C11 5.1.2.4). */
+    ASSERT(shm->writable);
+    return atomic_fetch_add_explicit(&shm->table->header.bell, 0, memory_order_release);
+}
+
+bool raft_shm_ring_after(struct raft_shm *shm, uint32_t count)
+{
+    return raft_shm_bell(shm) != count || raft_shm_ring(shm);
 }
 
 uint32_t raft_shm_bell(const struct raft_shm *shm)

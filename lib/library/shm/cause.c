@@ -175,10 +175,11 @@ bool raft_shm_cause_has_advice(const struct raft_shm_cause *cause,
 }
 
 /* Replaces the general sentences by the node's own advice, if it has published one. */
-static void read_advice(const struct raft_shm *shm, uint32_t slot, struct raft_shm_cause *cause)
+static void read_advice(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint32_t slot,
+                        struct raft_shm_cause *cause)
 {
     char advice[RAFT_SHM_NOTE_BYTES];
-    if (raft_shm_note_read(shm, RAFT_SHM_NOTE_ADVICE, slot, advice) > 0) {
+    if (raft_shm_note_read(shm, kind, slot, advice) > 0) {
         raft_text_format(cause->text, sizeof cause->text, "%s", advice);
         cause->more[0] = '\0';
     }
@@ -202,6 +203,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_DISK_FULL;
         write_text(cause->text, "the disk is full");
         write_text(cause->more, "Free some space: then it goes on by itself.");
+        read_advice(shm, RAFT_SHM_NOTE_SPACE, slot, cause);
     } else if (record->send_error != 0 && now < record->send_failed + SEND_RECENT_US) {
         cause->kind = RAFT_SHM_CAUSE_NETWORK;
         write_text(cause->text, "no message leaves: %s", strerror((int)record->send_error));
@@ -233,7 +235,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     }
 
     if (raft_shm_cause_has_advice(cause, record)) {
-        read_advice(shm, slot, cause);
+        read_advice(shm, RAFT_SHM_NOTE_ADVICE, slot, cause);
     }
 
     diagnose_disk(shm, slot, record, cause);

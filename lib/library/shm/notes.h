@@ -29,8 +29,9 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_CONTRADICTED,
     RAFT_SHM_NOTE_PROGRESS, /* a node's slot: the last index that its program reported as applied */
     /* The kinds from here on are not for servers, whose claims (owners.h) use the same room. */
-    RAFT_SHM_NOTE_ADVICE,  /* a node's slot: what it waits for, and what to do */
-    RAFT_SHM_NOTE_COVERAGE /* a node's slot: how often its program was in each rare situation */
+    RAFT_SHM_NOTE_ADVICE,   /* a node's slot: what it waits for, and what to do */
+    RAFT_SHM_NOTE_COVERAGE, /* a node's slot: how often its program was in each rare situation */
+    RAFT_SHM_NOTE_SPACE     /* a node's slot: why it has no space, if the disk is not the cause */
 };
 
 /* The notes of applied commands and of entries are small and many. */

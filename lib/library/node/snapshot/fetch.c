@@ -228,6 +228,7 @@ static void advance_to_snapshot(struct raft_native *node)
     node->applied = node->install.snapshot.index;
     node->applied_term = node->install.snapshot.term;
     node->taking.bytes = 0;
+    node->taking.app_bytes = 0;
     node->is_ahead = node->applied < node->app_index;
     node->divergence.node = 0; /* A state that differed from the others' is gone. */
     raft_node_compare_update_core(node);

@@ -27,6 +27,7 @@ enum {
     SMALL_IMAGE_BYTES = 1024 * 1024,    /* see find_bytes_min() */
     LOG_BYTES_MAX = 64 * 1024 * 1024,   /* see find_bytes_max() */
     FULL_DISK_BYTES = 64 * 1024,        /* see may_free_space() */
+    SHRINK_SHARE = 8,                   /* see has_shrunk_for_space() */
     ENTRY_BYTES = 64,                   /* overhead of an entry */
     TRAILING_BYTES = 4 * 1024 * 1024,   /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,                 /* unless 1/8 of the new entries is more */
@@ -40,6 +41,7 @@ static raft_index find_newest(const struct raft_native *node);
 static bool is_due(const struct raft_native *node);
 static uint64_t measure_state(const struct raft_native *node);
 static bool has_shrunk(const struct raft_native *node);
+static bool has_shrunk_for_space(const struct raft_native *node);
 static bool may_free_space(const struct raft_native *node);
 static void consider_full_peers(struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
@@ -76,6 +78,13 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
     return RAFT_OK;
 }
 
+uint64_t raft_native_snapshot_bytes(const struct raft_node *base, bool *is_loaded)
+{
+    const struct raft_native *node = raft_native_of(base);
+    *is_loaded = raft_node_has_state(node) && node->applied >= node->commit;
+    return raft_node_has_state(node) ? measure_state(node) : node->stored.bytes;
+}
+
 void raft_node_snapshot_consider(struct raft_native *node)
 {
     if (is_due(node)) {
@@ -100,6 +109,12 @@ void raft_node_snapshot_run(struct raft_native *node)
     }
 
     raft_node_fetch_run(node);
+
+    /* Followers note the largest size too, because they may lead when a full peer needs it. */
+    if (raft_node_has_state(node)) {
+        uint64_t app_bytes = raft_app_state_bytes(node->ports.app);
+        node->taking.app_bytes = MAX(node->taking.app_bytes, app_bytes);
+    }
 
     if (!node->taking.collecting) {
         consider_full_peers(node);
@@ -314,14 +329,24 @@ static bool has_shrunk(const struct raft_native *node)
     return MIN(former, node->stored.bytes) > SMALL_IMAGE_BYTES && measure_state(node) < former / 2;
 }
 
+/* Whether the state is an eighth smaller than it has been since the last snapshot. With steps of
+ * this size, a full node whose state loses half gets a snapshot that leaves room for its reserve.
+ */
+static bool has_shrunk_for_space(const struct raft_native *node)
+{
+    uint64_t largest = node->taking.app_bytes;
+    uint64_t bytes = raft_app_state_bytes(node->ports.app);
+    return bytes < largest && largest - bytes > MAX(largest / SHRINK_SHARE, FULL_DISK_BYTES / 2);
+}
+
 /* On a full disk only a snapshot frees space. One is tried at once, and again when the state has
- * lost half of its size, or the log has used up a part of its reserve. */
+ * shrunk, or the log has used up a part of its reserve. */
 static bool may_free_space(const struct raft_native *node)
 {
     const struct raft_node_taking *taking = &node->taking;
     uint64_t log_bytes = taking->bytes + (node->applied - taking->snapshot.index) * ENTRY_BYTES;
     uint64_t state_bytes = MAX(node->stored.bytes, taking->snapshot.bytes);
-    return taking->is_due_for_space ||
+    return taking->is_due_for_space || has_shrunk_for_space(node) ||
            raft_app_state_bytes(node->ports.app) < taking->app_bytes / 2 ||
            log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
 }
@@ -352,18 +377,14 @@ static void consider_full_peers(struct raft_native *node)
         return;
     }
 
-    struct raft_node_taking *taking = &node->taking;
-    uint64_t bytes = raft_app_state_bytes(node->ports.app);
-    taking->app_bytes = MAX(taking->app_bytes, bytes);
-
-    /* The state has lost half of its size since the peer fell behind. */
-    if (taking->app_bytes >= FULL_DISK_BYTES && bytes < taking->app_bytes / 2) {
+    if (has_shrunk_for_space(node)) {
         (void)begin_snapshot(node, 0); /* The next call retries. */
         return;
     }
 
     /* The state is small, and the log is not. */
-    if (lacks_offer && bytes <= SMALL_IMAGE_BYTES && taking->bytes >= FULL_DISK_BYTES) {
+    uint64_t bytes = raft_app_state_bytes(node->ports.app);
+    if (lacks_offer && bytes <= SMALL_IMAGE_BYTES && node->taking.bytes >= FULL_DISK_BYTES) {
         (void)begin_snapshot(node, 0);
     }
 }
@@ -535,6 +556,7 @@ static bool finish_recovery(struct raft_native *node)
     if (is_restored) {
         node->applied = node->stored.index;
         node->applied_term = node->stored.term;
+        node->taking.app_bytes = raft_app_state_bytes(node->ports.app);
         raft_node_durable_app_stored(node);
     }
     return is_restored;

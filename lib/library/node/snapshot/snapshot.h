@@ -40,7 +40,7 @@ struct raft_node_taking {
     raft_index first;              /* where the log will begin */
     uint64_t bytes;                /* of the entries applied since the last snapshot */
     uint64_t state_bytes;          /* of app and sessions when it began, see measure_state() */
-    uint64_t app_bytes;            /* of the app alone */
+    uint64_t app_bytes;            /* of the app alone: the most since it began */
     bool is_due_for_space;         /* the disk has become full since it began */
     raft_index abandoned; /* the last snapshot was abandoned at this index; 0 = it was not */
 };
@@ -111,7 +111,7 @@ struct raft_node_fetch {
     bool storing; /* the writer has the image */
     bool stored;  /* it is in the log's store, but not yet part of the log */
     bool refused; /* there was no room for it; the next offer tries again */
-    bool is_full; /* for the status: the last attempt to store it found the disk full */
+    bool is_full; /* the last attempt to store it found the disk full */
     struct raft_node_load load;
 };
 

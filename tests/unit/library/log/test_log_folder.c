@@ -60,7 +60,7 @@ static void use_journal(void)
 static void expect_fault(const char *words)
 {
     assert_int_equal(write_once(), RAFT_IO);
-    assert_non_null(strstr(raft_folder_explain(raft_log_folder(opened), RAFT_IO), words));
+    assert_non_null(strstr(raft_log_explain(opened, RAFT_IO), words));
 }
 
 static void a_write_to_a_deleted_store_fails(void **state)
@@ -150,8 +150,7 @@ static void a_compaction_in_a_deleted_store_fails(void **state)
     const struct raft_log_write write = {.term = 1, .entries = &entry, .count = 1};
     (void)state;
     assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
-    assert_string_equal(raft_folder_explain(raft_log_folder(opened), RAFT_FULL),
-                        raft_error_text(RAFT_FULL));
+    assert_string_equal(raft_log_explain(opened, RAFT_FULL), raft_error_text(RAFT_FULL));
     assert_int_equal(rename("home", "moved"), 0);
     assert_int_equal(raft_log_compact(opened, &(struct raft_snapshot){1, 1, 1, 0}, "x", 2),
                      RAFT_IO);

@@ -439,6 +439,127 @@ static void a_full_log_has_a_reserve_to_empty_itself(void **state)
     check_child(use_reserve, *state);
 }
 
+enum { STATE_BYTES = 8 * MEGABYTE };
+
+/* Another writer takes all free space before the image is written. */
+static int write_image_into_reserve(struct fixture *fixture)
+{
+    static const char image[STATE_BYTES];
+    const struct raft_snapshot snapshot = {.index = 1, .term = 1, .bytes = STATE_BYTES};
+    if (!mount_disk(fixture, "size=40m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture)) {
+        return 1;
+    }
+
+    raft_log_set_snapshot_room(fixture->log, STATE_BYTES, true);
+    if (append_one(fixture->log, 1, 1, BYTES) != RAFT_OK || commit(fixture->log, 1) != RAFT_OK) {
+        return 2;
+    }
+
+    (void)open_ballast(fixture->directory);
+    for (uint64_t done = 0; done < STATE_BYTES;) {
+        if (raft_log_prepare(fixture->log, &snapshot, image, &done) != RAFT_OK) {
+            return 4;
+        }
+    }
+    return raft_log_compact(fixture->log, &snapshot, image, 2) == RAFT_OK ? 0 : 5;
+}
+
+static void a_snapshot_fits_into_the_reserve(void **state)
+{
+    check_child(write_image_into_reserve, *state);
+}
+
+/* The disk has room for the image and for the writes under way, but not for a second image. */
+static int keep_reserve_during_image(struct fixture *fixture)
+{
+    static const char image[STATE_BYTES];
+    const struct raft_snapshot snapshot = {.index = 1, .term = 1, .bytes = STATE_BYTES};
+    if (!mount_disk(fixture, "size=22m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture)) {
+        return 1;
+    }
+
+    raft_log_set_snapshot_room(fixture->log, STATE_BYTES, true);
+    if (append_one(fixture->log, 1, 1, BYTES) != RAFT_OK || commit(fixture->log, 1) != RAFT_OK) {
+        return 2;
+    }
+    for (uint64_t done = 0; done < STATE_BYTES;) {
+        if (raft_log_prepare(fixture->log, &snapshot, image, &done) != RAFT_OK ||
+            !raft_log_renew_reserve(fixture->log)) {
+            return 3;
+        }
+    }
+
+    /* The next snapshot needs its own room. */
+    if (raft_log_compact(fixture->log, &snapshot, image, 2) != RAFT_OK) {
+        return 4;
+    }
+    return raft_log_renew_reserve(fixture->log) ? 5 : 0;
+}
+
+static void a_snapshot_does_not_ask_for_its_room_again(void **state)
+{
+    check_child(keep_reserve_during_image, *state);
+}
+
+static bool reopen_with_state(struct fixture *fixture, uint64_t bytes, bool is_loaded)
+{
+    raft_log_close(&fixture->log);
+    if (!open_disk(fixture)) {
+        return false;
+    }
+    raft_log_set_snapshot_room(fixture->log, bytes, is_loaded);
+    return true;
+}
+
+static int upgrade_on_small_disk(struct fixture *fixture)
+{
+    if (!mount_disk(fixture, "size=6m")) {
+        return CHILD_SKIPS;
+    }
+
+    /* Room for a part of the state does not count. */
+    if (!reopen_with_state(fixture, MEGABYTE, false) || !raft_log_renew_reserve(fixture->log)) {
+        return 1;
+    }
+    if (!reopen_with_state(fixture, STATE_BYTES, true) || !raft_log_renew_reserve(fixture->log) ||
+        !raft_log_lacks_snapshot_room(fixture->log)) {
+        return 2;
+    }
+
+    /* Once it has had the room, it needs it, also after a restart. */
+    raft_log_set_snapshot_room(fixture->log, MEGABYTE, true);
+    if (!raft_log_renew_reserve(fixture->log) || raft_log_lacks_snapshot_room(fixture->log)) {
+        return 3;
+    }
+    if (!reopen_with_state(fixture, STATE_BYTES, true) || raft_log_renew_reserve(fixture->log)) {
+        return 4;
+    }
+    return 0;
+}
+
+static void a_store_that_never_had_room_for_a_snapshot_takes_writes(void **state)
+{
+    check_child(upgrade_on_small_disk, *state);
+}
+
+static void a_short_map_is_told_from_a_full_disk(void **state)
+{
+    struct fixture *fixture = *state;
+    open_and_load(fixture);
+    assert_true(raft_log_renew_reserve(fixture->log));
+    assert_int_equal(raft_log_short_map_bytes(fixture->log), 0);
+
+    raft_log_set_reserve(fixture->log, UINT64_C(1) << 50);
+    assert_false(raft_log_renew_reserve(fixture->log));
+    assert_int_not_equal(raft_log_short_map_bytes(fixture->log), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +568,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_log_has_a_reserve_to_empty_itself, setup_journal,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_start_on_a_full_disk_uses_the_reserve, setup_journal,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_fits_into_the_reserve, setup_journal, teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_does_not_ask_for_its_room_again, setup_journal,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_store_that_never_had_room_for_a_snapshot_takes_writes,
+                                        setup_journal, teardown),
+        cmocka_unit_test_setup_teardown(a_short_map_is_told_from_a_full_disk, setup_journal,
                                         teardown),
         BOTH(a_full_disk_refuses_and_recovers),
         BOTH(a_limit_of_file_sizes_refuses_and_recovers),

@@ -268,6 +268,9 @@ static void a_complete_image_is_installed_before_a_newer_one(void **state)
     raft_log_memory_fail(f->log, RAFT_OK);
     offer(f, 2, newer);
     assert_true(status_of(f).core.disk_full); /* also during the next attempt */
+    const struct raft_message *reply = &f->sent[f->sent_count - 1].message;
+    assert_int_equal(reply->type, RAFT_MESSAGE_APPEND_REPLY);
+    assert_true(reply->append_reply.full);
     assert_null(take_sent(f, RAFT_PACKET_FETCH));
     assert_int_equal(f->stored.index, 30);
     complete_load(f);

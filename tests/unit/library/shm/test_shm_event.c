@@ -18,6 +18,7 @@
 
 #include <cmocka.h>
 
+#include "shm/bell.h"
 #include "shm/layout.h"
 #include "unit/files_fixture.h"
 
@@ -426,6 +427,26 @@ static void test_progress_rings_at_most_once_a_millisecond(void **state)
     raft_shm_close(&shm);
 }
 
+/* Otherwise the last of n writers would try n times, a millisecond after each other. */
+static void test_one_ring_serves_all_earlier_writers(void **state)
+{
+    (void)state;
+    struct raft_shm *shm = raft_shm_private(1);
+    const uint32_t first = raft_shm_bell_after_write(shm);
+    const uint32_t second = raft_shm_bell_after_write(shm);
+    while (!raft_shm_ring_after(shm, first)) {
+    }
+    assert_true(raft_shm_ring_after(shm, second));
+    assert_int_equal(raft_shm_bell(shm), first + 1);
+
+    /* A reader may have read the table before a later write, so that needs its own ring. */
+    const uint32_t later = raft_shm_bell_after_write(shm);
+    while (!raft_shm_ring_after(shm, later)) {
+    }
+    assert_int_equal(raft_shm_bell(shm), first + 2);
+    raft_shm_close(&shm);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -440,6 +461,7 @@ int main(void)
         cmocka_unit_test(test_events_of_killed_writers_are_complete),
         cmocka_unit_test(test_the_bell_wakes_a_sleeper),
         cmocka_unit_test(test_progress_rings_at_most_once_a_millisecond),
+        cmocka_unit_test(test_one_ring_serves_all_earlier_writers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
