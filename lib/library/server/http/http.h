@@ -36,6 +36,7 @@ struct event;
 struct raft_http;
 struct raft_http_call;
 struct raft_http_connection;
+struct raft_http_removal;
 
 enum { RAFT_HTTP_INPUT_BYTES = 64 * 1024 }; /* read at once */
 
@@ -102,19 +103,20 @@ struct raft_http_call {
     void (*on_result)(struct raft_http_call *call, struct raft_span result);
     void (*probed)(struct raft_http_call *call, bool can_read); /* of a probe or pause; or NULL */
     bool (*write_piece)(struct raft_http_call *call, void *context);
-    void *context;                    /* the handler's data; freed with the call */
-    struct raft_session_name name;    /* the client's session; seq 0 = none */
-    bool is_read;                     /* the command changes nothing */
-    bool is_pending;                  /* the node will call back */
-    uint64_t deadline;                /* for the answer; 0 = the call does not wait */
-    raft_time waits_since;            /* cluster time when the deadline was set */
-    struct raft_admitted admitted;    /* an update that the node has got */
-    struct raft_gate_input input;     /* the command */
-    struct raft_span command;         /* owned while it is held */
-    struct raft_span ran;             /* in on_result: the update that gave it; empty = unknown */
-    bool is_ran_unknown;              /* in on_result: an unknown earlier update gave it */
-    bool is_held;                     /* it waits at the gate of the node */
-    TAILQ_ENTRY(raft_http_call) link; /* in the list of waiting calls */
+    void *context;                     /* the handler's data; freed with the call */
+    struct raft_session_name name;     /* the client's session; seq 0 = none */
+    bool is_read;                      /* the command changes nothing */
+    bool is_pending;                   /* the node will call back */
+    uint64_t deadline;                 /* for the answer; 0 = the call does not wait */
+    raft_time waits_since;             /* cluster time when the deadline was set */
+    struct raft_admitted admitted;     /* an update that the node has got */
+    struct raft_gate_input input;      /* the command */
+    struct raft_span command;          /* owned while it is held */
+    struct raft_span ran;              /* in on_result: the update that gave it; empty = unknown */
+    bool is_ran_unknown;               /* in on_result: an unknown earlier update gave it */
+    bool is_held;                      /* it waits at the gate of the node */
+    struct raft_http_removal *removal; /* owned; NULL = the command removes nothing */
+    TAILQ_ENTRY(raft_http_call) link;  /* in the list of waiting calls */
 };
 
 /* Parses the body as JSON; the caller frees it. NULL: it is not JSON, and the call was answered.
@@ -156,6 +158,12 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
                       void (*on_result)(struct raft_http_call *call, struct raft_span result));
 void raft_http_query(struct raft_http_call *call, struct raft_span command,
                      void (*on_result)(struct raft_http_call *call, struct raft_span result));
+/* Like raft_http_submit(), for a command that takes a message or deletes a key. A full disk does
+ * not refuse it at once (http_removal.c). `absent` is the reason of its 404. */
+void raft_http_submit_removal(struct raft_http_call *call, struct raft_span command,
+                              const char *absent,
+                              void (*on_result)(struct raft_http_call *call,
+                                                struct raft_span result));
 /* Tests whether a linearizable read completes in time; probed() answers the call. For a frozen
  * node, probed() gets true without a test. */
 void raft_http_probe(struct raft_http_call *call,
@@ -180,6 +188,16 @@ void raft_http_call_free(struct raft_http_call *call);
 void raft_http_outcome(void *context, enum raft_reply_status status, raft_index index,
                        struct raft_span result);
 
+/* For raft_http_pause(): lets the handler make the update again from its request. */
+void raft_http_retry_update(struct raft_http_call *call, bool can_read);
+
+/* -- http_removal.c -----------------------------------------------------------------------------*/
+
+/* The node has refused the removal of this call for a full disk. Lets it wait, or answers it. */
+void raft_http_removal_refused(struct raft_http_call *call);
+/* A removal was committed: lets the one go on that has waited longest. */
+void raft_http_removal_wake(struct raft_http *http);
+
 /* -- http_deadlines.c ---------------------------------------------------------------------------*/
 
 /* Starts the time limit of a call. */
@@ -199,6 +217,8 @@ void raft_http_call_stop(struct raft_http *http);
 struct raft_gate_input raft_http_input(void);
 /* Copies the command of a call that must wait at the gate, or refuses the call if too many wait. */
 void raft_http_hold(struct raft_http_call *call);
+/* Returns whether the client of a waiting call has closed its socket. */
+bool raft_http_has_left(const struct raft_http_call *call);
 /* Forgets the command of a call if it waits; it has had no effect. */
 void raft_http_unhold(struct raft_http_call *call);
 
@@ -276,6 +296,7 @@ struct raft_http {
     uint64_t frozen_since;  /* monotonic milliseconds; 0 = the node is not frozen */
     uint32_t held_count;    /* calls with is_held, and the size of their commands */
     size_t held_bytes;
+    uint64_t removals_wait_until; /* monotonic milliseconds; no removal is paused after that */
     const struct raft_http_call *delivered; /* the node is getting its command; NULL = none */
     uint64_t requests;                      /* since start */
     uint64_t answers[6];                    /* by the first digit of the code */

@@ -105,8 +105,6 @@ void raft_http_note_overload(struct raft_http *http)
     raft_shm_note_overload(server->options.shm, server->options.slot);
 }
 
-static void retry_update(struct raft_http_call *call, bool can_read);
-
 /* Returns whether the node takes this update now; if not, pauses or refuses the call. A frozen node
  * has limits of its own (http_held.c). */
 static bool admit(struct raft_http_call *call)
@@ -121,7 +119,7 @@ static bool admit(struct raft_http_call *call)
     case RAFT_ADMISSION_TAKE:
         return true;
     case RAFT_ADMISSION_WAIT:
-        raft_http_pause(call, ADMISSION_RETRY_MS, retry_update);
+        raft_http_pause(call, ADMISSION_RETRY_MS, raft_http_retry_update);
         break;
     case RAFT_ADMISSION_REFUSE:
         raft_http_note_overload(call->http);
@@ -133,7 +131,7 @@ static bool admit(struct raft_http_call *call)
 }
 
 /* The command was only borrowed, so the handler makes it again from the request. */
-static void retry_update(struct raft_http_call *call, bool can_read)
+void raft_http_retry_update(struct raft_http_call *call, bool can_read)
 {
     (void)can_read;
     call->probed = NULL;
@@ -216,9 +214,16 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     if (status == RAFT_REPLY_BUSY && !call->is_read) {
         raft_http_note_overload(call->http);
     }
+    if (status == RAFT_REPLY_DISK_FULL && call->removal != NULL) {
+        raft_http_removal_refused(call);
+        return;
+    }
     if (status != RAFT_REPLY_OK) {
         raft_http_refuse_status(call, status);
         return;
+    }
+    if (call->removal != NULL) {
+        raft_http_removal_wake(call->http);
     }
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)index);

@@ -2,7 +2,7 @@
  *
  * Passes the commands of HTTP requests to the node. While the node is frozen, they wait at its
  * gate. If a client disconnects meanwhile, its command is dropped. A waiting connection is not
- * read, so has_left() checks for the disconnect.
+ * read, so raft_http_has_left() checks for the disconnect.
  */
 #include <poll.h>
 #include <stdlib.h>
@@ -120,11 +120,11 @@ struct raft_gate_input raft_http_input(void)
 
 /* -- what waits ---------------------------------------------------------------------------------*/
 
-/* Returns whether the client has closed its socket. poll() alone cannot tell: it also reports a
+/* poll() alone cannot tell: it also reports a
  * client that has only shut down its sending side. But raft_account_find() finds the socket of a
  * client on this machine as long as it is open. If it found it earlier (has_user), its failure is
  * proof enough. Otherwise poll() must report the end too. */
-static bool has_left(const struct raft_http_call *call)
+bool raft_http_has_left(const struct raft_http_call *call)
 {
     const struct raft_http_connection *connection = call->connection;
     struct pollfd end = {.fd = connection->fd, .events = POLLRDHUP};
@@ -139,7 +139,7 @@ void raft_http_prune(struct raft_http *http)
     struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
     while (call != NULL) {
         struct raft_http_call *after = TAILQ_NEXT(call, link);
-        if (call->is_held && has_left(call)) {
+        if (call->is_held && raft_http_has_left(call)) {
             raft_http_connection_close(call->connection); /* This ends the call too. */
         }
         call = after;

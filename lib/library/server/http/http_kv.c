@@ -70,6 +70,8 @@ static void run(struct raft_http_call *call)
         raft_http_refuse(call, 400, "a key has 1 to 512 bytes");
     } else if (op == RAFT_KV_GET) {
         raft_http_query(call, encoded, answer_get);
+    } else if (op == RAFT_KV_DEL) {
+        raft_http_submit_removal(call, encoded, "there is no such key", answer_update);
     } else {
         raft_http_submit(call, encoded, answer_update);
     }

@@ -86,6 +86,9 @@ static void submit_command(struct raft_http_call *call, enum raft_queue_op op,
         raft_http_refuse(call, 400, "a topic has 1 to 512 bytes");
     } else if (encoded.bytes == 0) {
         raft_http_refuse(call, 404, "there is no such topic");
+    } else if (op == RAFT_QUEUE_GET) {
+        raft_http_submit_removal(call, encoded, "the topic holds no message, or does not exist",
+                                 answer_command);
     } else {
         raft_http_submit(call, encoded, answer_command);
     }

@@ -210,6 +210,7 @@ void raft_http_call_free(struct raft_http_call *call)
     free(call->headers.data);
     evbuffer_free(call->out);
     free(call->context);
+    free(call->removal);
     free(call->rest);
     free(call);
 }
