@@ -57,17 +57,20 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
                  directory);
         return RAFT_INVALID;
     }
+
     *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | (is_file ? 0 : O_NOFOLLOW), 0600);
     if (*fd >= 0 && flock(*fd, LOCK_EX | LOCK_NB) == 0) {
         raft_forks_add(*fd);
         return RAFT_OK;
     }
+
     int code = errno;
     raft_file_close(fd);
     if (code == EWOULDBLOCK) {
         snprintf(message, message_bytes, "log: %s is in use by another node or process", directory);
         return RAFT_BUSY;
     }
+
     if (code == ENOENT) { /* O_CREAT makes the file, so its directory is missing. */
         snprintf(message, message_bytes, "log: there is no data: the folder %s does not exist",
                  directory);
@@ -82,6 +85,7 @@ void raft_directory_unlock(int *fd, pid_t owner)
     if (*fd >= 0 && owner == getpid()) {
         (void)flock(*fd, LOCK_UN); /* If it fails, the last close() releases the lock. */
     }
+
     raft_forks_remove(*fd);
     raft_file_close(fd);
 }
@@ -92,6 +96,7 @@ enum raft_error raft_directory_sync(const char *directory)
     if (fd < 0) {
         return raft_error_of_errno(errno);
     }
+
     int result = fsync(fd);
     close(fd);
     return result == 0 ? RAFT_OK : RAFT_IO;
@@ -104,6 +109,7 @@ enum raft_error raft_directory_sync_parents(const char *directory)
     struct stat outer;
     size_t length = (size_t)snprintf(path, sizeof path, "%s", directory);
     enum raft_error error = stat(path, &inner) == 0 ? RAFT_OK : raft_error_of_errno(errno);
+
     while (error == RAFT_OK && length + sizeof "/.." <= sizeof path) {
         length += (size_t)snprintf(path + length, sizeof path - length, "/..");
         /* Ends at another file system, or at the root, which is its own parent. */
@@ -111,12 +117,15 @@ enum raft_error raft_directory_sync_parents(const char *directory)
             outer.st_ino == inner.st_ino) {
             break;
         }
+
+        /* A directory that this user may not read cannot be synced, which is no error. */
         error = raft_directory_sync(path);
         if (error == RAFT_PERMISSION) {
             error = RAFT_OK;
         }
         inner = outer;
     }
+
     return error;
 }
 
@@ -225,13 +234,16 @@ static int extend_file(int fd, uint64_t bytes)
     if (fstat(fd, &file) != 0) {
         return errno;
     }
+
     if ((uint64_t)file.st_size >= bytes) {
         return 0;
     }
+
     int code = posix_fallocate(fd, file.st_size, (off_t)bytes - file.st_size);
     if (code == EOPNOTSUPP || code == ENOSYS) {
         return ftruncate(fd, (off_t)bytes) == 0 ? 0 : errno;
     }
+
     if (code != 0) {
         (void)!ftruncate(fd, file.st_size); /* If it fails, the file only stays larger. */
     }
@@ -250,13 +262,20 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
     if (bytes > space->bytes_max) {
         bytes = space->bytes_max;
     }
+
     const uint64_t limit = raft_directory_file_limit();
+
+    /* A write beyond ulimit -f would raise SIGXFSZ. */
     if (bytes > limit) {
         return RAFT_FULL;
     }
+
     if (bytes <= space->bytes) {
         return RAFT_OK;
     }
+
+    /* A step more than needed saves calls. If the disk lacks that step, the needed bytes may still
+     * fit. */
     uint64_t wanted = bytes + SPACE_STEP_BYTES;
     wanted = MIN(wanted, space->bytes_max);
     wanted = MIN(wanted, limit);
@@ -265,13 +284,16 @@ enum raft_error raft_directory_reserve(struct raft_directory_space *space, int f
         wanted = bytes;
         code = allocate_blocks(fd, space->bytes, wanted);
     }
+
     if (code == EOPNOTSUPP || code == ENOSYS) {
         space->is_unsupported = true;
         code = extend_file(fd, wanted);
     }
+
     if (code != 0) {
         return raft_error_of_errno(code) == RAFT_FULL ? RAFT_FULL : RAFT_IO;
     }
+
     space->bytes = wanted;
     return RAFT_OK;
 }
@@ -282,6 +304,7 @@ bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, ui
     if (bytes <= space->bytes) {
         return true;
     }
+
     if (bytes > space->bytes_max || fstat(fd, &file) != 0) {
         return false;
     }
@@ -289,6 +312,7 @@ bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, ui
     if (bytes > size && lacks_space(fd, bytes - size + MIN(size / LEFT_SHARE, LEFT_BYTES_MAX))) {
         return false;
     }
+
     return raft_directory_reserve(space, fd, bytes) == RAFT_OK;
 }
 
@@ -298,9 +322,11 @@ bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint6
     if (fstat(fd, &file) != 0 || (uint64_t)file.st_size > raft_directory_file_limit()) {
         return false;
     }
+
     if (space->is_unsupported) {
         return false;
     }
+
     /* Allocates the whole file. That takes new blocks only for its holes. */
     if (space->bytes < (uint64_t)file.st_size) {
         if (allocate_blocks(fd, 0, (uint64_t)file.st_size) != 0) {
@@ -308,6 +334,7 @@ bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint6
         }
         space->bytes = (uint64_t)file.st_size;
     }
+
     *bytes = space->bytes;
     return true;
 }

@@ -119,8 +119,10 @@ bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char 
     char own[32];
     int major;
     int minor;
+
     (void)mdb_version(&major, &minor, NULL); /* It also returns them as text. */
     (void)snprintf(own, sizeof own, "%d.%d", major, minor);
+
     find_data_file(options, path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     const char *release = name_release(fd);
@@ -128,6 +130,7 @@ bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char 
     if (release == NULL || strcmp(release, own) == 0) {
         return false;
     }
+
     (void)snprintf(
         message, message_bytes,
         "log: only LMDB %s reads this format, and this program has LMDB %s. Build it with LMDB "
@@ -146,6 +149,7 @@ static enum raft_error make_environment(const struct raft_table_options *options
     ASSERT(failed == 0);
     self->is_read_only = options->read_only;
     self->process = getpid();
+
     int code = open_largest(self, options);
     enum raft_error error = raft_environment_error(code);
     if ((code == MDB_INVALID || code == MDB_VERSION_MISMATCH) &&
@@ -165,10 +169,12 @@ static enum raft_error make_environment(const struct raft_table_options *options
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
                  raft_error_text(error));
     }
+
     if (error != RAFT_OK) {
         free_environment(self);
         return error;
     }
+
     warn_once(options);
     self->next = environments;
     environments = self;
@@ -181,6 +187,7 @@ enum raft_error raft_environment_open(const struct raft_table_options *options,
                                       size_t message_bytes)
 {
     enum raft_error error = RAFT_OK;
+
     raft_lock(&mutex);
     *environment = options->is_copy ? NULL : find_open(options->directory);
     if (*environment == NULL) {
@@ -192,9 +199,11 @@ enum raft_error raft_environment_open(const struct raft_table_options *options,
         *environment = NULL;
         error = RAFT_BUSY;
     }
+
     if (*environment != NULL) {
         (*environment)->users++;
     }
+
     raft_unlock(&mutex);
     return error;
 }
@@ -206,6 +215,7 @@ void raft_environment_close(struct raft_environment **environment)
     if (old == NULL) {
         return;
     }
+
     raft_lock(&mutex);
     if (--old->users == 0) {
         struct raft_environment **link = &environments;
@@ -243,6 +253,7 @@ void raft_environment_leave(struct raft_environment *environment)
 enum raft_error raft_environment_bound(struct raft_environment *environment, uint64_t bytes)
 {
     uint64_t wanted = bytes != 0 ? bytes - bytes % environment->page_bytes : environment->map_bytes;
+
     int failed = pthread_rwlock_wrlock(&environment->map_lock);
     ASSERT(failed == 0);
     int code = mdb_env_set_mapsize(environment->env, wanted);
@@ -269,11 +280,13 @@ enum raft_error raft_environment_replace(struct raft_environment *environment,
 {
     struct raft_environment former;
     raft_lock(&mutex);
+
     if (environment->users > 1 ||
         renameat(directory_fd, RAFT_TABLE_COPY_LOCK, directory_fd, "lock.mdb") != 0) {
         raft_unlock(&mutex);
         return RAFT_BUSY;
     }
+
     bool is_renamed = raft_folder_replace_data(folder, directory_fd, RAFT_TABLE_COPY);
     if (is_renamed) {
         int failed = pthread_rwlock_wrlock(&environment->map_lock);
@@ -283,6 +296,7 @@ enum raft_error raft_environment_replace(struct raft_environment *environment,
         take_file(copy, &former);
         raft_environment_leave(environment);
     }
+
     raft_unlock(&mutex);
     return is_renamed && fsync(directory_fd) == 0 ? RAFT_OK : RAFT_IO;
 }
@@ -303,6 +317,7 @@ static struct raft_environment *find_open(const char *directory)
     if (length < 0 || (size_t)length >= sizeof path || stat(path, &file) != 0) {
         return NULL;
     }
+
     struct raft_environment *found = environments;
     while (found != NULL && (found->device != file.st_dev || found->inode != file.st_ino ||
                              found->process != getpid())) { /* A forked child needs its own. */
@@ -322,6 +337,7 @@ static int reserve_lock_file(const struct raft_table_options *options)
     if (stat(path, &file) == 0 && file.st_blocks > 0) {
         return 0;
     }
+
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int code = fd >= 0 && fallocate(fd, 0, 0, LOCK_FILE_BYTES) == 0 ? 0 : errno;
     raft_file_close(&fd);
@@ -336,12 +352,14 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
     bool is_file = raft_directory_is_open_file(options->directory);
     char path[PATH_MAX];
     struct stat file;
+
     find_data_file(options, path);
     if (is_file) {
         flags |= MDB_NOSUBDIR | MDB_NOLOCK;
     } else if (options->is_copy) {
         flags |= MDB_NOSUBDIR;
     }
+
     bool is_new = stat(path, &file) == 0 ? file.st_size == 0 : errno == ENOENT;
     int code = is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options);
     if (code == 0) {
@@ -350,6 +368,7 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
     if (code != 0) {
         return code;
     }
+
     code = mdb_env_set_maxdbs(self->env, 2); /* "named" and "numbered" */
     if (code == 0) {
         code = mdb_env_set_mapsize(self->env, map_bytes);
@@ -357,13 +376,16 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
     if (code == 0) {
         code = mdb_env_open(self->env, options->is_copy ? path : options->directory, flags, 0600);
     }
+
     if (code != 0) {
         mdb_env_close(self->env);
         self->env = NULL;
     }
+
     if (code != 0 && is_new && !options->read_only) {
         (void)!truncate(path, 0); /* The next start would see a partial file as damaged. */
     }
+
     return code;
 }
 
@@ -377,8 +399,10 @@ static int open_largest(struct raft_environment *self, const struct raft_table_o
     while (is_limited && map_bytes > limit.rlim_cur / 4 && map_bytes > MAP_BYTES_MIN) {
         map_bytes /= 2;
     }
+
     int code = open_env(self, options, map_bytes);
     bool may_shrink = options->map_bytes == 0;
+
     /* A map that exceeds the address space fails with ENOMEM or EINVAL. */
     while ((code == ENOMEM || code == EINVAL) && may_shrink && map_bytes > MAP_BYTES_MIN) {
         map_bytes /= 4;
@@ -398,10 +422,12 @@ static enum raft_error check_file(struct raft_environment *self)
         fcntl(self->file_fd, F_SETFD, FD_CLOEXEC) != 0) {
         return RAFT_IO;
     }
+
     self->page_bytes = stat.ms_psize;
     self->map_bytes = info.me_mapsize;
     self->device = file.st_dev;
     self->inode = file.st_ino;
+
     uint64_t used = (info.me_last_pgno + 1) * stat.ms_psize;
     return used > (uint64_t)file.st_size ? RAFT_CORRUPT : RAFT_OK;
 }
@@ -414,14 +440,17 @@ static enum raft_error open_databases(struct raft_environment *self)
     if (code != 0) {
         return raft_environment_error(code);
     }
+
     code = mdb_dbi_open(txn, "named", 0, &self->named);
     if (code == 0) {
         code = mdb_dbi_open(txn, "numbered", MDB_INTEGERKEY, &self->numbered);
     }
     self->has_databases = code == 0;
+
     if (code == 0) {
         return raft_environment_error(mdb_txn_commit(txn)); /* keeps the handles open */
     }
+
     mdb_txn_abort(txn);
     return code == MDB_NOTFOUND ? RAFT_OK : raft_environment_error(code);
 }
@@ -431,6 +460,7 @@ static void free_environment(struct raft_environment *self)
     if (self->env != NULL) {
         mdb_env_close(self->env);
     }
+
     int failed = pthread_rwlock_destroy(&self->map_lock);
     ASSERT(failed == 0);
     free(self);

@@ -48,6 +48,7 @@ static int identify(int fd, const char *name, struct identity *identity)
     if (statx(fd, name, AT_EMPTY_PATH, STATX_INO, &status) != 0) {
         return errno;
     }
+
     *identity =
         (struct identity){makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino};
     return 0;
@@ -79,11 +80,13 @@ static enum comparison compare_top_with_root(int fd)
         if (identify(fd, path, &top) != 0) {
             return UNKNOWN;
         }
+
         memcpy(path + end, "/..", sizeof "/..");
         if (compare(fd, path, &top) == SAME) { /* Only the top is its own parent. */
             return compare(AT_FDCWD, "/", &top);
         }
     }
+
     return UNKNOWN;
 }
 
@@ -93,6 +96,7 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
     *folder = self;
     int failed = pthread_mutex_init(&self->mutex, NULL);
     ASSERT(failed == 0);
+
     (void)snprintf(self->path, sizeof self->path, "%s", path);
     self->base_fd = path[0] == '/' ? AT_FDCWD : open(".", O_PATH | O_CLOEXEC);
     self->fd = self->base_fd == -1 ? -1 : open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -101,6 +105,7 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
         raft_folder_close(folder);
         return raft_error_of_errno(code);
     }
+
     self->had_root = compare_top_with_root(self->fd) == SAME;
     return RAFT_OK;
 }
@@ -113,6 +118,7 @@ void raft_folder_close(struct raft_folder **folder)
         int failed = pthread_mutex_destroy(&(*folder)->mutex);
         ASSERT(failed == 0);
     }
+
     free(*folder);
     *folder = NULL;
 }
@@ -162,16 +168,20 @@ static const char *check_file(const struct raft_folder *folder, const char *name
     bool is_via_parent = folder->path_via_parent[0] != '\0';
     (void)snprintf(path, sizeof path, "%s/%s",
                    is_via_parent ? folder->path_via_parent : folder->path, name);
+
     enum comparison comparison = compare(is_via_parent ? folder->fd : folder->base_fd, path, file);
     if (comparison == SAME) {
         return NULL;
     }
+
     if (is_gone(folder->fd, name, file)) { /* also from the open folder, wherever that is */
         return deleted_text;
     }
+
     if (comparison == UNKNOWN) {
         return NULL;
     }
+
     return is_unmounted(folder) ? unmounted
                                 : "its data folder was moved away, or hidden by a mount";
 }
@@ -181,14 +191,17 @@ const char *raft_folder_check_files(struct raft_folder *folder)
     if (folder == NULL) {
         return NULL;
     }
+
     raft_lock(&folder->mutex);
     const char *fault = check_file(folder, "data.mdb", &folder->data,
                                    "its data folder or data.mdb in it was deleted or replaced");
     raft_unlock(&folder->mutex);
+
     if (fault == NULL && folder->has_journal) {
         fault = check_file(folder, "journal", &folder->journal,
                            "its data folder or the journal in it was deleted or replaced");
     }
+
     return fault != NULL ? keep_first_fault(folder, fault) : raft_folder_fault(folder);
 }
 
@@ -198,15 +211,18 @@ bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, cons
     if (folder == NULL) {
         return renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
     }
+
     if (raft_folder_check_files(folder) != NULL || identify(directory_fd, name, &data) != 0) {
         return false;
     }
+
     raft_lock(&folder->mutex);
     bool is_renamed = renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
     if (is_renamed) {
         folder->data = data;
     }
     raft_unlock(&folder->mutex);
+
     return is_renamed;
 }
 
@@ -215,5 +231,6 @@ const char *raft_folder_check(struct raft_folder *folder)
     if (folder == NULL || raft_folder_check_files(folder) != NULL) {
         return raft_folder_fault(folder);
     }
+
     return is_unmounted(folder) ? keep_first_fault(folder, unmounted) : NULL;
 }

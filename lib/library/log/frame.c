@@ -35,6 +35,7 @@ size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count)
             bytes += writes[w].entries[i].bytes;
         }
     }
+
     return bytes;
 }
 
@@ -72,6 +73,7 @@ static uint32_t flags_of(const struct raft_log_write *write)
             flags |= RAFT_FRAME_HAS_IMAGE;
         }
     }
+
     return flags;
 }
 
@@ -107,12 +109,15 @@ void raft_frame_put(void *to, const struct raft_log_write *writes, uint32_t coun
         };
         memcpy(at, &head, sizeof head);
         at += sizeof head;
+
         if (write->install != NULL) {
             at = put_snapshot(at, write->install, 0);
         }
+
         for (uint32_t i = 0; i < write->count; i++) {
             at = put_entry(at, &write->entries[i]);
         }
+
         if (write->install != NULL) {
             at = put_image(at, write->install, write->image);
         }
@@ -148,6 +153,7 @@ static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
     if (from != NULL) {
         memcpy(&head, from, sizeof head);
     }
+
     raft_reader_require(reader, raft_log_is_entry_type(head.type));
     entry->term = head.term;
     entry->type = (enum raft_entry_type)head.type;
@@ -173,10 +179,12 @@ static void read_snapshot(struct raft_frame_reader *reader, const struct raft_fr
     if (from != NULL) {
         memcpy(&record, from, sizeof record);
     }
+
     const struct raft_frame_write compaction = {.flags = RAFT_FRAME_INSTALLS |
                                                          (head->flags & RAFT_FRAME_HAS_IMAGE)};
     raft_reader_require(&reader->reader,
                         record.first == 0 || memcmp(head, &compaction, sizeof compaction) == 0);
+
     reader->first = record.first;
     reader->snapshot.index = record.index;
     reader->snapshot.term = record.term;
@@ -189,6 +197,7 @@ static const void *read_image(struct raft_frame_reader *reader, const struct raf
     if ((head->flags & RAFT_FRAME_HAS_IMAGE) == 0) {
         return raft_frame_image_in_store;
     }
+
     raft_reader_require(&reader->reader, reader->snapshot.bytes <= RAFT_FRAME_IMAGE_MAX);
     return raft_reader_span(&reader->reader, reader->snapshot.bytes).data;
 }
@@ -197,6 +206,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
 {
     struct raft_reader *bytes = &reader->reader;
     struct raft_frame_write head;
+
     /* A rest of exactly this size is the raft_frame_end, because each write is longer. */
     if (bytes->left == sizeof reader->end && !bytes->bad) {
         memcpy(&reader->end, raft_reader_take(bytes, sizeof reader->end), sizeof reader->end);
@@ -204,19 +214,23 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
     if (bytes->left == 0 && !bytes->bad) {
         return RAFT_NOT_FOUND; /* no more writes */
     }
+
     const uint8_t *from = raft_reader_take(bytes, sizeof head);
     if (from == NULL) {
         return RAFT_CORRUPT;
     }
+
     memcpy(&head, from, sizeof head);
     if (!has_valid_flags(&head) || head.count > bytes->left / sizeof(struct raft_frame_entry)) {
         return RAFT_CORRUPT;
     }
+
     bool installs = (head.flags & RAFT_FRAME_INSTALLS) != 0;
     reader->first = 0;
     if (installs) {
         read_snapshot(reader, &head);
     }
+
     /* With one spare entry, the array is never NULL. */
     reader->entries = raft_array_reserve(reader->entries, &reader->room, head.count + 1UL,
                                          sizeof *reader->entries);
@@ -224,6 +238,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
         reader->entries[i].index = head.first + i;
         read_entry(bytes, &reader->entries[i]);
     }
+
     *write = (struct raft_log_write){.term = head.term,
                                      .vote = head.vote,
                                      .commit = head.commit,

@@ -31,6 +31,7 @@ enum raft_error raft_log_image_put(struct raft_table *table, const struct raft_s
     uint64_t rest = snapshot->bytes - *offset;
     struct raft_span piece = {(const char *)image + *offset,
                               rest < RAFT_IMAGE_PIECE_BYTES ? rest : RAFT_IMAGE_PIECE_BYTES};
+
     name_piece(name, snapshot->index, *offset / RAFT_IMAGE_PIECE_BYTES);
     *offset += piece.bytes;
     return raft_table_put(table, name, piece);
@@ -52,6 +53,7 @@ static enum raft_error has_old_names(struct raft_table *table, raft_index index,
 {
     char name[RAFT_TABLE_NAME_BYTES];
     char found[RAFT_TABLE_NAME_BYTES];
+
     name_piece(name, index, 0);
     memcpy(found, name, sizeof found);
     enum raft_error error = raft_table_find(table, found);
@@ -67,25 +69,30 @@ enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored
     raft_index index;
     bool has_old = false;
     *pieces = 0;
+
     enum raft_error error = has_old_names(table, stored, &has_old);
     if (error != RAFT_OK) {
         return error;
     }
+
     error = raft_table_find(table, name);
     while (error == RAFT_OK && *pieces < pieces_max && read_name(name, &index)) {
         bool is_claimed = index > stored && index <= claimed;
         bool is_needed = index == stored || is_claimed || index == written;
         bool is_kept = index == 0 ? has_old : is_needed;
+
         if (is_kept) { /* Continues after this image. */
             name_piece(name, index + 1, 0);
         } else {
             error = raft_table_remove(table, name);
             ++*pieces;
         }
+
         if (error == RAFT_OK) {
             error = raft_table_find(table, name);
         }
     }
+
     return error;
 }
 
@@ -96,15 +103,18 @@ static enum raft_error get_piece(struct raft_table_view *view, raft_index index,
     struct raft_span piece = {0};
     char name[RAFT_TABLE_NAME_BYTES];
     size_t skip = offset % RAFT_IMAGE_PIECE_BYTES;
+
     name_piece(name, index, offset / RAFT_IMAGE_PIECE_BYTES);
     enum raft_error error = raft_table_view_named(view, name, &piece);
     if (error == RAFT_CORRUPT) { /* The record is missing: tries the old format. */
         name_old_piece(name, offset / RAFT_IMAGE_PIECE_BYTES);
         error = raft_table_view_named(view, name, &piece);
     }
+
     if (error != RAFT_OK || piece.bytes <= skip) {
         return error == RAFT_OK ? RAFT_CORRUPT : error;
     }
+
     *copied = piece.bytes - skip < bytes ? piece.bytes - skip : bytes;
     memcpy(buffer, (const char *)piece.data + skip, *copied);
     return RAFT_OK;
@@ -115,10 +125,12 @@ enum raft_error raft_log_image_get(struct raft_table *table, raft_index index, u
 {
     struct raft_table_view *view;
     enum raft_error error = raft_table_view_open(table, &view);
+
     size_t copied = 0;
     for (size_t done = 0; done < bytes && error == RAFT_OK; done += copied) {
         error = get_piece(view, index, offset + done, bytes - done, (char *)buffer + done, &copied);
     }
+
     raft_table_view_close(&view);
     return error;
 }

@@ -84,6 +84,7 @@ static enum raft_error write_all(int fd, const void *from, size_t bytes, uint64_
             done += (size_t)written;
         }
     }
+
     return RAFT_OK;
 }
 
@@ -101,6 +102,7 @@ static enum raft_error read_all(int fd, void *to, size_t bytes, uint64_t offset)
             done += (size_t)got;
         }
     }
+
     return RAFT_OK;
 }
 
@@ -119,6 +121,7 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
         space.f_bavail < SPARE_FILES * bytes / space.f_frsize) {
         return RAFT_FULL;
     }
+
     void *zeros = calloc(1, ZEROS_BYTES);
     enum raft_error error = zeros == NULL ? RAFT_MEMORY : RAFT_OK;
     for (uint64_t done = 0; done < bytes && error == RAFT_OK; done += ZEROS_BYTES) {
@@ -129,6 +132,7 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
             error = RAFT_IO;
         }
     }
+
     free(zeros);
     return error;
 }
@@ -141,12 +145,16 @@ enum raft_error raft_journal_create(const char *directory, uint64_t bytes)
         !make_path(directory, "journal.new", unfinished)) {
         return RAFT_INVALID;
     }
+
     int fd = open(unfinished, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return translate_errno(errno);
     }
+
     enum raft_error error = fill_file(fd, (bytes + BLOCK - 1) / BLOCK * BLOCK);
     (void)close(fd); /* It is synced, or removed. */
+
+    /* The file gets its name only when it is complete, so a crash leaves no partial journal. */
     if (error != RAFT_OK || rename(unfinished, path) != 0) {
         (void)unlink(unfinished); /* The next attempt replaces it. */
         return error != RAFT_OK ? error : RAFT_IO;
@@ -162,6 +170,7 @@ enum raft_error raft_journal_set_aside(const char *directory)
         !make_path(directory, "journal.damaged", damaged)) {
         return RAFT_INVALID;
     }
+
     return rename(path, damaged) == 0 ? raft_directory_sync(directory) : translate_errno(errno);
 }
 
@@ -177,6 +186,7 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
     if (self == NULL) {
         return has_name ? RAFT_MEMORY : RAFT_INVALID;
     }
+
     self->fd = open(path, (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC | O_NOFOLLOW);
     if (self->fd < 0 || fstat(self->fd, &status) != 0) {
         error = errno == ENOENT || errno == ENOTDIR ? RAFT_NOT_FOUND : RAFT_IO;
@@ -185,13 +195,17 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
     } else {
         self->bytes = (uint64_t)status.st_size;
     }
+
+    /* A reader works on a copy, because a running node overwrites the file. */
     if (error == RAFT_OK && read_only) {
         self->copy = malloc(self->bytes);
         error = self->copy == NULL ? RAFT_MEMORY : read_all(self->fd, self->copy, self->bytes, 0);
     }
+
     if (error != RAFT_OK) {
         raft_journal_close(journal);
     }
+
     return error;
 }
 
@@ -201,6 +215,7 @@ void raft_journal_close(struct raft_journal **journal)
     if (old == NULL) {
         return;
     }
+
     raft_file_close(&old->fd); /* Frames were synced when they were written. */
     free(old->copy);
     free(old->buffer);
@@ -215,9 +230,11 @@ enum raft_error raft_journal_copy(const struct raft_journal *journal, uint64_t p
     if (bytes > journal->bytes - offset) {
         return RAFT_CORRUPT;
     }
+
     if (journal->copy == NULL) {
         return read_all(journal->fd, to, bytes, offset);
     }
+
     if (bytes > 0) { /* `to` may be NULL for an empty entry. */
         memcpy(to, journal->copy + offset, bytes);
     }
@@ -268,10 +285,12 @@ static bool are_files_in_place(struct raft_journal *journal)
     if (journal->checked_ms > now + (uint64_t)CHECKS_AT_ONCE * CHECK_MS) {
         return true;
     }
+
     journal->checked_ms = (journal->checked_ms > now ? journal->checked_ms : now) + CHECK_MS;
     if (raft_folder_check_files(journal->folder) == NULL) {
         return true;
     }
+
     journal->checked_ms = 0;
     return false;
 }
@@ -282,18 +301,23 @@ enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, 
     uint64_t position = place_frame(journal, frame_bytes);
     struct frame_head head = {.seq = journal->head.seq, .position = position, .bytes = bytes};
     ASSERT(frame_bytes <= journal->buffer_bytes && raft_journal_has_room(journal, bytes));
+
     head.hash = hash_frame(journal->salt, &head, journal->buffer + sizeof head);
     memcpy(journal->buffer, &head, sizeof head);
     memset(journal->buffer + sizeof head + bytes, 0, frame_bytes - sizeof head - bytes);
+
     enum raft_error error =
         write_all(journal->fd, journal->buffer, frame_bytes, position % journal->bytes);
     if (error == RAFT_OK && fdatasync(journal->fd) != 0) {
         journal->has_failed_for_space = raft_directory_is_full(journal->fd, errno);
         error = RAFT_IO;
     }
+
+    /* A write to a deleted file succeeds, and so does its sync (folder.h). */
     if (error == RAFT_OK && !are_files_in_place(journal)) {
         error = RAFT_IO;
     }
+
     if (error == RAFT_OK) {
         *body = position + sizeof head;
         journal->head = (struct raft_journal_place){head.seq + 1, position + frame_bytes};
@@ -320,11 +344,15 @@ static enum raft_error read_frame(struct raft_journal_reader *reader, uint64_t p
     if (error != RAFT_OK) {
         return error;
     }
+
     memcpy(head, reader->buffer, sizeof *head);
+
+    /* The ring has frames of earlier rounds, and the file may be damaged. */
     if (head->seq < seq_min || head->seq > seq_max || head->position != position ||
         head->bytes > left - sizeof *head) {
         return RAFT_NOT_FOUND;
     }
+
     uint64_t frame_bytes = frame_size(head->bytes);
     if (frame_bytes > BLOCK) {
         reader->buffer = raft_array_reserve(reader->buffer, &reader->room, frame_bytes, 1);
@@ -334,6 +362,7 @@ static enum raft_error read_frame(struct raft_journal_reader *reader, uint64_t p
     if (error != RAFT_OK) {
         return error;
     }
+
     uint64_t hash = hash_frame(journal->salt, head, reader->buffer + sizeof *head);
     return hash == head->hash ? RAFT_OK : RAFT_NOT_FOUND;
 }
@@ -349,11 +378,13 @@ enum raft_error raft_journal_next(struct raft_journal_reader *reader, struct raf
         at = find_next_wrap(reader->journal, at); /* It did not fit at the end of the file. */
         error = read_frame(reader, at, seq, seq, &head);
     }
+
     if (error == RAFT_OK) {
         *body = (struct raft_span){reader->buffer + sizeof head, head.bytes};
         *position = at + sizeof head;
         reader->next = (struct raft_journal_place){seq + 1, at + frame_size(head.bytes)};
     }
+
     return error;
 }
 
@@ -373,6 +404,7 @@ enum raft_error raft_journal_find_later(struct raft_journal_reader *reader)
     const struct raft_journal_place missing = reader->next;
     const uint64_t blocks = reader->journal->bytes / BLOCK;
     enum raft_error error = RAFT_NOT_FOUND;
+
     for (uint64_t i = 0; i < blocks && error == RAFT_NOT_FOUND; i++) {
         struct frame_head head;
         error = read_frame(reader, missing.position + i * BLOCK, missing.seq + 1,
@@ -381,6 +413,7 @@ enum raft_error raft_journal_find_later(struct raft_journal_reader *reader)
             reader->next = (struct raft_journal_place){head.seq, head.position};
         }
     }
+
     return error;
 }
 
@@ -397,5 +430,6 @@ enum raft_error raft_journal_find_any(struct raft_journal_reader *reader)
                         : read_frame(reader, head.position, 1, UINT64_MAX, &head);
         }
     }
+
     return error;
 }

@@ -12,13 +12,16 @@ static enum raft_error find_term(struct raft_log_journal *self, const struct raf
     if (index == 0 || index == self->summary.snapshot.index) {
         return RAFT_OK;
     }
+
     if (raft_log_writes_find_term(writes, done, index, term)) {
         return RAFT_OK;
     }
+
     if (index >= self->recent.first) {
         *term = raft_recent_find(&self->recent, index)->term;
         return RAFT_OK;
     }
+
     return raft_store_read_term(self->store, index, term);
 }
 
@@ -47,6 +50,7 @@ enum raft_error raft_log_journal_check_compaction(struct raft_log_journal *self,
     bool has_entry = snapshot->index > summary->base && snapshot->index <= summary->last;
     enum raft_error error =
         has_entry ? find_term(self, NULL, 0, snapshot->index, &stored_term) : RAFT_OK;
+
     return error == RAFT_OK ? raft_log_summary_compact(summary, snapshot, first, stored_term)
                             : error;
 }

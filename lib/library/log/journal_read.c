@@ -11,10 +11,12 @@ enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, ra
     uint32_t count_max = *count;
     size_t used = 0;
     *count = 0;
+
     enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
     if (error != RAFT_OK || count_max == 0) {
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
+
     /* The store has the entries before recent.first. The journal's follow if all of these fit. */
     uint32_t from_store = 0;
     if (first < self->recent.first) {
@@ -22,9 +24,11 @@ enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, ra
         from_store = count_max;
         error = raft_store_read(self->store, first, end, bytes_max, entries, &from_store, buffer);
     }
+
     for (uint32_t i = 0; error == RAFT_OK && i < from_store; i++) {
         used += entries[i].bytes;
     }
+
     uint32_t from_journal = count_max - from_store;
     if (error == RAFT_OK && first + from_store >= self->recent.first) {
         error = raft_recent_read(&self->recent, first + from_store, last, bytes_max - used,
@@ -33,6 +37,7 @@ enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, ra
     } else {
         from_journal = 0;
     }
+
     *count = error == RAFT_OK ? from_store + from_journal : 0;
     return error == RAFT_OK && *count == 0 ? RAFT_TOO_LARGE : error;
 }
@@ -46,6 +51,7 @@ enum raft_error raft_log_journal_read_image(struct raft_log *log, raft_index ind
         return raft_journal_copy(self->journal, self->recent.image_position + offset, bytes,
                                  buffer);
     }
+
     return error == RAFT_OK ? raft_log_image_get(self->store->table, index, offset, bytes, buffer)
                             : error;
 }

@@ -46,6 +46,7 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
     struct stat status;
     *found = (struct raft_last_write_found){.is_same_boot = false};
     (void)snprintf(path, sizeof path, "%s/%s", directory, file_name);
+
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd >= 0 && read(fd, &raw, sizeof raw) == sizeof raw && fstat(fd, &status) == 0 &&
         raft_record_open((struct raft_span){&raw, sizeof raw}, &record, sizeof record) == RAFT_OK) {
@@ -57,6 +58,7 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
             found->is_same_boot && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
         found->is_touched = modified != to_nanoseconds(status.st_ctim);
     }
+
     raft_file_close(&fd);
 }
 
@@ -88,13 +90,16 @@ static bool write_with_time(struct raft_last_write *file, uint64_t time)
     struct raft_last_write_record *record = &file->record;
     record->time = time;
     raft_record_set_hash(record, sizeof *record);
+
     bool was_missing = file->fd < 0;
     if (was_missing) {
         open_file(file);
     }
+
     if (file->fd >= 0 && pwrite(file->fd, record, sizeof *record, 0) != sizeof *record) {
         remove_file(file);
     }
+
     return was_missing && file->fd >= 0;
 }
 
@@ -104,10 +109,12 @@ static void write_record(struct raft_last_write *file)
 {
     uint64_t begin = raft_clock_read(CLOCK_REALTIME);
     bool is_created = write_with_time(file, begin);
+
     uint64_t end = raft_clock_read(CLOCK_REALTIME);
     if (end > begin + RAFT_LAST_WRITE_NS_MAX / 2) {
         is_created |= write_with_time(file, end + (end - begin));
     }
+
     /* After a failed sync, a second one would prove nothing. So the next write makes a new file. */
     if (is_created && raft_last_write_sync(file) != RAFT_OK) {
         remove_file(file);
@@ -128,7 +135,9 @@ enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_
     file->record.salt = salt;
     file->record.seq = seq;
     raft_frame_put_end(&file->record.end, sizeof file->record.end, summary);
+
     write_record(file);
+
     bool is_first_frame = seq <= 1; /* Nothing else would show that the journal had a frame. */
     bool must_sync = is_first_frame && file->fd >= 0;
     return must_sync && fdatasync(file->fd) != 0 ? RAFT_IO : RAFT_OK;
@@ -146,5 +155,6 @@ void raft_last_write_close(struct raft_last_write *file)
         file->record.is_closed = true;
         write_record(file);
     }
+
     raft_file_close(&file->fd);
 }

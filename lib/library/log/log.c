@@ -51,6 +51,7 @@ enum raft_error raft_log_prepare(struct raft_log *log, const struct raft_snapsho
     if (log->ops->version >= VERSION_WITH_PREPARE && log->ops->prepare != NULL) {
         return log->ops->prepare(log, snapshot, image, done);
     }
+
     *done = snapshot->bytes; /* There is nothing to prepare. */
     return RAFT_OK;
 }
@@ -60,6 +61,7 @@ enum raft_error raft_log_label(struct raft_log *log, struct raft_log_label *labe
     if (log->ops->version >= VERSION_WITH_LABEL && log->ops->label != NULL) {
         return log->ops->label(log, label);
     }
+
     *label = (struct raft_log_label){.folder = 0};
     return RAFT_OK;
 }
@@ -87,6 +89,7 @@ enum raft_error raft_log_check(const struct raft_log *log, char *message, size_t
 #undef X
     bool is_older = log->ops != NULL && log->ops->version >= VERSION_MIN &&
                     log->ops->version < RAFT_LOG_VERSION;
+
     /* raft_port_check() accepts only the version in `port`, so that names the older one. */
     const struct raft_port port = {"log", is_older ? log->ops->version : RAFT_LOG_VERSION,
                                    sizeof ops / sizeof ops[0], ops};

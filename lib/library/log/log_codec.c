@@ -54,6 +54,7 @@ static struct records allocate_records(const struct codec_log *self,
             bytes += record_bytes_max(self, writes[w].entries[i].bytes);
         }
     }
+
     return (struct records){.entries = raft_calloc(entries, sizeof(struct raft_entry)),
                             .bytes = raft_malloc(bytes)};
 }
@@ -65,6 +66,7 @@ static void encode_record(const struct codec_log *self, struct records *records,
     uint8_t *to = records->bytes + records->used;
     size_t bytes = self->serializer->ops->encode_record(self->serializer, entry, to, room);
     ASSERT(bytes > 0); /* entry_bytes is a bound */
+
     *stored = *entry;
     stored->data = to;
     stored->bytes = (uint32_t)bytes;
@@ -78,6 +80,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     struct records records = allocate_records(self, writes, count);
     struct raft_log_write *stored = raft_calloc(count + 1U, sizeof *stored);
     struct raft_entry *next = records.entries;
+
     for (uint32_t w = 0; w < count; w++) {
         stored[w] = writes[w];
         stored[w].entries = next;
@@ -85,7 +88,9 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
             encode_record(self, &records, &writes[w].entries[i], next++);
         }
     }
+
     enum raft_error error = raft_log_write(self->inner, stored, count);
+
     free(stored);
     free(records.entries);
     free(records.bytes);
@@ -116,8 +121,10 @@ static enum raft_error open_records(const struct codec_log *self, struct raft_en
             bool is_first_too_large = error == RAFT_OK && i == 0;
             return is_first_too_large ? RAFT_TOO_LARGE : error;
         }
+
         entries[i] = entry;
     }
+
     return RAFT_OK;
 }
 
@@ -128,10 +135,12 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
     const struct codec_log *self = cast_log(log);
     size_t room = record_bytes_max(self, bytes_max) + *count * record_bytes_max(self, 0);
     void *stored = raft_malloc(room);
+
     enum raft_error error = raft_log_read(self->inner, first, last, room, entries, count, stored);
     if (error == RAFT_OK) {
         error = open_records(self, entries, count, bytes_max, buffer);
     }
+
     free(stored);
     return error;
 }

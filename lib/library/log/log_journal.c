@@ -78,6 +78,7 @@ static void copy_frames(void *context)
         self->task_error =
             raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
     }
+
     if (self->is_trimming) {
         self->trim_error = self->task_error;
     }
@@ -108,25 +109,31 @@ static enum raft_error finish_task(struct raft_log_journal *self)
             raft_folder_add_journal(self->folder, self->journal->fd);
             self->journal->folder = self->folder;
         }
+
         self->recent.journal = self->journal;
     }
+
     if (self->is_copying) {
         self->is_copying = false;
         if (self->is_trimming) {
             self->is_trimming = false;
             finish_trim(self);
         }
+
         if (self->task_error == RAFT_OK) {
             self->uncopied_bytes -= self->copy_bytes;
         }
+
         /* After RAFT_FULL, copy_end is where the copy has stopped. */
         if (self->task_error == RAFT_OK || self->task_error == RAFT_FULL) {
             self->journal->tail = self->copy_end;
             raft_recent_trim(&self->recent, self->copy_end.position);
         }
+
         break_if_fatal(self, self->task_error);
         return self->is_broken && self->task_error == RAFT_OK ? RAFT_IO : self->task_error;
     }
+
     return RAFT_OK;
 }
 
@@ -137,6 +144,7 @@ static void start_copy(struct raft_log_journal *self)
     self->copy_base = self->summary.base;
     self->copy_bytes = self->uncopied_bytes;
     self->images = 0;
+
     raft_worker_run(self->worker, copy_frames, self);
 }
 
@@ -147,6 +155,7 @@ static enum raft_error wait_for_store(struct raft_log_journal *self)
         raft_worker_wait(self->worker);
         return finish_task(self);
     }
+
     return RAFT_OK;
 }
 
@@ -154,11 +163,13 @@ static enum raft_error wait_for_store(struct raft_log_journal *self)
 static enum raft_error flush_journal(struct raft_log_journal *self)
 {
     enum raft_error error = wait_for_store(self);
+
     bool has_frames = self->is_active && self->journal->tail.seq != self->journal->head.seq;
     if (has_frames && (error == RAFT_OK || error == RAFT_FULL)) {
         start_copy(self);
         error = wait_for_store(self);
     }
+
     return error;
 }
 
@@ -170,12 +181,14 @@ static void trim_store(struct raft_log_journal *self)
         self->may_be_oversized = false;
         return;
     }
+
     if (!self->is_active) {
         self->trim_error =
             raft_store_trim(self->store, raft_log_journal_copy_room(self), self->folder);
         finish_trim(self);
         return;
     }
+
     (void)wait_for_store(self); /* After RAFT_FULL, the next copy may succeed. */
     if (!self->is_broken) {
         self->is_trimming = true;
@@ -189,6 +202,7 @@ static void trim_if_shrunk(struct raft_log_journal *self, const struct raft_snap
     if (former->bytes > SMALL_IMAGE_BYTES && self->summary.snapshot.bytes < former->bytes) {
         self->may_be_oversized = true;
     }
+
     self->may_be_oversized |= self->lacks_reserve;
     trim_store(self);
 }
@@ -201,6 +215,7 @@ static void count_uncopied(struct raft_log_journal *self, const struct raft_log_
         self->uncopied_bytes += raft_table_record_bytes(table, sizeof(struct raft_record_head) +
                                                                    write->entries[i].bytes);
     }
+
     if (write->install != NULL && raft_frame_has_image(write->install, write->image)) {
         self->uncopied_bytes += raft_table_record_bytes(table, write->install->bytes);
     }
@@ -223,15 +238,19 @@ static void start_due_task(struct raft_log_journal *self)
     if (!raft_worker_is_idle(self->worker)) {
         return;
     }
+
     (void)finish_task(self); /* A full disk matters only when the journal is full, too. */
+
     const struct raft_journal *journal = self->journal;
     if (journal == NULL && self->writes_left > 0 && --self->writes_left == 0) {
         self->is_making = true;
         raft_worker_run(self->worker, make_file, self);
     }
+
     if (journal != NULL && self->is_active && !self->is_broken && is_copy_due(self)) {
         start_copy(self);
     }
+
     self->is_compacted = false;
 }
 
@@ -245,11 +264,13 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
     if (self->journal == NULL || self->is_active) {
         return RAFT_OK;
     }
+
     enum raft_error error = raft_last_write_sync(&self->last_write);
     if (error != RAFT_OK) {
         break_if_fatal(self, error);
         return error;
     }
+
     raft_journal_start(self->journal, raft_random_system() | 1); /* the salt; never 0 */
     const struct raft_record_journal mark = {
         .version = RAFT_JOURNAL_VERSION,
@@ -257,9 +278,11 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
         .seq = self->journal->head.seq,
         .position = self->journal->head.position,
     };
+
     raft_lock(&self->store->mutex); /* store_image.c may run on another thread. */
     raft_store_set_mark(self->store, &mark);
     raft_unlock(&self->store->mutex);
+
     return RAFT_OK;
 }
 
@@ -295,6 +318,7 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
         raft_recent_clear(&self->recent, self->summary.last);
         record_transaction(self);
     }
+
     break_if_fatal(self, error);
     return error;
 }
@@ -309,6 +333,7 @@ static enum raft_error prepare_direct_change(struct raft_log_journal *self)
         error = raft_origin_renew_and_sync(&self->store->origin);
         break_if_fatal(self, error);
     }
+
     return error == RAFT_OK ? prepare_journal_start(self) : error;
 }
 
@@ -336,10 +361,12 @@ static size_t frame_bytes_for(const struct raft_log_journal *self,
 {
     size_t bytes = raft_frame_bytes(writes, count) + sizeof(struct raft_frame_end);
     bool fits = self->is_active && raft_journal_is_large_enough(self->journal, bytes);
+
     for (uint32_t i = 0; i < count && fits; i++) {
         fits = writes[i].install == NULL ||
                (!self->stores_snapshots && claim_image(self, writes[i].install, writes[i].image));
     }
+
     return fits ? bytes : 0;
 }
 
@@ -349,25 +376,33 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
     struct raft_log_journal *self = cast_log(log);
     struct raft_log_summary summary = self->summary;
     uint64_t position;
+
+    /* This also takes over the result of a finished task, which may break the log. */
     start_due_task(self);
     if (self->is_broken) {
         return RAFT_IO;
     }
+
     size_t bytes = frame_bytes_for(self, writes, count);
     if (bytes == 0) {
         return check_files(self, write_directly(self, writes, count));
     }
+
     enum raft_error error = raft_log_journal_check(self, writes, count, &summary);
+
+    /* Only a copy to the store frees the journal. */
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
         error = flush_journal(self);
     }
     if (error != RAFT_OK) {
         return error;
     }
+
     void *frame = raft_journal_prepare(self->journal, bytes);
     raft_frame_put(frame, writes, count);
     raft_frame_put_end(frame, bytes, &summary);
     error = append_frame(self, bytes, &summary, &position);
+
     if (error == RAFT_OK) {
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
@@ -375,6 +410,7 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
             count_uncopied(self, &writes[i]);
         }
     }
+
     break_if_fatal(self, error);
     return error;
 }
@@ -388,9 +424,11 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     if (error == RAFT_OK && self->summary.snapshot.index != former.index) {
         trim_if_shrunk(self, &former);
     }
+
     if (error == RAFT_OK) {
         raft_log_journal_keep_reserve(self);
     }
+
     return error;
 }
 
@@ -402,6 +440,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     size_t bytes = used + sizeof(struct raft_frame_end);
     struct raft_log_summary summary = self->summary;
     uint64_t position;
+
     enum raft_error error = raft_log_journal_check_compaction(self, snapshot, first, &summary);
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
         error = flush_journal(self);
@@ -409,10 +448,12 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     if (error != RAFT_OK) {
         return error;
     }
+
     void *frame = raft_journal_prepare(self->journal, bytes);
     raft_frame_put_compaction(frame, snapshot, image, first);
     raft_frame_put_end(frame, bytes, &summary);
     error = append_frame(self, bytes, &summary, &position);
+
     if (error == RAFT_OK) {
         raft_recent_add_image(&self->recent, snapshot, image, position + used);
         self->summary = summary;
@@ -420,12 +461,16 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
         self->is_compacted = true;
         self->images += !raft_frame_has_image(snapshot, image); /* counts the large ones */
     }
+
+    /* An app with its state on disk needs the snapshot in the store: see
+     * raft_log_store_snapshots(). */
     if (error == RAFT_OK && self->stores_snapshots) {
         error = flush_journal(self);
         if (error == RAFT_FULL) {
             error = RAFT_OK; /* It is durable in the journal. */
         }
     }
+
     break_if_fatal(self, error);
     return error;
 }
@@ -491,18 +536,25 @@ bool raft_log_renew_reserve(struct raft_log *log)
     if (self == NULL || self->store->lock_fd < 0) {
         return true;
     }
+
     if (raft_worker_is_idle(self->worker)) {
         (void)finish_task(self); /* A fatal error fails the next write. */
     }
+
+    /* A compact copy that has found no room is tried again. */
     if (!self->is_broken && !self->is_copying && self->trim_error == RAFT_FULL) {
         self->trim_error = RAFT_OK;
         trim_store(self);
     }
+
+    /* The size of the frames is only estimated, and old images may be left. So the reserve counts
+     * as lacking only after the store was tidied. */
     raft_log_journal_keep_reserve(self);
     if (self->lacks_reserve && !self->is_broken) {
         tidy_store(self);
         raft_log_journal_keep_reserve(self);
     }
+
     return !self->lacks_reserve;
 }
 
@@ -515,10 +567,12 @@ static enum raft_error store_compaction(struct raft_log *log, const struct raft_
         claim_image(self, snapshot, image)) {
         return append_compaction(self, snapshot, image, first);
     }
+
     enum raft_error error = self->is_broken ? RAFT_IO : prepare_direct_change(self);
     if (error == RAFT_OK) {
         error = raft_log_compact(&self->store->base, snapshot, image, first);
     }
+
     return check_files(self, adopt_store_state(self, error));
 }
 
@@ -527,6 +581,7 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
 {
     const struct raft_snapshot former = cast_log(log)->summary.snapshot;
     enum raft_error error = store_compaction(log, snapshot, image, first);
+
     if (error == RAFT_OK) {
         trim_if_shrunk(cast_log(log), &former);
         raft_log_journal_keep_reserve(cast_log(log));
@@ -541,6 +596,7 @@ static enum raft_error prepare_image(struct raft_log *log, const struct raft_sna
         *done = snapshot->bytes;
         return RAFT_OK;
     }
+
     return raft_store_prepare(cast_log(log)->store, snapshot, image, done);
 }
 
@@ -550,6 +606,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
 {
     struct raft_log_journal *self = cast_log(log);
     bool is_writable = self->store->lock_fd >= 0;
+
     enum raft_error error = flush_journal(self);
     if (error == RAFT_OK && is_writable) {
         error = prepare_journal_start(self);
@@ -557,10 +614,12 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     if (error == RAFT_OK) {
         error = raft_log_load(&self->store->base, state);
     }
+
     if (!is_writable) {
         raft_log_summary_to_state(&self->summary, state);
         return error;
     }
+
     error = adopt_store_state(self, error);
     if (error == RAFT_OK) {
         trim_store(self);
@@ -578,6 +637,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
     if (error != RAFT_OK) {
         return error;
     }
+
     error = raft_log_runs(&self->store->base, from, runs, runs_max, count);
     return error == RAFT_OK ? raft_recent_runs(&self->recent, from, runs, runs_max, count) : error;
 }
@@ -587,6 +647,7 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
 {
     struct raft_log_journal *self = cast_log(log);
     *count = 0;
+
     enum raft_error error = flush_journal(self);
     if (error == RAFT_OK) {
         error = raft_log_configs(&self->store->base, after, indexes, indexes_max, count);
@@ -608,6 +669,7 @@ static void close_log(struct raft_log *log)
     struct raft_log_journal *self = cast_log(log);
     enum raft_error error = wait_for_store(self);
     raft_worker_free(&self->worker);
+
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_origin_renew_and_sync(&self->store->origin);
     }
@@ -615,14 +677,17 @@ static void close_log(struct raft_log *log)
         error = raft_replay(self->store, self->journal, &self->journal->head, self->summary.base,
                             false);
     }
+
     if (!self->is_broken && error == RAFT_IO) { /* After any error the next start tries again. */
         (void)fprintf(stderr, "warning: cannot copy the journal to data.mdb: the disk may have "
                               "damaged it. Keep both files\n");
     }
+
     raft_last_write_close(&self->last_write);
     raft_journal_close(&self->journal);
     raft_folder_close(&self->folder);
     raft_recent_finish(&self->recent);
+
     log = &self->store->base;
     raft_log_close(&log);
     free(self);
@@ -653,11 +718,14 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     self->last_write.fd = -1;
     self->recent.journal = journal;
     self->summary = store->summary;
+
     raft_recent_clear(&self->recent, self->summary.last);
+
     /* The file is made later, when the program may have changed its directory. */
     if (options->directory[0] == '/' || realpath(options->directory, self->directory) == NULL) {
         (void)snprintf(self->directory, sizeof self->directory, "%s", options->directory);
     }
+
     self->journal_bytes =
         options->journal_bytes != 0 ? options->journal_bytes : JOURNAL_BYTES_DEFAULT;
     self->writes_left = WRITES_BEFORE_JOURNAL;

@@ -76,13 +76,16 @@ enum raft_error raft_table_begin(struct raft_table *table)
     if (table->is_broken) {
         return RAFT_IO;
     }
+
     int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
     raft_environment_count_use(code == 0 ? 1 : 0);
+
     /* The lock file belongs to another data file, and a reader keeps LMDB from renewing it. */
     if (code == 0 && mdb_txn_id(table->txn) != raft_table_transaction(table) + 1) {
         raft_table_abort(table);
         return RAFT_IO;
     }
+
     return translate_write_error(code);
 }
 
@@ -105,8 +108,10 @@ enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size
     size_t number = index;
     MDB_val key = make_key(&number);
     MDB_val value = {.mv_size = bytes};
+
     int code =
         mdb_put(table->txn, table->environment->numbered, &key, &value, MDB_APPEND | MDB_RESERVE);
+
     raft_table_reserve(table, bytes);
     *to = value.mv_data;
     return translate_write_error(code);
@@ -132,6 +137,7 @@ enum raft_error raft_table_find(struct raft_table *table, char name[RAFT_TABLE_N
     if (code != 0) {
         return translate_write_error(code);
     }
+
     code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     bool fits = code == 0 && key.mv_size < RAFT_TABLE_NAME_BYTES;
     size_t bytes = fits ? key.mv_size : 0;
@@ -139,6 +145,7 @@ enum raft_error raft_table_find(struct raft_table *table, char name[RAFT_TABLE_N
         memcpy(name, key.mv_data, bytes);
     }
     name[bytes] = '\0';
+
     mdb_cursor_close(cursor);
     return code == MDB_NOTFOUND ? RAFT_OK : translate_write_error(code);
 }
@@ -150,6 +157,7 @@ enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
     if (code != 0) {
         return translate_write_error(code);
     }
+
     for (; count > 0 && code == 0; count--) {
         MDB_val key;
         MDB_val value;
@@ -158,6 +166,7 @@ enum raft_error raft_table_drop(struct raft_table *table, uint64_t count)
             code = mdb_cursor_del(cursor, 0);
         }
     }
+
     mdb_cursor_close(cursor);
     return translate_write_error(code);
 }
@@ -177,10 +186,12 @@ enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, 
     MDB_cursor *cursor;
     uint64_t count_max = *count;
     *count = 0;
+
     int code = mdb_cursor_open(table->txn, table->environment->numbered, &cursor);
     if (code != 0) {
         return translate_write_error(code);
     }
+
     while (*count < count_max && code == 0) {
         MDB_val key;
         MDB_val value;
@@ -188,15 +199,18 @@ enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, 
         if (code != 0 || read_key(&key) > index) {
             break;
         }
+
         code = mdb_cursor_del(cursor, 0);
         ++*count;
     }
+
     mdb_cursor_close(cursor);
     return code == MDB_NOTFOUND ? RAFT_OK : translate_write_error(code);
 }
 
 enum raft_error raft_table_commit(struct raft_table *table)
 {
+    /* The blocks come first: after a commit that fails, it is unknown what was written. */
     enum raft_error error = raft_table_reserve_commit(table);
     if (error != RAFT_OK) {
         raft_table_abort(table);
@@ -209,14 +223,17 @@ enum raft_error raft_table_commit(struct raft_table *table)
         } else {
             raft_table_note_used(table, used);
         }
+
         table->txn = NULL;
         raft_environment_count_use(-1);
         table->environment->has_databases |= error == RAFT_OK; /* for other tables on it */
     }
+
     /* The pages that a killed reader was reading are never reused: the file would grow. */
     if (++table->commits % READERS_COMMITS == 0) {
         (void)mdb_reader_check(table->environment->env, NULL);
     }
+
     table->is_broken = error != RAFT_OK && error != RAFT_FULL;
     return error;
 }
@@ -226,6 +243,7 @@ void raft_table_abort(struct raft_table *table)
     mdb_txn_abort(table->txn);
     raft_environment_count_use(table->txn != NULL ? -1 : 0);
     table->txn = NULL;
+
     /* The cause may be a lack of pages, and a killed reader may still hold some. */
     (void)mdb_reader_check(table->environment->env, NULL);
 }
@@ -245,6 +263,7 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     made->table = table;
     raft_environment_enter(table->environment);
     raft_environment_count_use(1);
+
     made->txn = table->pinned;
     int code = made->txn != NULL
                    ? 0
@@ -252,6 +271,7 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     if (code == 0) {
         code = mdb_cursor_open(made->txn, table->environment->numbered, &made->cursor);
     }
+
     *view = made;
     if (code != 0) {
         raft_table_view_close(view);
@@ -264,12 +284,14 @@ void raft_table_view_close(struct raft_table_view **view)
     if (*view == NULL) {
         return;
     }
+
     if ((*view)->cursor != NULL) {
         mdb_cursor_close((*view)->cursor);
     }
     if ((*view)->txn != (*view)->table->pinned) {
         mdb_txn_abort((*view)->txn);
     }
+
     raft_environment_count_use(-1);
     raft_environment_leave((*view)->table->environment);
     free(*view);
@@ -282,12 +304,15 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
     size_t number = index;
     MDB_val key = make_key(&number);
     MDB_val value = {.mv_size = 0};
+
     bool is_next = view->index != 0 && index == view->index + 1;
     int code = mdb_cursor_get(view->cursor, &key, &value, is_next ? MDB_NEXT : MDB_SET_KEY);
     view->index = index;
+
     if (code != 0) {
         return raft_environment_error(code);
     }
+
     *record = make_span(&value);
     return read_key(&key) == index ? RAFT_OK : RAFT_CORRUPT;
 }
@@ -312,20 +337,25 @@ enum raft_error raft_table_view_measure(struct raft_table_view *view, uint64_t b
     *count = 0;
     *last = 0;
     view->index = 0;
+
     int code = mdb_stat(view->txn, view->table->environment->numbered, &stat);
     if (code != 0 || stat.ms_entries == 0) {
         return raft_environment_error(code);
     }
+
     *count = stat.ms_entries;
     code = mdb_cursor_get(view->cursor, &key, &value, MDB_LAST);
     if (code != 0) {
         return raft_environment_error(code);
     }
+
     *last = read_key(&key);
     if (*last <= base) {
         *count = 0;
         return RAFT_OK;
     }
+
+    /* Entries that a snapshot has replaced are removed later, so some may still be there. */
     code = mdb_cursor_get(view->cursor, &key, &value, MDB_FIRST);
     while (code == 0 && read_key(&key) <= base) {
         --*count;
@@ -342,11 +372,13 @@ static enum raft_error create_databases(struct raft_table *table)
     if (code != 0 || stat.ms_entries > 0) {
         return code != 0 ? raft_environment_error(code) : RAFT_FOREIGN;
     }
+
     table->is_new = true;
     enum raft_error error = raft_table_begin(table);
     if (error != RAFT_OK) {
         return error;
     }
+
     code = mdb_dbi_open(table->txn, "named", MDB_CREATE, &table->environment->named);
     if (code == 0) {
         code = mdb_dbi_open(table->txn, "numbered", MDB_CREATE | MDB_INTEGERKEY,
@@ -362,6 +394,7 @@ static enum raft_error measure_at_open(struct raft_table *table)
     if (error == RAFT_OK) {
         raft_table_note_used(table, raft_table_count_used(table, view->txn));
     }
+
     raft_table_view_close(&view);
     return error;
 }
@@ -372,6 +405,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
     struct raft_table *self = raft_calloc(1, sizeof *self);
     int failed = pthread_mutex_init(&self->space_mutex, NULL);
     ASSERT(failed == 0);
+
     enum raft_error error =
         raft_environment_open(options, &self->environment, message, message_bytes);
     if (error == RAFT_OK) {
@@ -386,6 +420,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
         snprintf(message, message_bytes, "log: cannot use %s/data.mdb: %s", options->directory,
                  raft_error_text(error));
     }
+
     *table = self;
     if (error != RAFT_OK) {
         raft_table_close(table);
@@ -398,12 +433,14 @@ void raft_table_close(struct raft_table **table)
     if (*table == NULL) {
         return;
     }
+
     if ((*table)->txn != NULL) {
         raft_table_abort(*table);
     }
     if ((*table)->pinned != NULL) {
         mdb_txn_abort((*table)->pinned);
     }
+
     raft_environment_close(&(*table)->environment);
     int failed = pthread_mutex_destroy(&(*table)->space_mutex);
     ASSERT(failed == 0);

@@ -65,6 +65,7 @@ static void drop_entries_after(struct memory_log *self, raft_index last)
     for (raft_index i = last + 1; i <= self->summary.last; i++) {
         free((void *)(uintptr_t)find_record(self, i)->data);
     }
+
     self->summary.last = last;
 }
 
@@ -75,10 +76,12 @@ static void drop_entries_up_to(struct memory_log *self, raft_index base)
     for (raft_index i = self->summary.base + 1; i <= end; i++) {
         free((void *)(uintptr_t)find_record(self, i)->data);
     }
+
     if (base < self->summary.last) {
         memmove(self->records, self->records + (base - self->summary.base),
                 (self->summary.last - base) * sizeof *self->records);
     }
+
     self->summary.last = MAX(self->summary.last, base);
     self->summary.base = base;
 }
@@ -98,6 +101,7 @@ static void append_entry(struct memory_log *self, const struct raft_entry *entry
 {
     self->records = raft_array_reserve(self->records, &self->room,
                                        entry->index - self->summary.base, sizeof *self->records);
+
     self->summary.last = entry->index;
     struct raft_entry *record = find_record(self, entry->index);
     *record = *entry;
@@ -109,11 +113,13 @@ static void apply_write(struct memory_log *self, const struct raft_log_write *wr
     if (raft_log_truncates(self->summary.last, write)) {
         drop_entries_after(self, write->truncate - 1);
     }
+
     if (write->install != NULL) {
         replace_image(self, write->image, write->install->bytes);
         drop_entries_after(self, write->keep_suffix ? self->summary.last : self->summary.base);
         drop_entries_up_to(self, write->install->index);
     }
+
     for (uint32_t i = 0; i < write->count; i++) {
         append_entry(self, &write->entries[i]);
     }
@@ -126,6 +132,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     if (self->failure != RAFT_OK) {
         return self->failure;
     }
+
     /* Checks the whole batch first, so that a refused batch changes nothing. */
     struct raft_log_summary summary = self->summary;
     for (uint32_t i = 0; i < count; i++) {
@@ -136,9 +143,11 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
             return error;
         }
     }
+
     for (uint32_t i = 0; i < count; i++) {
         apply_write(self, &writes[i]);
     }
+
     ASSERT(self->summary.last == summary.last);
     self->summary = summary;
     return RAFT_OK;
@@ -152,10 +161,12 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
     uint32_t room = *count;
     size_t used = 0;
     *count = 0;
+
     enum raft_error error = raft_log_summary_check_range(&self->summary, first, &last);
     if (error != RAFT_OK || room == 0) {
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
+
     for (raft_index index = first; index <= last && *count < room; index++) {
         struct raft_entry entry = *find_record(self, index);
         if (!raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
@@ -164,6 +175,7 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
         entries[*count] = entry;
         (*count)++;
     }
+
     return *count == 0 ? RAFT_TOO_LARGE : RAFT_OK;
 }
 
@@ -174,6 +186,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
     *count = 0;
     raft_index index = from > self->summary.base ? from : self->summary.base + 1;
     enum raft_error error = RAFT_OK;
+
     for (; error == RAFT_OK && index <= self->summary.last; index++) {
         error = raft_log_runs_add(runs, runs_max, count, index, find_record(self, index)->term);
     }
@@ -202,14 +215,17 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     if (self->failure != RAFT_OK) {
         return self->failure;
     }
+
     struct raft_log_summary summary = self->summary;
     raft_term stored_term = has_entry ? find_stored_term(self, snapshot->index) : 0;
     enum raft_error error = raft_log_summary_compact(&summary, snapshot, first, stored_term);
+
     if (error == RAFT_OK) {
         replace_image(self, image, snapshot->bytes);
         drop_entries_up_to(self, first - 1);
         self->summary = summary;
     }
+
     return error;
 }
 
@@ -229,9 +245,11 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
     struct memory_log *self = cast_log(log);
     bool is_new = raft_log_label_merge(&self->label, label);
     bool is_first = self->label.folder == 0; /* It is part of the load, which never fails here. */
+
     if (is_new && !is_first && self->failure != RAFT_OK) {
         return self->failure;
     }
+
     self->label = *label;
     return RAFT_OK;
 }
@@ -280,7 +298,10 @@ void raft_log_memory_lose(struct raft_log *log, raft_index last)
 {
     struct memory_log *self = cast_log(log);
     const struct raft_last former = {self->summary.last, self->summary.last_term};
+
+    /* The entries of a snapshot cannot be lost. */
     last = MAX(last, self->summary.snapshot.index);
+
     if (last < self->summary.last) {
         drop_entries_after(self, last);
         self->summary.last_term = find_stored_term(self, last);
@@ -295,12 +316,16 @@ struct raft_log *raft_log_memory_copy(struct raft_log *log, uint64_t random)
     struct memory_log *copy = duplicate(self, sizeof *self);
     copy->records = duplicate(self->records, self->room * sizeof *self->records);
     copy->image = duplicate(self->image, self->summary.snapshot.bytes);
+
     for (raft_index i = self->summary.base + 1; i <= self->summary.last; i++) {
         find_record(copy, i)->data =
             duplicate(find_record(self, i)->data, find_record(self, i)->bytes);
     }
+
+    /* A copy of a folder has another id (origin.h). */
     if (random != 0 && self->label.folder != 0) {
         copy->label.folder = raft_folder_of_copy(self->label.folder, random);
     }
+
     return &copy->base;
 }

@@ -33,6 +33,7 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
     struct raft_frame_reader reader;
     struct raft_log_write write;
     const uint64_t frame_position = position;
+
     raft_frame_reader_init(&reader, body);
     enum raft_error error = raft_frame_next(&reader, &write);
     while (error == RAFT_OK) {
@@ -52,6 +53,7 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
             error = raft_frame_next(&reader, &write);
         }
     }
+
     raft_frame_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
@@ -64,6 +66,7 @@ static enum raft_error add_frames(struct raft_log_journal *log)
                                          .next = {mark->seq, mark->position}};
     struct raft_span body;
     uint64_t position;
+
     enum raft_error error = raft_journal_next(&reader, &body, &position);
     while (error == RAFT_OK) {
         error = add_frame(log, body, position);
@@ -71,6 +74,7 @@ static enum raft_error add_frames(struct raft_log_journal *log)
             error = raft_journal_next(&reader, &body, &position);
         }
     }
+
     if (error == RAFT_NOT_FOUND && log->store->repairable) {
         enum raft_damage damage;
         error = raft_damage_find(log->store, &reader, &log->summary, &damage);
@@ -78,6 +82,7 @@ static enum raft_error add_frames(struct raft_log_journal *log)
             log->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
         }
     }
+
     raft_journal_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
@@ -92,10 +97,12 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
     if (error != RAFT_OK) {
         return error;
     }
+
     *log = &store->base;
     if (!store->is_marked) {
         return RAFT_OK;
     }
+
     error = raft_journal_open(options->directory, true, &journal);
     if (error == RAFT_OK) {
         journal->salt = store->mark.salt;
@@ -107,6 +114,7 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
         store->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
         error = raft_store_is_mark_current(store, options->directory) ? RAFT_OK : RAFT_BUSY;
     }
+
     (void)snprintf(message, message_bytes, "log: cannot read %s/journal: %s", options->directory,
                    error == RAFT_NOT_FOUND ? "it is missing" : raft_error_text(error));
     return error;
@@ -120,12 +128,14 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
 {
     struct raft_journal *journal = NULL;
     struct raft_folder *folder = NULL;
+
     enum raft_error error = raft_folder_open(options->directory, &folder);
     if (error != RAFT_OK) {
         (void)snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
                        raft_error_text(error));
         return error;
     }
+
     /* Without a usable file, the log makes a new one later. */
     if (raft_journal_open(options->directory, false, &journal) == RAFT_OK &&
         journal->bytes > raft_directory_file_limit()) {
@@ -135,16 +145,19 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
         raft_folder_add_journal(folder, journal->fd);
         journal->folder = folder;
     }
+
     struct raft_log_journal *self =
         raft_log_journal_make((struct raft_store *)*log, journal, options);
     self->folder = folder;
     raft_last_write_open(&self->last_write, self->store->origin.directory_fd);
+
     /* A store with a mark needs a record in the file last_write. An existing record is not
      * overwritten: it may prove that this folder is a copy. */
     if (journal != NULL && self->store->last_write.record.transaction == 0) {
         raft_last_write_note_transaction(&self->last_write, 0,
                                          raft_table_transaction(self->store->table));
     }
+
     *log = &self->base;
     return RAFT_OK;
 }
@@ -154,6 +167,8 @@ static enum raft_error open_log(const struct raft_log_lmdb_options *options, boo
 {
     struct raft_store *store;
     enum raft_error error = RAFT_BUSY;
+
+    /* A running node may overwrite the frames while they are read. The reader then begins again. */
     for (int i = 0; i < READ_ATTEMPTS_MAX && options->read_only && error == RAFT_BUSY; i++) {
         raft_log_close(log);
         error = open_read_only(options, log, message, message_bytes);
@@ -161,14 +176,19 @@ static enum raft_error open_log(const struct raft_log_lmdb_options *options, boo
     if (options->read_only) {
         return error;
     }
+
     error = raft_store_open(options, &store, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     *log = &store->base;
+
+    /* The last process has not closed the store, so the newest writes are only in the journal. */
     if (store->is_marked) {
         error = raft_replay_all(store, options->directory, message, message_bytes);
     }
+
     return error == RAFT_OK && has_journal ? add_journal(options, log, message, message_bytes)
                                            : error;
 }
@@ -179,6 +199,7 @@ static enum raft_error open_or_explain(const struct raft_log_lmdb_options *optio
 {
     char sentence[512] = "";
     *log = NULL;
+
     enum raft_error error = open_log(options, has_journal, log, sentence, sizeof sentence);
     if (error != RAFT_OK) {
         raft_log_close(log);
@@ -210,27 +231,34 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         .directory = directory, .read_only = true, .repairable = true};
     raft_index lost = 0;
     *is_checked = true;
+
     for (int i = 0; i < READ_ATTEMPTS_MAX; i++) {
         enum raft_error error = raft_log_lmdb_open(&options, log, message, message_bytes);
         if (error != RAFT_OK) {
             return error;
         }
+
         bool has_journal = (*log)->ops != &raft_store_ops;
         struct raft_log_journal *journal = has_journal ? (struct raft_log_journal *)*log : NULL;
         struct raft_store *store = journal != NULL ? journal->store : (struct raft_store *)*log;
+
         raft_index previous_lost = lost;
         lost = (journal != NULL ? &journal->summary : &store->summary)->lost.index;
         *identity = store->identity;
+
         bool was_checked = *is_checked;
         *is_checked =
             !raft_origin_lacks_last_write(&store->origin, &store->last_write, store->is_marked);
+
         bool is_new_loss = lost != 0 && lost != previous_lost;
         bool is_newly_unchecked = was_checked && !*is_checked;
         if (raft_table_pin(store->table) == RAFT_OK && !is_new_loss && !is_newly_unchecked) {
             return RAFT_OK;
         }
+
         raft_log_close(log);
     }
+
     (void)snprintf(message, message_bytes, "log: %s changes too fast: try again", directory);
     return RAFT_BUSY;
 }
@@ -240,10 +268,12 @@ enum raft_error raft_log_accept_loss(const struct raft_log_lmdb_options *options
 {
     struct raft_store *store;
     struct raft_log_summary summary;
+
     enum raft_error error = raft_store_open(options, &store, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     struct raft_log *log = &store->base;
     store->repairable = true;
     store->accepts_loss = true;
@@ -254,11 +284,13 @@ enum raft_error raft_log_accept_loss(const struct raft_log_lmdb_options *options
         raft_log_close(&log);
         return error;
     }
+
     error = raft_store_begin(store, &summary);
     if (error == RAFT_OK) {
         summary.lost = (struct raft_last){.index = 0};
         error = raft_store_end(store, &summary, RAFT_OK);
     }
+
     raft_log_close(&log);
     (void)snprintf(message, message_bytes, "log: cannot write in %s: %s", options->directory,
                    raft_error_text(error));

@@ -70,6 +70,7 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
 {
     struct raft_record_identity record;
     raft_record_make_identity(&record, &self->identity);
+
     if (self->label.founding != 0 && has_images_format(self)) {
         record.format = self->has_lost ? RAFT_LOG_FORMAT_FOUNDED_LOST : RAFT_LOG_FORMAT_FOUNDED;
     } else if (self->has_lost || has_images_format(self)) {
@@ -77,6 +78,7 @@ enum raft_error raft_store_put_identity(struct raft_store *self)
     } else {
         record.format = self->mark.salt != 0 ? RAFT_LOG_FORMAT_JOURNAL : RAFT_LOG_FORMAT;
     }
+
     return put_record(self, "identity", &record, sizeof record);
 }
 
@@ -86,11 +88,13 @@ static enum raft_error put_mark(struct raft_store *self)
 {
     bool wants_mark = self->mark.salt != 0;
     enum raft_error error = RAFT_OK;
+
     if (wants_mark || has_images_format(self)) {
         error = put_record(self, "journal", &self->mark, sizeof self->mark);
     } else if (self->is_marked) {
         error = raft_table_remove(self->table, "journal");
     }
+
     bool is_format_new = wants_mark != self->is_marked && !has_images_format(self);
     return error == RAFT_OK && is_format_new ? raft_store_put_identity(self) : error;
 }
@@ -100,6 +104,7 @@ static enum raft_error put_lost(struct raft_store *self, const struct raft_log_s
 {
     struct raft_record_lost record = {.index = summary->lost.index, .term = summary->lost.term};
     enum raft_error error = RAFT_OK;
+
     self->has_lost = summary->lost.index != 0;
     if (self->has_lost) {
         error = raft_store_upgrade(self);
@@ -109,6 +114,7 @@ static enum raft_error put_lost(struct raft_store *self, const struct raft_log_s
     } else if (self->summary.lost.index != 0) {
         error = raft_table_remove(self->table, "lost");
     }
+
     bool is_format_new = self->has_lost != (self->summary.lost.index != 0);
     return error == RAFT_OK && is_format_new ? raft_store_put_identity(self) : error;
 }
@@ -132,6 +138,7 @@ enum raft_error raft_store_upgrade(struct raft_store *self)
     if (has_images_format(self)) {
         return RAFT_OK;
     }
+
     self->is_upgrading = true;
     enum raft_error error =
         self->is_marked ? RAFT_OK : put_record(self, "journal", &no_mark, sizeof no_mark);
@@ -145,6 +152,7 @@ enum raft_error raft_store_begin(struct raft_store *self, struct raft_log_summar
     raft_lock(&self->mutex);
     *summary = self->summary;
     self->appended = 0;
+
     enum raft_error error = self->lock_fd < 0 ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error != RAFT_OK) {
         raft_unlock(&self->mutex);
@@ -158,9 +166,11 @@ static enum raft_error remove_old_entries(struct raft_store *self,
 {
     uint64_t count_max = OLD_ENTRIES_MAX + 2 * self->appended;
     uint64_t count = count_max; /* becomes the number of removed entries */
+
     if (!self->has_old_entries) {
         return RAFT_OK;
     }
+
     enum raft_error error = raft_table_drop_until(self->table, summary->base, &count);
     self->has_old_entries = error != RAFT_OK || count == count_max;
     return error;
@@ -173,6 +183,7 @@ enum raft_error raft_store_commit(struct raft_store *self, enum raft_error error
     } else {
         raft_table_abort(self->table);
     }
+
     self->has_images_format |= error == RAFT_OK && self->is_upgrading;
     self->has_old_entries |= error != RAFT_OK; /* An abort undoes remove_old_entries(). */
     self->is_upgrading = false;
@@ -187,6 +198,8 @@ static enum raft_error put_final_records(struct raft_store *self,
     if (error == RAFT_OK) {
         error = put_lost(self, summary);
     }
+
+    /* Before the load, raft_store_label() only notes the label. */
     if (error == RAFT_OK && !self->is_loaded && self->label.folder != 0) {
         error = raft_store_put_label(self);
     }
@@ -197,9 +210,11 @@ static enum raft_error put_final_records(struct raft_store *self,
         struct raft_record_reserve record = {.zero = 0};
         error = put_record(self, "reserve", &record, sizeof record);
     }
+
     if (error == RAFT_OK && self->is_mark_new) {
         error = put_mark(self);
     }
+
     return error == RAFT_OK ? remove_old_entries(self, summary) : error;
 }
 
@@ -222,8 +237,10 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
         self->is_mark_new = false;
         raft_origin_stored(&self->origin);
     }
+
     self->has_lost = self->summary.lost.index != 0; /* undoes put_lost() after an error */
     raft_unlock(&self->mutex);
+
     if (error == RAFT_FULL) {
         raft_store_free_space(self);
     }
@@ -244,10 +261,12 @@ static enum raft_error find_term(struct raft_store *self, const struct raft_log_
     if (index == 0 || index == summary->snapshot.index) {
         return RAFT_OK;
     }
+
     if (index <= self->obsolete) {
         *term = obsolete_term;
         return RAFT_OK;
     }
+
     enum raft_error error = raft_table_get(self->table, index, &record);
     if (error == RAFT_OK) {
         error = raft_record_get_entry(record, index, &entry);
@@ -263,11 +282,14 @@ static enum raft_error truncate_log(struct raft_store *self, const struct raft_l
                                     const struct raft_log_write *write)
 {
     raft_index last = summary->last;
+
     if (write->install != NULL && !write->keep_suffix && write->install->index < last) {
         last = write->install->index;
     } else if (write->install == NULL && raft_log_truncates(last, write)) {
         last = write->truncate - 1;
     }
+
+    /* The entries up to `obsolete` were never stored, so there is nothing to remove. */
     last = MAX(last, self->obsolete);
     return last < summary->last ? raft_table_drop(self->table, summary->last - last) : RAFT_OK;
 }
@@ -295,28 +317,35 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
     if (error == RAFT_OK) {
         error = raft_log_summary_advance(summary, write, needed_term);
     }
+
     if (error == RAFT_OK) {
         error = truncate_log(self, &former, write);
     }
+
     if (error == RAFT_OK && write->install != NULL) {
         error = store_snapshot(self, summary, write);
     }
+
     for (uint32_t i = 0; i < write->count && error == RAFT_OK; i++) {
         const struct raft_entry *entry = &write->entries[i];
         void *to = NULL;
         if (entry->index <= self->obsolete) {
             continue;
         }
+
         self->appended++;
         error = raft_table_append(self->table, entry->index,
                                   sizeof(struct raft_record_head) + entry->bytes, &to);
         if (error == RAFT_OK) {
             raft_record_put_entry(to, entry);
+
+            /* Version 0.1 would skip a larger entry, so it must refuse this store. */
             if (entry->bytes > RAFT_LOG_SMALL_ENTRY_BYTES) {
                 error = raft_store_upgrade(self);
             }
         }
     }
+
     return error;
 }
 
@@ -329,6 +358,7 @@ enum raft_error raft_store_compact(struct raft_store *self, struct raft_log_summ
     enum raft_error error =
         has_entry ? find_term(self, summary, snapshot->index, snapshot->term, &stored_term)
                   : RAFT_OK;
+
     if (error == RAFT_OK) {
         error = raft_log_summary_compact(summary, snapshot, first, stored_term);
     }
@@ -343,18 +373,22 @@ static enum raft_error run_transaction(struct raft_store *self, const struct raf
                                        uint32_t count, const raft_index *first)
 {
     enum raft_error error = RAFT_FULL;
+
     for (int attempt = 0; attempt < RAFT_STORE_ATTEMPTS && error == RAFT_FULL; attempt++) {
         struct raft_log_summary summary;
         error = raft_store_begin(self, &summary);
         if (error != RAFT_OK) {
             continue;
         }
+
         for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
             error = first != NULL ? raft_store_compact(self, &summary, &writes[i], *first)
                                   : raft_store_apply(self, &summary, &writes[i]);
         }
+
         error = raft_store_end(self, &summary, error);
     }
+
     return error;
 }
 
@@ -400,6 +434,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
 {
     struct raft_store *self = cast_log(log);
     enum raft_error error = self->lock_fd >= 0 ? count_boot(self) : RAFT_OK;
+
     self->is_loaded = true;
     *state = (struct raft_log_state){.boots = self->boots, .fresh = self->is_fresh};
     raft_log_summary_to_state(&self->summary, state);
@@ -411,10 +446,12 @@ enum raft_error raft_store_read_term(const struct raft_store *self, raft_index i
 {
     struct raft_table_view *view;
     struct raft_entry entry = {.term = 0};
+
     enum raft_error error = raft_table_view_open(self->table, &view);
     if (error == RAFT_OK) {
         error = raft_store_read_entry(view, index, &entry);
     }
+
     *term = entry.term;
     raft_table_view_close(&view);
     return error;
@@ -428,6 +465,7 @@ enum raft_error raft_store_read(const struct raft_store *self, raft_index first,
     uint32_t count_max = *count;
     size_t used = 0;
     *count = 0;
+
     enum raft_error error = raft_table_view_open(self->table, &view);
     for (raft_index index = first; error == RAFT_OK && index <= last && *count < count_max;
          index++) {
@@ -436,9 +474,11 @@ enum raft_error raft_store_read(const struct raft_store *self, raft_index first,
         if (error != RAFT_OK || !raft_log_copy_payload(&entry, buffer, bytes_max, &used)) {
             break;
         }
+
         entries[*count] = entry;
         (*count)++;
     }
+
     raft_table_view_close(&view);
     return error == RAFT_OK && *count == 0 ? RAFT_TOO_LARGE : error;
 }
@@ -453,6 +493,7 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
         *count = 0;
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
+
     return raft_store_read(self, first, last, bytes_max, entries, count, buffer);
 }
 
@@ -462,6 +503,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
     const struct raft_store *self = cast_log(log);
     struct raft_table_view *view;
     *count = 0;
+
     enum raft_error error = raft_table_view_open(self->table, &view);
     raft_index index = from > self->summary.base ? from : self->summary.base + 1;
     for (; error == RAFT_OK && index <= self->summary.last; index++) {
@@ -471,6 +513,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
             error = raft_log_runs_add(runs, runs_max, count, index, entry.term);
         }
     }
+
     raft_table_view_close(&view);
     return error;
 }
@@ -481,6 +524,7 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
     const struct raft_store *self = cast_log(log);
     struct raft_table_view *view;
     *count = 0;
+
     enum raft_error error = raft_table_view_open(self->table, &view);
     raft_index index = after > self->summary.base ? after + 1 : self->summary.base + 1;
     for (; error == RAFT_OK && index <= self->summary.last; index++) {
@@ -490,6 +534,7 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
             raft_log_note_index(indexes, indexes_max, count, index);
         }
     }
+
     raft_table_view_close(&view);
     return error;
 }
@@ -500,6 +545,7 @@ static void close_log(struct raft_log *log)
     raft_table_close(&self->table);
     raft_file_close(&self->origin.directory_fd);
     raft_directory_unlock(&self->lock_fd, self->lock_owner);
+
     int failed = pthread_mutex_destroy(&self->mutex);
     ASSERT(failed == 0);
     free(self);

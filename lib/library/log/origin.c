@@ -42,6 +42,7 @@ static struct raft_record_origin examine_files(int directory_fd, const char *dat
     struct raft_record_origin found = {.turn = turn};
     struct statx status;
     uint64_t hash = RAFT_HASH_SEED;
+
     for (int i = 0; i < 2; i++) {
         if (statx(directory_fd, files[i], 0, WANTED_FIELDS, &status) != 0) {
             return found;
@@ -51,7 +52,9 @@ static struct raft_record_origin examine_files(int directory_fd, const char *dat
             hash = raft_hash_u64(hash, to_nanoseconds(status.stx_btime));
         }
     }
+
     found.files = hash | 1; /* odd, so neither 0 nor NO_FILES */
+
     /* The loop has left the status of the empty file. */
     found.access = raft_hash_u64(raft_hash_u64(status.stx_mode, status.stx_nlink),
                                  (uint64_t)status.stx_uid << 32 | status.stx_gid);
@@ -75,6 +78,7 @@ static bool is_restored_in_place(const struct raft_record_origin *stored,
     if (is_unclosed && is_last_write_restored) {
         return true;
     }
+
     /* A change of the empty file proves nothing if the node has written its log afterwards. */
     bool was_written_later =
         is_of_these_files && last->time > found->changed + RAFT_LAST_WRITE_NS_MAX;
@@ -90,6 +94,7 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     if (origin->directory_fd < 0 || stored->files == 0) {
         return false;
     }
+
     const struct raft_record_origin found =
         examine_files(origin->directory_fd, "data.mdb", stored->turn);
     const struct raft_last_write_record *last = &last_write->record;
@@ -116,6 +121,7 @@ void raft_origin_renew(struct raft_origin *origin)
         origin->next = (struct raft_record_origin){.files = NO_FILES};
         return;
     }
+
     const char *name = empty_names[turn % 2];
     (void)unlinkat(origin->directory_fd, name, 0); /* It is there only after a crash. */
     int fd = openat(origin->directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

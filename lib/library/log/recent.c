@@ -41,9 +41,11 @@ static void grow_ring(struct raft_recent *recent)
     const struct raft_recent former = *recent;
     recent->room = former.room == 0 ? ROOM_INITIAL : 2 * former.room;
     recent->ring = raft_calloc(recent->room, sizeof *recent->ring);
+
     for (raft_index index = former.first; index <= former.last; index++) {
         *slot_of(recent, index) = *slot_of(&former, index);
     }
+
     free(former.ring);
 }
 
@@ -60,12 +62,14 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
         recent->last = write->truncate - 1;
         recent->first = MIN(recent->first, write->truncate);
     }
+
     for (uint32_t i = 0; i < write->count; i++) {
         const struct raft_entry *entry = &write->entries[i];
         bool is_full = recent->last + 1 - recent->first == recent->room;
         if (is_full) {
             grow_ring(recent);
         }
+
         position += sizeof(struct raft_frame_entry);
         recent->last = entry->index;
         *slot_of(recent, entry->index) = (struct raft_recent_entry){
@@ -103,6 +107,7 @@ void raft_recent_trim(struct raft_recent *recent, uint64_t position)
     while (recent->first <= recent->last && slot_of(recent, recent->first)->position < position) {
         recent->first++;
     }
+
     if (recent->image_position < position) {
         recent->image = 0;
     }
@@ -120,17 +125,20 @@ static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
     if (recent->frame == frame) {
         return RAFT_OK;
     }
+
     recent->frame = 0;
     recent->reader.journal = recent->journal;
     enum raft_error error = raft_journal_read(&recent->reader, frame, &recent->body);
     if (error == RAFT_OK) {
         recent->frame = frame;
     }
+
     if (error == RAFT_NOT_FOUND) {
         /* The frame is damaged. A node gets RAFT_IO, as in raft_replay(). */
         bool is_read_only = recent->journal->copy != NULL;
         return is_read_only ? RAFT_CORRUPT : RAFT_IO;
     }
+
     return error;
 }
 
@@ -141,15 +149,18 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
     uint32_t room = *count;
     size_t used = 0;
     *count = 0;
+
     for (raft_index index = first; index <= last && *count < room; index++) {
         const struct raft_recent_entry *entry = raft_recent_find(recent, index);
         if (entry->bytes > bytes_max - used) {
             break;
         }
+
         enum raft_error error = read_frame(recent, entry->frame);
         if (error != RAFT_OK) {
             return error;
         }
+
         entries[*count] = (struct raft_entry){
             .index = index,
             .term = entry->term,
@@ -159,6 +170,7 @@ enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, r
         };
         (void)raft_log_copy_payload(&entries[(*count)++], buffer, bytes_max, &used); /* It fits. */
     }
+
     return RAFT_OK;
 }
 
@@ -168,6 +180,7 @@ enum raft_error raft_recent_runs(const struct raft_recent *recent, raft_index fr
     while (*count > 0 && runs[*count - 1].first >= recent->first) {
         (*count)--; /* A write in the journal has truncated these entries of the store. */
     }
+
     raft_index index = from > recent->first ? from : recent->first;
     enum raft_error error = RAFT_OK;
     for (; error == RAFT_OK && index <= recent->last; index++) {
@@ -183,6 +196,7 @@ void raft_recent_configs(const struct raft_recent *recent, raft_index after, raf
     while (*count > 0 && indexes[*count - 1] >= recent->first) {
         (*count)--; /* A write in the journal has truncated this entry of the store. */
     }
+
     raft_index index = after >= recent->first ? after + 1 : recent->first;
     for (; index <= recent->last; index++) {
         if (raft_recent_find(recent, index)->type == RAFT_ENTRY_CONFIG) {

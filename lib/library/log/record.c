@@ -34,6 +34,7 @@ void raft_record_put_entry(void *to, const struct raft_entry *entry)
         .type = (uint32_t)entry->type,
         .bytes = entry->bytes,
     };
+
     head.hash = hash_entry(entry->index, &head, entry->data);
     memcpy(to, &head, sizeof head);
     raft_bytes_put_span((uint8_t *)to + sizeof head, (struct raft_span){entry->data, entry->bytes});
@@ -46,12 +47,14 @@ enum raft_error raft_record_get_entry(struct raft_span record, raft_index index,
     if (record.bytes < sizeof head) {
         return RAFT_CORRUPT;
     }
+
     memcpy(&head, record.data, sizeof head);
     const char *payload = (const char *)record.data + sizeof head;
     if (record.bytes - sizeof head != head.bytes || !raft_log_is_entry_type(head.type) ||
         head.hash != hash_entry(index, &head, payload)) {
         return RAFT_CORRUPT;
     }
+
     *entry = (struct raft_entry){
         .index = index,
         .term = head.term,
@@ -74,6 +77,7 @@ enum raft_error raft_record_open(struct raft_span stored, void *record, size_t b
     if (stored.bytes != bytes) {
         return RAFT_CORRUPT;
     }
+
     memcpy(record, stored.data, bytes);
     memcpy(&hash, record, sizeof hash);
     return hash == hash_record(record, bytes) ? RAFT_OK : RAFT_CORRUPT;
@@ -99,12 +103,14 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
     if (raft_record_open(bytes, &record, sizeof record) != RAFT_OK) {
         return RAFT_CORRUPT;
     }
+
     /* These are the oldest and the newest format that this version reads. */
     if (record.format < RAFT_LOG_FORMAT || record.format > RAFT_LOG_FORMAT_FOUNDED_LOST) {
         snprintf(message, message_bytes, "log: the store has format %016" PRIx64 ", not %016llx",
                  record.format, RAFT_LOG_FORMAT);
         return RAFT_VERSION;
     }
+
     bool accepts_any_owner = identity->node == 0; /* --dump reads any store */
     if (!accepts_any_owner &&
         (record.cluster != identity->cluster || record.node != identity->node)) {
@@ -114,6 +120,7 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
                  record.node, record.cluster, identity->node, identity->cluster);
         return RAFT_FOREIGN;
     }
+
     if (!accepts_any_owner && record.records != identity->records) {
         snprintf(message, message_bytes,
                  "log: another serializer wrote the store's records (%08" PRIx32 ", not %08" PRIx32
@@ -121,5 +128,6 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
                  record.records, identity->records);
         return RAFT_VERSION;
     }
+
     return RAFT_OK;
 }

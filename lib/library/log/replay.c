@@ -36,6 +36,7 @@ static enum raft_error accept_unknown_loss(struct raft_store *store)
     if (store->accepts_loss && store->label.folder != 0) {
         store->label.folder = raft_folder_of_copy(store->label.folder, raft_random_system());
     }
+
     return store->accepts_loss ? RAFT_OK : RAFT_CORRUPT;
 }
 
@@ -47,9 +48,11 @@ static enum raft_error check_damage(struct raft_store *store, struct raft_journa
     enum raft_damage damage;
     enum raft_error error = raft_damage_find(store, reader, summary, &damage);
     store->has_damage = damage != RAFT_DAMAGE_NONE;
+
     if (error == RAFT_OK && damage == RAFT_DAMAGE_UNKNOWN) {
         return accept_unknown_loss(store);
     }
+
     return error == RAFT_OK && store->has_damage && !store->repairable ? RAFT_CORRUPT : error;
 }
 
@@ -60,6 +63,7 @@ static enum raft_error apply_frame(struct raft_store *store, struct raft_log_sum
 {
     struct raft_frame_reader reader;
     struct raft_log_write write;
+
     raft_frame_reader_init(&reader, body);
     enum raft_error error = raft_frame_next(&reader, &write);
     while (error == RAFT_OK) {
@@ -69,6 +73,7 @@ static enum raft_error apply_frame(struct raft_store *store, struct raft_log_sum
             error = raft_frame_next(&reader, &write);
         }
     }
+
     raft_frame_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
@@ -83,10 +88,12 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
     struct raft_log_summary summary;
     struct raft_span body;
     uint64_t position;
+
     enum raft_error error = raft_store_begin(store, &summary);
     if (error != RAFT_OK) {
         return error;
     }
+
     copy->has_more = false;
     while (error == RAFT_OK && reader->next.seq < copy->end && !copy->has_more) {
         error = raft_journal_next(reader, &body, &position);
@@ -95,9 +102,11 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
         }
         copy->has_more = reader->next.position - begin.position >= copy->bytes_max;
     }
+
     if (error == RAFT_NOT_FOUND && copy->end == UINT64_MAX) {
         error = check_damage(store, reader, &summary);
     }
+
     if (copy->keeps_mark || copy->has_more) {
         mark = (struct raft_record_journal){.version = RAFT_JOURNAL_VERSION,
                                             .salt = reader->journal->salt,
@@ -105,13 +114,18 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
                                             .position = reader->next.position};
     }
     raft_store_set_mark(store, &mark);
+
     /* RAFT_NOT_FOUND: a frame before copy->end is missing. RAFT_INVALID: the store refuses a write
      * that was valid when it went into the journal. */
     bool is_damaged = error == RAFT_NOT_FOUND || error == RAFT_INVALID;
     error = raft_store_end(store, &summary, is_damaged ? RAFT_CORRUPT : error);
+
+    /* The transaction has stored none of these frames, so the next attempt begins with the
+     * first. */
     if (error != RAFT_OK) {
         reader->next = begin;
     }
+
     return error;
 }
 
@@ -125,6 +139,7 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
     if (error == RAFT_FULL) { /* The store has switched whether its file may grow. */
         error = copy_part(store, reader, copy);
     }
+
     int attempts = RAFT_STORE_ATTEMPTS;
     /* One transaction can skip the entries up to store->obsolete, because a later frame removes
      * them. A part cannot: it may end before that frame. */
@@ -134,6 +149,7 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
         attempts = error == RAFT_OK ? RAFT_STORE_ATTEMPTS : attempts - 1;
         error = copy_part(store, reader, copy);
     }
+
     return error;
 }
 
@@ -142,10 +158,12 @@ enum raft_error raft_replay(struct raft_store *store, const struct raft_journal 
 {
     struct raft_journal_reader reader = {.journal = journal, .next = journal->tail};
     struct copy_job copy = {.end = end->seq, .keeps_mark = keeps_mark};
+
     store->obsolete = obsolete;
     enum raft_error error = copy_frames(store, &reader, &copy);
     *end = reader.next;
     raft_journal_reader_finish(&reader);
+
     /* After RAFT_IO the supervisor starts the node again, which then finds out what is lost. */
     return error == RAFT_CORRUPT ? RAFT_IO : error;
 }
@@ -161,6 +179,7 @@ static enum raft_error drop_journal(struct raft_store *store)
     if (error != RAFT_OK) {
         return error;
     }
+
     raft_store_set_mark(store, &(struct raft_record_journal){.salt = 0});
     return raft_store_end(store, &summary, RAFT_OK);
 }
@@ -170,6 +189,7 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
 {
     struct raft_journal *journal = NULL;
     uint64_t bytes = 0;
+
     enum raft_error error = raft_journal_open(directory, false, &journal);
     bool is_missing = error == RAFT_NOT_FOUND;
     if (is_missing || error == RAFT_CORRUPT) {
@@ -184,22 +204,28 @@ enum raft_error raft_replay_all(struct raft_store *store, const char *directory,
         error = copy_frames(store, &reader, &copy);
         raft_journal_reader_finish(&reader);
     }
+
     raft_journal_close(&journal);
+
+    /* The damaged file is kept under another name, and the log makes a new journal. */
     if (error == RAFT_OK && store->has_damage) {
         error = raft_journal_set_aside(directory);
     }
+
     if (error == RAFT_CORRUPT && store->has_unknown_loss) {
         snprintf(message, message_bytes,
                  "log: %s/journal is %s; it %s the newest writes of the store", directory,
                  is_missing ? "missing" : "damaged", is_missing ? "has" : "had");
         return error;
     }
+
     if (error == RAFT_FULL) { /* In the store, entries may need twice the journal's space. */
         snprintf(message, message_bytes,
                  "log: no space left in %s: a node needs up to %" PRIu64 " MB to start", directory,
                  2 * bytes / 1000000);
         return error;
     }
+
     snprintf(message, message_bytes, "log: cannot copy %s/journal to data.mdb: %s", directory,
              raft_store_explain(store, error));
     return error;

@@ -15,9 +15,11 @@ static bool is_term_and_vote_valid(const struct raft_log_summary *summary,
     if (write->edited) { /* `raftctl poke` may break this rule on purpose. */
         return true;
     }
+
     if (write->term != summary->term) {
         return write->term > summary->term;
     }
+
     return summary->vote == 0 || write->vote == summary->vote;
 }
 
@@ -48,6 +50,7 @@ void raft_log_summary_note_loss(struct raft_log_summary *summary, struct raft_la
     if (raft_last_is_older(summary->lost, last)) {
         summary->lost = last;
     }
+
     clear_lost_if_repaired(summary);
 }
 
@@ -56,9 +59,11 @@ bool raft_log_label_merge(const struct raft_log_label *stored, struct raft_log_l
     if (stored->folder != 0) {
         wanted->folder = stored->folder;
     }
+
     if (wanted->founding == 0) {
         wanted->founding = stored->founding;
     }
+
     return wanted->folder != stored->folder || wanted->founding != stored->founding;
 }
 
@@ -107,10 +112,12 @@ void raft_log_note_index(raft_index *indexes, uint32_t indexes_max, uint32_t *co
     if (indexes_max == 0) {
         return;
     }
+
     if (*count == indexes_max) {
         (*count)--;
         memmove(indexes, indexes + 1, *count * sizeof *indexes);
     }
+
     indexes[(*count)++] = index;
 }
 
@@ -127,6 +134,7 @@ raft_index raft_log_summary_needed_index(const struct raft_log_summary *summary,
         bool is_in_log = index >= summary->base && index <= summary->last;
         return write->keep_suffix && is_in_log ? index : 0;
     }
+
     bool is_valid_truncation =
         raft_log_truncates(summary->last, write) && write->truncate > summary->commit;
     return is_valid_truncation ? write->truncate - 1 : 0;
@@ -139,9 +147,12 @@ static enum raft_error truncate_summary(struct raft_log_summary *summary,
     if (!raft_log_truncates(summary->last, write)) {
         return RAFT_OK;
     }
+
+    /* A committed entry is never removed. */
     if (write->truncate <= summary->commit) {
         return RAFT_INVALID;
     }
+
     summary->last = write->truncate - 1;
     summary->last_term = needed_term;
     return RAFT_OK;
@@ -158,11 +169,13 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
         (write->keep_suffix && needed_term != snapshot->term)) {
         return RAFT_INVALID;
     }
+
     summary->base = snapshot->index;
     if (!write->keep_suffix) {
         summary->last = snapshot->index;
         summary->last_term = snapshot->term;
     }
+
     set_snapshot(summary, snapshot);
     return RAFT_OK;
 }
@@ -170,17 +183,21 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
 enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
                                          const struct raft_log_write *write, raft_term needed_term)
 {
+    /* It works on a copy, so that a refused write changes nothing. */
     struct raft_log_summary next = *summary;
     if (!is_term_and_vote_valid(summary, write)) {
         return RAFT_INVALID;
     }
+
     next.term = write->term;
     next.vote = write->vote;
+
     enum raft_error error = write->install != NULL ? install_summary(&next, write, needed_term)
                                                    : truncate_summary(&next, write, needed_term);
     if (error != RAFT_OK) {
         return error;
     }
+
     for (uint32_t i = 0; i < write->count; i++) {
         if (!can_follow(&next, &write->entries[i])) {
             return RAFT_INVALID;
@@ -188,12 +205,14 @@ enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
         next.last = write->entries[i].index;
         next.last_term = write->entries[i].term;
     }
+
     if (write->commit > next.commit) {
         next.commit = write->commit;
     }
     if (next.commit > next.last) {
         return RAFT_INVALID;
     }
+
     clear_lost_if_repaired(&next);
     *summary = next;
     return RAFT_OK;
@@ -209,6 +228,7 @@ enum raft_error raft_log_summary_compact(struct raft_log_summary *summary,
     if (!is_well_formed(snapshot) || !is_newer || !matches_log || !is_first_valid) {
         return RAFT_INVALID;
     }
+
     summary->base = first - 1;
     set_snapshot(summary, snapshot);
     return RAFT_OK;
@@ -220,12 +240,15 @@ enum raft_error raft_log_summary_check_range(const struct raft_log_summary *summ
     if (first == 0 || *last < first) {
         return RAFT_INVALID;
     }
+
     if (first <= summary->base || first > summary->last) {
         return RAFT_NOT_FOUND;
     }
+
     if (*last > summary->last) {
         *last = summary->last;
     }
+
     return RAFT_OK;
 }
 
@@ -234,6 +257,7 @@ bool raft_log_copy_payload(struct raft_entry *entry, void *buffer, size_t bytes_
     if (entry->bytes > bytes_max - *used) {
         return false;
     }
+
     entry->data =
         entry->bytes > 0 ? memcpy((char *)buffer + *used, entry->data, entry->bytes) : NULL;
     *used += entry->bytes;
@@ -246,6 +270,7 @@ enum raft_error raft_log_summary_check_image(const struct raft_log_summary *summ
     if (index == 0 || summary->snapshot.index != index) {
         return RAFT_NOT_FOUND;
     }
+
     bool fits = offset <= summary->snapshot.bytes && bytes <= summary->snapshot.bytes - offset;
     return fits ? RAFT_OK : RAFT_INVALID;
 }
@@ -260,11 +285,13 @@ bool raft_log_writes_find_term(const struct raft_log_write *writes, uint32_t cou
             *term = write->entries[index - write->entries[0].index].term;
             return true;
         }
+
         if (write->install != NULL && write->install->index == index) {
             *term = write->install->term;
             return true;
         }
     }
+
     return false;
 }
 
@@ -274,9 +301,11 @@ enum raft_error raft_log_runs_add(struct raft_run *runs, uint32_t runs_max, uint
     if (*count > 0 && runs[*count - 1].term == term) {
         return RAFT_OK;
     }
+
     if (*count == runs_max) {
         return RAFT_LIMIT;
     }
+
     runs[(*count)++] = (struct raft_run){.first = index, .term = term};
     return RAFT_OK;
 }

@@ -41,11 +41,13 @@ static enum raft_error put_part(struct raft_store *self, const struct raft_snaps
 {
     uint32_t pieces = REMOVED_PIECES;
     raft_table_reserve_later(self->table, snapshot->bytes - *done); /* to see a full disk early */
+
     uint64_t end = *done + PART_BYTES;
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && *done < snapshot->bytes && *done < end) {
         error = raft_log_image_put(self->table, snapshot, image, done);
     }
+
     return error == RAFT_OK
                ? remove_old_images(self, self->summary.snapshot.index, snapshot->index, &pieces)
                : error;
@@ -76,21 +78,25 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
         raft_unlock(&self->mutex);
         return RAFT_OK;
     }
+
     if (!raft_log_is_same_snapshot(&self->image, snapshot)) {
         *done = 0; /* Starts again: pieces from earlier calls may have been removed. */
         self->image = *snapshot;
     }
+
     uint64_t end = *done;
     enum raft_error error = is_read_only(self) ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error == RAFT_OK) {
         error = raft_store_commit(self, put_part(self, snapshot, image, &end));
     }
+
     self->is_image_whole = error == RAFT_OK && end == snapshot->bytes;
     if (error == RAFT_OK) {
         *done = end;
     } else if (error != RAFT_FULL || is_last_attempt) {
         self->image.index = 0;
     }
+
     note_progress(self, *done);
     raft_unlock(&self->mutex);
     return error;
@@ -103,6 +109,7 @@ enum raft_error raft_store_prepare(struct raft_store *self, const struct raft_sn
      * gets one attempt in each mode. Freeing space grows the file a little, so with a third attempt
      * an image that does not fit would fill the disk. */
     const int attempts = *done == 0 ? RAFT_STORE_ATTEMPTS : 2;
+
     enum raft_error error = RAFT_FULL;
     for (int attempt = 1; attempt <= attempts && error == RAFT_FULL; attempt++) {
         error = try_part(self, snapshot, image, done, attempt == attempts);
@@ -137,12 +144,15 @@ enum raft_error raft_store_put_image(struct raft_store *self, const struct raft_
     if (is_prepared(self, snapshot)) {
         return RAFT_OK;
     }
+
     self->image.index = 0; /* gives up any prepared image */
     note_progress(self, 0);
+
     enum raft_error error = raft_store_upgrade(self);
     while (error == RAFT_OK && done < snapshot->bytes) {
         error = raft_log_image_put(self->table, snapshot, image, &done);
     }
+
     return error == RAFT_OK ? remove_old_images(self, snapshot->index, snapshot->index, &pieces)
                             : error;
 }
@@ -160,6 +170,7 @@ enum raft_error raft_store_put_label(struct raft_store *self)
     if (error != RAFT_OK || self->label.founding == 0) {
         return error;
     }
+
     error = raft_store_upgrade(self);
     return error == RAFT_OK ? raft_store_put_identity(self) : error;
 }
@@ -168,6 +179,7 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
 {
     struct raft_store *self = (struct raft_store *)log;
     enum raft_error error = RAFT_OK;
+
     raft_lock(&self->mutex);
     const struct raft_log_label former = self->label;
     uint64_t wanted = label->folder;
@@ -177,6 +189,7 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
         label->folder = wanted; /* A copied folder may take the id of its original. */
         is_new = true;
     }
+
     self->label = *label;
     if (is_new && is_read_only(self)) {
         error = RAFT_PERMISSION;
@@ -186,10 +199,13 @@ enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *la
             error = raft_store_commit(self, raft_store_put_label(self));
         }
     }
+
     if (error != RAFT_OK) {
         self->label = former;
     }
+
     raft_unlock(&self->mutex);
+
     if (error == RAFT_FULL) {
         raft_store_free_space(self);
     }

@@ -35,6 +35,7 @@ static enum raft_error create_store(struct raft_store *self,
     struct raft_log_summary summary = self->summary;
     self->is_fresh = true;
     raft_origin_renew(&self->origin);
+
     enum raft_error error = raft_store_put_identity(self);
     if (error == RAFT_OK) {
         error = raft_store_put_snapshot(self, &summary);
@@ -42,13 +43,16 @@ static enum raft_error create_store(struct raft_store *self,
     if (error == RAFT_OK && options->seed != NULL) {
         error = raft_store_apply(self, &summary, &options->seed->write);
     }
+
     error = raft_store_end(self, &summary, error);
+
     if (error == RAFT_OK && !raft_directory_is_open_file(options->directory)) {
         error = sync_directories(self, options->directory);
     }
     if (error == RAFT_OK && options->seed != NULL) {
         options->seed->written = true;
     }
+
     snprintf(message, message_bytes, "log: cannot create the store in %s: %s", options->directory,
              raft_store_explain(self, error));
     return error;
@@ -68,19 +72,23 @@ static enum raft_error read_log_end(struct raft_store *self, struct raft_table_v
     struct raft_log_summary *summary = &self->summary;
     uint64_t count = 0;
     struct raft_entry entry = {.term = summary->snapshot.term};
+
     enum raft_error error = raft_table_view_measure(view, summary->base, &count, &summary->last);
     if (error != RAFT_OK) {
         return error;
     }
+
     self->has_old_entries = true; /* `count` leaves out the entries up to base; some may be left. */
     if (count == 0) {
         summary->last = summary->base;
     }
+
     if (summary->last < summary->base || count != summary->last - summary->base ||
         summary->commit > summary->last || summary->snapshot.index < summary->base ||
         summary->snapshot.index > summary->commit) {
         return RAFT_CORRUPT;
     }
+
     if (count > 0) {
         error = raft_store_read_entry(view, summary->last, &entry);
     }
@@ -142,6 +150,7 @@ static enum raft_error relabel_if_copy(struct raft_store *self, struct raft_tabl
     if (raft_table_view_named(view, "origin", &bytes) != RAFT_OK) {
         return RAFT_OK;
     }
+
     enum raft_error error =
         raft_record_open(bytes, &self->origin.stored, sizeof self->origin.stored);
     if (error == RAFT_OK && self->label.folder != 0 &&
@@ -149,6 +158,7 @@ static enum raft_error relabel_if_copy(struct raft_store *self, struct raft_tabl
                             raft_table_transaction(self->table))) {
         self->label.folder = raft_folder_of_copy(self->label.folder, raft_random_system());
     }
+
     /* The files of a running node are copied one by one, so last_write may name frames that were
      * written after the journal was copied. That is no damage: any copy may lack newer writes. */
     if (error == RAFT_OK && raft_origin_has_other_files(&self->origin.stored, directory)) {
@@ -164,6 +174,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
 {
     struct raft_record_identity record = {.format = 0};
     struct raft_span bytes = {0};
+
     enum raft_error error = raft_table_view_named(view, "identity", &bytes);
     if (error == RAFT_OK) {
         error = raft_record_check_identity(bytes, &self->identity, message, message_bytes);
@@ -177,20 +188,24 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     if (error != RAFT_OK) {
         return error;
     }
+
     self->identity = (struct raft_log_identity){
         .cluster = record.cluster, .node = record.node, .records = record.records};
     if (record.format == RAFT_LOG_FORMAT) { /* The oldest format has no journal. */
         return RAFT_OK;
     }
+
     self->has_images_format = record.format >= RAFT_LOG_FORMAT_IMAGES;
     self->has_lost =
         record.format == RAFT_LOG_FORMAT_LOST || record.format == RAFT_LOG_FORMAT_FOUNDED_LOST;
+
     error = read_record(view, "journal", &self->mark, sizeof self->mark);
     if (error == RAFT_OK && self->mark.salt != 0 && self->mark.version > RAFT_JOURNAL_VERSION) {
         snprintf(message, message_bytes, "log: the journal has version %" PRIu64 ", newer than %d",
                  self->mark.version, RAFT_JOURNAL_VERSION);
         error = RAFT_VERSION;
     }
+
     self->is_marked = self->mark.salt != 0;
     /* Until the journal is copied into the store, it may contain a snapshot of any index. */
     self->claimed = self->is_marked ? RAFT_INDEX_MAX : 0;
@@ -214,10 +229,12 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
                                   size_t message_bytes)
 {
     struct raft_record_state state;
+
     enum raft_error error = read_identity(self, view, message, message_bytes);
     if (error == RAFT_FOREIGN || error == RAFT_VERSION) {
         return error;
     }
+
     if (error == RAFT_OK) {
         error = read_record(view, "state", &state, sizeof state);
     }
@@ -228,18 +245,21 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
         self->boots = state.boots;
         error = read_snapshot(self, view);
     }
+
     if (error == RAFT_OK) {
         error = relabel_if_copy(self, view, options->directory);
     }
     if (error == RAFT_OK && self->has_lost) {
         error = read_lost_entries(self, view);
     }
+
     if (error == RAFT_OK) {
         struct raft_record_reserve reserve;
         self->is_room_stored = read_record(view, "reserve", &reserve, sizeof reserve) == RAFT_OK;
         self->had_snapshot_room = self->is_room_stored;
         error = read_log_end(self, view);
     }
+
     snprintf(message, message_bytes, "log: cannot read the store in %s: %s", options->directory,
              raft_error_text(error));
     return error;
@@ -251,10 +271,12 @@ static enum raft_error renew_origin_and_sync(struct raft_store *self, const char
                                              char *message, size_t message_bytes)
 {
     raft_origin_renew(&self->origin);
+
     enum raft_error error = sync_directories(self, directory);
     if (error == RAFT_OK) {
         error = raft_store_prepare_file(self);
     }
+
     snprintf(message, message_bytes, "log: cannot sync the directory %s: %s", directory,
              raft_error_text(error));
     return error;
@@ -270,12 +292,14 @@ static enum raft_error check_data_file(const struct raft_store *self, const char
     if (fd < 0 || self->last_write.record.transaction == 0) {
         return RAFT_OK;
     }
+
     bool is_missing = fstatat(fd, "data.mdb", &status, 0) != 0;
     bool has_only_journal = is_missing && errno == ENOENT && faccessat(fd, "journal", F_OK, 0) == 0;
     bool is_empty = !is_missing && status.st_size <= 0;
     if (!has_only_journal && !is_empty) {
         return RAFT_OK;
     }
+
     snprintf(message, message_bytes,
              "log: %s/data.mdb is %s, but the folder has other files of a log. To start without "
              "data, move the whole folder away",
@@ -294,15 +318,18 @@ static enum raft_error open_store(struct raft_store *self,
     };
     struct raft_table_view *view;
     enum raft_error error = RAFT_OK;
+
     if (!options->read_only) {
         error = raft_directory_lock(options->directory, &self->lock_fd, message, message_bytes);
     }
+
     if (error == RAFT_OK && !options->read_only && !options->is_temporary) {
         self->origin.directory_fd = open(options->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         error = self->origin.directory_fd < 0 ? raft_error_of_errno(errno) : RAFT_OK;
         snprintf(message, message_bytes, "log: cannot open %s: %s", options->directory,
                  raft_error_text(error));
     }
+
     /* Reads last_write first. A running node writes it last, so it is then never newer than the
      * store and the journal that are read afterwards. */
     raft_last_write_read(options->directory, &self->last_write);
@@ -312,20 +339,24 @@ static enum raft_error open_store(struct raft_store *self,
     if (error != RAFT_OK) {
         return error;
     }
+
     raft_lock(&self->mutex); /* before the lock of LMDB's write transaction, as everywhere */
     error = raft_table_open(&table_options, &self->table, message, message_bytes);
     if (error == RAFT_OK && raft_table_is_new(self->table)) {
         return create_store(self, options, message, message_bytes);
     }
     raft_unlock(&self->mutex);
+
     if (error != RAFT_OK) {
         return error;
     }
+
     error = raft_table_view_open(self->table, &view);
     if (error == RAFT_OK) {
         error = read_store(self, view, options, message, message_bytes);
     }
     raft_table_view_close(&view);
+
     return error == RAFT_OK && !options->read_only
                ? renew_origin_and_sync(self, options->directory, message, message_bytes)
                : error;
@@ -340,10 +371,13 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
     self->lock_fd = -1;
     self->lock_owner = getpid();
     self->origin.directory_fd = -1;
+
     int failed = pthread_mutex_init(&self->mutex, NULL);
     ASSERT(failed == 0);
+
     self->identity = options->identity;
     self->repairable = options->repairable;
+
     enum raft_error error = open_store(self, options, message, message_bytes);
     if (error == RAFT_OK) {
         *store = self;

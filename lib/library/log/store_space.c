@@ -35,6 +35,7 @@ static enum raft_error remove_unneeded(struct raft_store *self, uint32_t pieces_
     if (error == RAFT_OK) {
         error = raft_table_drop_until(self->table, self->summary.base, &entries);
     }
+
     *has_removed = pieces > 0 || entries > 0;
     return error;
 }
@@ -47,12 +48,15 @@ static enum raft_error commit_removal(struct raft_store *self, uint32_t pieces_m
     if (error != RAFT_OK) {
         return error;
     }
+
     if (pieces_max > 0) {
         error = remove_unneeded(self, pieces_max, &has_removed);
     }
+
     if (error == RAFT_OK) { /* Rewrites a record, so that the transaction is not empty. */
         error = raft_store_put_snapshot(self, &self->summary);
     }
+
     return raft_store_commit(self, error);
 }
 
@@ -80,6 +84,7 @@ static enum raft_error tidy_part(struct raft_store *self, bool *has_removed)
             error = raft_store_commit(self, error);
         }
     }
+
     raft_unlock(&self->mutex);
     return error;
 }
@@ -112,10 +117,12 @@ static enum raft_error put_origin(const struct raft_store *self, struct raft_tab
     struct raft_record_label label = {.label = self->label};
     raft_record_set_hash(&label, sizeof label);
     raft_record_set_hash(origin, sizeof *origin);
+
     enum raft_error error = raft_table_begin(copy);
     if (error != RAFT_OK) {
         return error;
     }
+
     error = raft_table_put(copy, "origin", (struct raft_span){origin, sizeof *origin});
     if (error == RAFT_OK && self->label.folder != 0) {
         error = raft_table_put(copy, "label", (struct raft_span){&label, sizeof label});
@@ -131,10 +138,12 @@ static enum raft_error adopt_copy(struct raft_store *self, struct raft_table *co
     if (self->origin.next.files == 0 || origin.files == 0) {
         return RAFT_BUSY;
     }
+
     enum raft_error error = put_origin(self, copy, &origin);
     if (error != RAFT_OK) {
         return error == RAFT_FULL ? RAFT_FULL : RAFT_BUSY;
     }
+
     error = raft_table_replace(self->table, copy, self->origin.directory_fd, folder);
     if (error == RAFT_OK) {
         self->origin.next = origin;
@@ -149,6 +158,7 @@ static enum raft_error replace_file(struct raft_store *self, uint64_t room,
 {
     struct raft_table *copy = NULL;
     const bool is_renewed = self->origin.next.files != 0; /* by the open */
+
     enum raft_error error = raft_table_copy(self->table, self->origin.directory_fd, room, &copy);
     if (error == RAFT_OK && !raft_table_keep_room(copy, room, 0)) {
         error = RAFT_FULL;
@@ -157,6 +167,7 @@ static enum raft_error replace_file(struct raft_store *self, uint64_t room,
         raft_table_drop_copy(self->origin.directory_fd, &copy);
         return error == RAFT_FULL ? RAFT_FULL : RAFT_OK;
     }
+
     if (!is_renewed) {
         error = raft_origin_renew_and_sync(&self->origin);
     }
@@ -166,6 +177,7 @@ static enum raft_error replace_file(struct raft_store *self, uint64_t room,
     if (!is_renewed) {
         self->origin.next.files = 0;
     }
+
     raft_table_drop_copy(self->origin.directory_fd, &copy);
     return error == RAFT_BUSY ? RAFT_OK : error;
 }
@@ -176,11 +188,14 @@ enum raft_error raft_store_trim(struct raft_store *self, uint64_t room, struct r
     if (error != RAFT_OK || self->origin.directory_fd < 0) {
         return error;
     }
+
     raft_lock(&self->mutex);
     struct raft_table_size size = raft_table_measure(self->table);
+
     if (size.file > 2 * size.used + GAIN_BYTES_MIN) {
         error = replace_file(self, room, folder);
     }
+
     raft_unlock(&self->mutex);
     return error;
 }
@@ -192,12 +207,16 @@ enum raft_error raft_store_prepare_file(struct raft_store *self)
     if (self->origin.directory_fd < 0) {
         return RAFT_OK;
     }
+
     raft_table_drop_copy(self->origin.directory_fd, &none);
+
     raft_lock(&self->mutex);
     struct raft_table_size size = raft_table_measure(self->table);
+
     if (size.file > size.allocated + size.used + GAIN_BYTES_MIN) {
         error = replace_file(self, 0, NULL);
     }
     raft_unlock(&self->mutex);
+
     return error == RAFT_FULL ? RAFT_OK : error; /* The first commit reports a full disk. */
 }

@@ -57,9 +57,11 @@ enum raft_error raft_table_reserve_commit(struct raft_table *table)
     if (table->is_bounded) {
         return RAFT_OK; /* The map ends where the space ends. */
     }
+
     if (mdb_env_info(environment->env, &info) != 0) {
         return RAFT_IO;
     }
+
     uint64_t pages = info.me_last_pgno + 1 + PAGES_SLACK;
     raft_lock(&table->space_mutex);
     enum raft_error error = raft_directory_reserve(
@@ -74,12 +76,14 @@ void raft_table_toggle_growth(struct raft_table *table)
     if (table->is_broken) {
         return;
     }
+
     struct raft_environment *environment = table->environment;
     uint64_t bytes = 0; /* the new bound; it stays 0, for none, if the file may grow again */
     raft_lock(&table->space_mutex);
     bool can_toggle =
         table->is_bounded || raft_directory_fill_holes(&table->space, environment->file_fd, &bytes);
     raft_unlock(&table->space_mutex);
+
     if (can_toggle) {
         table->is_bounded = !table->is_bounded;
         table->is_broken = raft_environment_bound(environment, bytes) != RAFT_OK;
@@ -92,12 +96,14 @@ uint64_t raft_table_count_used(const struct raft_table *table, MDB_txn *txn)
 {
     const MDB_dbi databases[] = {table->environment->named, table->environment->numbered};
     uint64_t pages = 0;
+
     for (size_t i = 0; i < sizeof databases / sizeof databases[0]; i++) {
         MDB_stat stat;
         if (mdb_stat(txn, databases[i], &stat) == 0) {
             pages += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
         }
     }
+
     return pages * table->environment->page_bytes;
 }
 
@@ -152,6 +158,7 @@ static void cut_file(struct raft_table *table)
     if (table->is_bounded) {
         raft_table_toggle_growth(table);
     }
+
     raft_lock(&table->space_mutex);
     if (!table->is_bounded &&
         ftruncate(table->environment->file_fd, (off_t)table->end_bytes) == 0) {
@@ -168,6 +175,7 @@ static enum raft_error write_copy(struct raft_table *table, int fd, uint64_t roo
     struct raft_directory_space space = {.bytes_max = environment->map_bytes};
     uint64_t bytes =
         raft_table_measure(table).used + (uint64_t)PAGES_SLACK * environment->page_bytes + room;
+
     enum raft_error error = raft_directory_reserve(&space, fd, bytes);
     if (error == RAFT_FULL) {
         cut_file(table);
@@ -176,14 +184,17 @@ static enum raft_error write_copy(struct raft_table *table, int fd, uint64_t roo
     if (error != RAFT_OK) {
         return error;
     }
+
     (void)!fchown(fd, original->st_uid, original->st_gid);
     (void)fchmod(fd, original->st_mode & ACCESSPERMS);
+
     raft_environment_count_use(1);
     int code = mdb_env_copyfd2(environment->env, fd, MDB_CP_COMPACT);
     raft_environment_count_use(-1);
     if (code == 0 && fsync(fd) != 0) {
         code = errno;
     }
+
     return raft_environment_error(code);
 }
 
@@ -193,6 +204,7 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint
     char directory[32]; /* This path stays valid if the directory is renamed. */
     char message[256];
     struct stat original;
+
     ASSERT(table->txn == NULL);
     *copy = NULL;
     if (table->is_broken ||
@@ -200,24 +212,29 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint
         !S_ISREG(original.st_mode)) { /* A link may lead to another disk. */
         return RAFT_INVALID;
     }
+
     int fd = openat(directory_fd, RAFT_TABLE_COPY, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         return raft_error_of_errno(errno);
     }
+
     enum raft_error error = write_copy(table, fd, room, &original);
     raft_file_close(&fd);
     if (error != RAFT_OK) {
         return error;
     }
+
     (void)snprintf(directory, sizeof directory, "/proc/self/fd/%d", directory_fd);
     const struct raft_table_options options = {
         .directory = directory, .map_bytes = table->environment->map_bytes, .is_copy = true};
     error = raft_table_open(&options, copy, message, sizeof message);
+
     if (error == RAFT_OK) {
         (void)!fchownat(directory_fd, RAFT_TABLE_COPY_LOCK, original.st_uid, original.st_gid,
                         AT_SYMLINK_NOFOLLOW);
         (void)fchmodat(directory_fd, RAFT_TABLE_COPY_LOCK, original.st_mode & ACCESSPERMS, 0);
     }
+
     return error == RAFT_OK && raft_table_is_new(*copy) ? RAFT_CORRUPT : error;
 }
 
@@ -225,6 +242,7 @@ enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *
                                    int directory_fd, struct raft_folder *folder)
 {
     ASSERT(table->txn == NULL && copy->txn == NULL);
+
     raft_lock(&table->space_mutex);
     enum raft_error error =
         raft_environment_replace(table->environment, copy->environment, directory_fd, folder);
@@ -235,6 +253,7 @@ enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *
         table->is_bounded = copy->is_bounded;
     }
     raft_unlock(&table->space_mutex);
+
     table->is_broken = error == RAFT_IO;
     return error;
 }

@@ -22,6 +22,7 @@ struct raft_worker {
 static void *run_thread(void *context)
 {
     struct raft_worker *worker = context;
+
     raft_lock(&worker->mutex);
     for (;;) {
         while (worker->task == NULL && !worker->is_stopping) {
@@ -30,12 +31,15 @@ static void *run_thread(void *context)
         if (worker->task == NULL) {
             break;
         }
+
         raft_unlock(&worker->mutex);
         worker->task(worker->context); /* Only an idle worker gets another task. */
         raft_lock(&worker->mutex);
+
         worker->task = NULL;
         raft_wake(&worker->changed);
     }
+
     raft_unlock(&worker->mutex);
     return NULL;
 }
@@ -54,10 +58,12 @@ void raft_worker_run(struct raft_worker *worker, void (*task)(void *context), vo
     if (!worker->has_thread) {
         worker->has_thread = raft_start_thread(&worker->thread, run_thread, worker) == 0;
     }
+
     if (!worker->has_thread) { /* No thread can be started, so the caller runs the task. */
         task(context);
         return;
     }
+
     raft_lock(&worker->mutex);
     ASSERT(worker->task == NULL);
     worker->task = task;
@@ -89,10 +95,12 @@ void raft_worker_free(struct raft_worker **worker)
     if (ended == NULL) {
         return;
     }
+
     raft_lock(&ended->mutex);
     ended->is_stopping = true;
     raft_wake(&ended->changed);
     raft_unlock(&ended->mutex);
+
     int failed = ended->has_thread ? pthread_join(ended->thread, NULL) : 0;
     failed |= pthread_cond_destroy(&ended->changed);
     failed |= pthread_mutex_destroy(&ended->mutex);
