@@ -56,6 +56,7 @@ static void wake_caller(void *context, const struct raft_server_reply *reply)
         raft_wake(&caller->answered);
     }
     raft_unlock(&caller->lock);
+
     if (is_abandoned) {
         free_caller(caller);
     }
@@ -69,11 +70,13 @@ static enum raft_error wait_for_answer(struct caller *caller, uint32_t timeout_m
     while (failed == 0 && !caller->is_answered) { /* A timeout sets `failed` too. */
         failed = pthread_cond_timedwait(&caller->answered, &caller->lock, &until);
     }
+
     bool is_answered = caller->is_answered;
     enum raft_error error = is_answered ? caller->error : RAFT_TIMEOUT;
     *reply = is_answered ? caller->reply : (struct raft_server_reply){.status = RAFT_REPLY_UNKNOWN};
     caller->is_abandoned = !is_answered;
     raft_unlock(&caller->lock);
+
     if (is_answered) {
         free_caller(caller);
     }
@@ -90,24 +93,29 @@ static enum raft_error send_and_wait(struct raft_server *server, send_function s
     if (wait == NULL || reply == NULL) {
         return RAFT_INVALID;
     }
+
     *reply = (struct raft_server_reply){.status = RAFT_REPLY_BUSY}; /* = it was not executed */
     if (server == NULL) {
         return RAFT_CLOSED;
     }
+
     if (raft_mailbox_is_loop_thread(server->mailbox)) { /* The loop would wait for itself. */
         return RAFT_INVALID;
     }
+
     struct caller *caller = raft_calloc(1, sizeof *caller);
     int failed = pthread_mutex_init(&caller->lock, NULL);
     ASSERT(failed == 0);
     raft_clock_condition(&caller->answered);
     caller->buffer = wait->buffer;
     caller->buffer_bytes = wait->buffer_bytes;
+
     enum raft_error error = send(server, command, wake_caller, caller);
     if (error != RAFT_OK) {
         free_caller(caller);
         return error;
     }
+
     return wait_for_answer(caller, wait->timeout_ms, reply);
 }
 

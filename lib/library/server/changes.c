@@ -77,6 +77,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
         }
         log->first = entry->index;
     }
+
     log->last = entry->index;
     log->term = entry->term;
     server->changes.has_unwritten = true;
@@ -89,6 +90,7 @@ static void note_truncated(void *context, raft_index first)
     if (server->changes.has_unwritten) {
         write_change(server, RAFT_SHM_LOG);
     }
+
     server->changes.log.first = first;
     server->changes.log.last = first - 1;
     write_change(server, RAFT_SHM_LOG);
@@ -129,14 +131,17 @@ static bool is_new_information(struct raft_server_changes *changes, bool outgoin
     raft_id peer = outgoing ? message->to : message->from;
     raft_index *last = &changes->last_index[outgoing ? 1 : 0][peer % RAFT_NODES_MAX];
     raft_index previous = *last;
+
     if (message->type == RAFT_MESSAGE_APPEND) {
         *last = message->append.commit;
         return message->append.count > 0 || *last != previous;
     }
+
     if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
         *last = message->append_reply.index;
         return !message->append_reply.ok || *last != previous;
     }
+
     return message->type != RAFT_MESSAGE_READ && message->type != RAFT_MESSAGE_READ_REPLY;
 }
 
@@ -150,6 +155,7 @@ static bool is_retry(struct raft_server_changes *changes, bool outgoing,
     struct raft_last *sent =
         &changes->unanswered[(outgoing ? message->to : message->from) % RAFT_NODES_MAX];
     const struct raft_last previous = *sent;
+
     if (!outgoing) {
         *sent = (struct raft_last){0, 0};
     } else if (has_entries || is_pre) {
@@ -157,6 +163,7 @@ static bool is_retry(struct raft_server_changes *changes, bool outgoing,
         *sent = (struct raft_last){last_index, message->term};
         return sent->index == previous.index && sent->term == previous.term;
     }
+
     return false;
 }
 
@@ -164,15 +171,20 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 {
     struct raft_server *server = context;
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
+
     bool is_new = is_new_information(&server->changes, outgoing, message);
     is_new &= !is_retry(&server->changes, outgoing, message);
     is_new &= is_vote || !server->changes.has_unwritten; /* The log gets the quota first. */
+
+    /* An election is recorded completely, so a vote refills the quota. */
     if (is_vote) {
         server->changes.used_until = 0;
     }
+
     if (raft_shm_messages_wanted(server->options.shm) || (is_new && take_quota(server))) {
         raft_shm_message_write(server->options.shm, server->options.slot, outgoing, message);
     }
+
     write_if_allowed(server);
 }
 
@@ -186,6 +198,7 @@ static void write_last_terms(struct raft_server *server, raft_index last)
         raft_log_runs(server->options.log, first, runs, KEPT_ENTRIES, &count) != RAFT_OK) {
         return;
     }
+
     for (uint32_t i = 0; i < count; i++) {
         server->changes.log =
             (struct raft_shm_log_change){.first = runs[i].first,
@@ -202,8 +215,10 @@ void raft_server_changes_start(struct raft_server *server)
     if (server->options.embedded) {
         return;
     }
+
     raft_node_status(server->node, &status);
     write_last_terms(server, status.core.last);
+
     changes->log = (struct raft_shm_log_change){
         .first = status.core.last,
         .last = status.core.last,
@@ -213,6 +228,7 @@ void raft_server_changes_start(struct raft_server *server)
         .vote = status.core.vote,
         .has_vote = (status.unknown & (RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE)) == 0};
     write_change(server, RAFT_SHM_LOADED);
+
     changes->observer = (struct raft_node_observer){.context = server,
                                                     .appended = note_appended,
                                                     .truncated = note_truncated,

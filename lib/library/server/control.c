@@ -68,6 +68,7 @@ enum raft_error raft_server_control_open(struct raft_server_control *control, co
     if (error != RAFT_OK) {
         return error;
     }
+
     control->path = raft_strdup(path);
     raft_server_loop_watch(control->server->loop, raft_control_server_fd(control->clients),
                            RAFT_SERVER_LATER, serve_clients, control);
@@ -85,11 +86,13 @@ void raft_server_control_free(struct raft_server_control **control)
     if (ended->path != NULL) {
         (void)unlink(ended->path); /* it may be gone with its folder */
     }
+
     raft_control_server_free(&ended->clients, 0);
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         raft_json_free(&ended->pending[i].answer);
         raft_json_free(&ended->pending[i].step_answer);
     }
+
     free(ended->path);
     free(ended);
     *control = NULL;
@@ -134,12 +137,14 @@ static struct raft_json *start_transfer(struct raft_server *server, const struct
     if (to < 0 || to > UINT32_MAX) {
         return raft_control_error(EXIT_USAGE, "there is no node %lld", (long long)to);
     }
+
     uint64_t seq = raft_server_publish_command(server, request, RAFT_SHM_CHANGE_NONE);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
     if (refusal != RAFT_REFUSAL_NONE) {
         return raft_server_answer_refused_transfer(refusal, server->options.node.core.id,
                                                    (raft_id)to);
     }
+
     pending->transfer_to = chosen != 0 ? chosen : (raft_id)to;
     pending->seq = seq;
     return NULL;
@@ -153,11 +158,13 @@ static struct raft_json *finish_transfer(struct pending *pending,
     if (status->core.transferee != 0) {
         return NULL;
     }
+
     pending->transfer_to = 0;
     if (status->core.role == RAFT_ROLE_LEADER) {
         return raft_control_error(EXIT_FALSE, "n%u did not take over in time; n%u still leads", to,
                                   status->core.id);
     }
+
     struct raft_json *answer = raft_control_ok(pending->seq);
     raft_json_add_integer(answer, "to", to);
     return answer;
@@ -188,8 +195,10 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
                                  pending->last, LOG_READ_BYTES);
             return NULL;
         }
+
         add_entries(control->server->node, pending, entries, count);
     }
+
     struct raft_json *answer = pending->answer;
     pending->answer = NULL;
     pending->token = 0;
@@ -204,13 +213,17 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     raft_node_status(server->node, &status);
     raft_index end = status.core.last;
     raft_index start = end == 0 ? 1 : status.first;
+
     raft_index first = raft_server_find_index(
         raft_json_integer(request, "first", -LOG_ENTRIES_DEFAULT), start, end);
     raft_index last = raft_server_find_index(raft_json_integer(request, "last", -1), 0, end);
     last = MIN(last, end);
+
+    /* A longer range is cut, and "more" tells the client to ask for the rest. */
     bool has_more = last >= first && last - first >= LOG_ENTRIES_MAX;
     pending->next = first;
     pending->last = has_more ? first + LOG_ENTRIES_MAX - 1 : last;
+
     pending->answer = raft_control_ok(raft_shm_seq(server->options.shm));
     pending->entries = raft_json_array();
     raft_json_add_count(pending->answer, "first", status.first);
@@ -219,6 +232,7 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     raft_json_add_count(pending->answer, "durable", status.core.durable);
     raft_json_add_bool(pending->answer, "more", has_more);
     raft_json_add(pending->answer, "entries", pending->entries);
+
     return collect_entries(server->control, pending);
 }
 
@@ -254,9 +268,11 @@ static struct raft_json *run_verb(const struct node_verb *verb, struct raft_serv
                                  "n%u is frozen; let it go on first: raftctl thaw",
                                  server->options.node.core.id);
     }
+
     if (verb->start != NULL) {
         return verb->start(server, request, pending);
     }
+
     struct raft_json *answer = verb->answer(server, request);
     if (verb->is_step && raft_json_bool(answer, "ok", false) && raft_gate_is_closed(server->gate)) {
         pending->step_answer = answer;
@@ -274,16 +290,19 @@ static struct raft_json *start_request(void *context, uint32_t client,
         if (strcmp(verbs[i].name, name) != 0) {
             continue;
         }
+
         const char *refusal = raft_node_refusal(control->server->node, name);
         if (refusal != NULL) {
             return raft_control_fail(name, EXIT_REFUSED, "%s", refusal);
         }
+
         raft_server_turn_begin(control->server);
         struct raft_json *answer =
             run_verb(&verbs[i], control->server, request, &control->pending[client]);
         raft_server_turn_end(control->server);
         return answer;
     }
+
     return raft_control_error(EXIT_USAGE, "a node does not know the verb \"%s\"", name);
 }
 
@@ -296,6 +315,7 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
     const struct raft_server *server = control->server;
     enum raft_server_work work = raft_server_log_work(server->log_thread);
     struct raft_json *answer = control->pending[client].step_answer;
+
     const char *note = NULL;
     if (work == RAFT_SERVER_WORKS &&
         raft_faults_hold_disk(&server->faults, server->now, server->options.slot)) {
@@ -308,9 +328,11 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
     } else if (work == RAFT_SERVER_LACKS_SPACE) {
         note = "the disk is full: its writes wait, and so do the messages that depend on them";
     }
+
     if (note != NULL) {
         raft_json_add_string(raft_json_get(answer, "notes"), NULL, note);
     }
+
     control->pending[client].step_answer = NULL;
     raft_control_server_answer(control->clients, client, answer);
 }
@@ -322,9 +344,11 @@ void raft_server_control_turn(struct raft_server_control *control)
         if (pending->step_answer != NULL) {
             answer_when_written(control, i);
         }
+
         if (pending->transfer_to == 0) {
             continue;
         }
+
         struct raft_node_status status;
         raft_node_status(control->server->node, &status);
         struct raft_json *answer = finish_transfer(pending, &status);
@@ -343,10 +367,12 @@ static struct raft_json *finish_read(struct raft_server_control *control, struct
         pending->token = 0;
         return raft_control_error(EXIT_FALSE, "cannot read the log: %s", raft_error_text(error));
     }
+
     add_entries(control->server->node, pending, entries, count);
     if (count == 0) { /* Truncated meanwhile: the answer ends here. */
         pending->next = pending->last + 1;
     }
+
     return collect_entries(control, pending);
 }
 
@@ -359,6 +385,7 @@ void raft_server_control_entries(struct raft_server_control *control, uint64_t t
         if (pending->token != token) {
             continue;
         }
+
         struct raft_json *answer = finish_read(control, pending, error, entries, count);
         if (answer != NULL) {
             raft_control_server_answer(control->clients, i, answer);

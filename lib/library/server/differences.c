@@ -63,6 +63,7 @@ static void write_number_file(const struct raft_server *server, const char *name
     char path[PATH_MAX];
     char text[32 + RAFT_NODE_WAIT_TEXT];
     (void)snprintf(text, sizeof text, "%" PRIu64 "\n%s", number, comment);
+
     if (make_path(server, name, path) &&
         !raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
         raft_errors_say(server->errors, RAFT_LINE_ERROR,
@@ -102,6 +103,7 @@ static void end_difference(struct raft_server *server, bool is_loss, const char 
         server->loss.last = 0;
         server->loss.is_reported = false;
     }
+
     remove_file(server, is_loss ? lost_file : differs_file);
     if (is_loss || !is_edited(server)) {
         raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
@@ -116,6 +118,7 @@ static void handle_loss(struct raft_server *server, raft_index lost, bool is_sel
         server->loss.last = lost;
         write_number_file(server, lost_file, lost, "");
     }
+
     if (is_edited(server)) {
         raft_node_ignore_differences(server->node);
     } else if (!is_self || !server->loss.is_reported) {
@@ -133,6 +136,7 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
     bool is_self = difference->node == server->options.node.core.id;
     bool is_from_file = difference->other == 0; /* It was read at the start, and not compared. */
     raft_node_difference_text(difference, text, sizeof text);
+
     if (difference->is_over) {
         end_difference(server, difference->lost != 0, text);
     } else if (difference->lost != 0) {
@@ -159,11 +163,13 @@ static void note_waits(void *context, const struct raft_node_wait *wait)
     struct raft_server *server = context;
     char text[RAFT_NODE_WAIT_TEXT];
     raft_node_wait_text(wait, text, sizeof text);
+
     if (wait->kind == RAFT_WAIT_RIVAL) {
         write_number_file(server, rival_file, raft_node_founding(server->node), text);
     } else if (wait->kind == RAFT_WAIT_NOTHING) {
         remove_file(server, rival_file);
     }
+
     if (wait->kind == RAFT_WAIT_FOREIGN) { /* These have no room for the advice; waits.c logs it. */
         raft_errors_handled(server->errors, RAFT_TROUBLE_OTHER_FOUNDING, text);
         publish(server, text);
@@ -189,6 +195,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
     if (server->stopping) {
         return;
     }
+
     if (is_commit_lost && is_edited(server)) {
         raft_node_status(server->node, &status);
         server->publisher.contradicted =
@@ -196,12 +203,14 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         server->publisher.is_dirty = true;
         return;
     }
+
     if (error == RAFT_VERSION) { /* For the user, this is damaged data. */
         char text[RAFT_ERROR_TEXT];
         raft_watchdog_explain(&server->app, RAFT_CORRUPT, text, sizeof text);
         raft_server_fail(server, RAFT_TROUBLE_START_FAILED, RAFT_CORRUPT, text);
         return;
     }
+
     if (is_commit_lost) {
         char text[RAFT_ERROR_TEXT];
         raft_node_status(server->node, &status);
@@ -212,6 +221,7 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         }
         write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }
+
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
                      error, why);
 }
@@ -232,6 +242,7 @@ static void check_key(struct raft_server *server)
     struct raft_comms_counters counters;
     raft_comms_counters(server->comms, &counters);
     uint64_t dropped = counters.dropped[RAFT_DROP_KEY] + counters.dropped[RAFT_DROP_FORGED];
+
     if (counters.received != server->keys.received) {
         server->keys.received = counters.received;
         server->keys.dropped = dropped;
@@ -273,14 +284,17 @@ void raft_server_differences_init(struct raft_server *server)
     if (differs != 0) {
         raft_node_recall_difference(server->node, differs);
     }
+
     server->loss.last = read_number_file(server, lost_file);
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
+
     uint64_t yielded = read_number_file(server, rival_file);
     if (yielded != 0) {
         raft_node_recall_rival(server->node, yielded);
     }
+
     server->differences = (struct raft_node_observer){.context = server,
                                                       .differs = note_differs,
                                                       .removed = note_removed,
@@ -303,6 +317,7 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
     if (!has_first_members || given->count == 0 || raft_config_equals(given, &status.core.config)) {
         return RAFT_OK;
     }
+
     if (status.core.config.count == 1 && !raft_node_is_unregistered(server->node)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
@@ -310,6 +325,7 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
             "new nodes to the running cluster, or begin with an empty folder",
             status.core.id, status.core.id);
     }
+
     raft_errors_say(server->errors, RAFT_LINE_NOTICE,
                     "the given members are not the stored ones, which count. Only a running "
                     "cluster changes its members");
@@ -329,6 +345,7 @@ static enum raft_error check_commit_lost(struct raft_server *server, char *messa
         remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
         return RAFT_OK;
     }
+
     return raft_text_fail(message, message_bytes, RAFT_CORRUPT,
                           "this data may have writes that the others lack. Keep it, and see "
                           "commit_lost in raftctl-hosts(7). The reason is in %s",
@@ -345,6 +362,7 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
         remove_file(server, lost_file);
         remove_file(server, differs_file);
     }
+
     enum raft_error error = check_commit_lost(server, message, message_bytes);
     return error == RAFT_OK ? check_founders(server, message, message_bytes) : error;
 }
@@ -377,17 +395,21 @@ uint64_t raft_server_find_wait(const struct raft_server_publisher *publisher,
     if (is_ahead(publisher, core)) {
         return RAFT_SHM_WAITS_AHEAD;
     }
+
     if (!is_unregistered && core->leader != 0) {
         return 0;
     }
+
     enum raft_wait_kind kind = raft_node_wait(publisher->node).kind;
     bool has_rival = kind == RAFT_WAIT_RIVAL || kind == RAFT_WAIT_YIELDED;
     if ((kind == RAFT_WAIT_FOREIGN || has_rival) && core->leader == 0) {
         return RAFT_SHM_WAITS_FOREIGN;
     }
+
     if (!is_unregistered || !raft_node_wait_is_for_vote(kind)) {
         return 0;
     }
+
     return kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT ? RAFT_SHM_WAITS_AS_COPY
                                                               : RAFT_SHM_WAITS_FOR_VOTE;
 }

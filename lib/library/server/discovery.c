@@ -65,6 +65,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
     struct raft_discovery *discovery = server->discovery;
     union raft_socket_address address;
     inspect_own_socket(server, &known->numeric[0]);
+
     for (uint32_t i = 0; i < known->count; i++) {
         struct known_node *node = find_or_add(discovery, known->list[i].id);
         ASSERT(node != NULL); /* There are at most RAFT_NODES_MAX nodes. */
@@ -78,6 +79,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
             raft_search_delay_bootstrap(discovery, node, is_alone || !is_self(discovery, node));
         }
     }
+
     if (known->count == 1 && discovery->nodes[0].delays_bootstrap) {
         uint64_t ns = ALONE_TIMEOUTS * server->options.node.core.election_timeout * NS_PER_US;
         discovery->alone_until = raft_clock_ns() + (ns < ALONE_NS_MAX ? ns : ALONE_NS_MAX);
@@ -90,6 +92,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     if (node == NULL) {
         return;
     }
+
     raft_search_delay_bootstrap(discovery, node, false);
     node->given = *endpoint;
     node->uses_given = true;
@@ -97,6 +100,7 @@ void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_en
     if (endpoint->port == 0) {
         raft_comms_forget(discovery->server->comms, endpoint->id);
     }
+
     raft_search_use_endpoint(discovery, node);
 }
 
@@ -123,6 +127,7 @@ static void warn_if_moved(const struct raft_discovery *discovery, const struct k
         !has_two_endpoints(node) || (is_any && node->given.port == node->logged.endpoint.port)) {
         return;
     }
+
     raft_endpoint_text(&node->logged.endpoint, logged, sizeof logged);
     raft_endpoint_text(&node->given, given, sizeof given);
     raft_errors_say(discovery->server->errors, RAFT_LINE_NOTICE,
@@ -137,9 +142,11 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
     struct raft_member_place places[RAFT_NODES_MAX];
     const struct raft_server *server = discovery->server;
     uint32_t count = has_supervisor ? 0 : raft_node_places(server->node, places);
+
     for (uint32_t i = 0; i < count; i++) {
         (void)find_or_add(discovery, places[i].id); /* A full table leaves the node out. */
     }
+
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct known_node *node = &discovery->nodes[i];
         const struct raft_member_place *endpoints = &none;
@@ -148,6 +155,7 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
                 endpoints = &places[j];
             }
         }
+
         bool is_new = endpoints->endpoint.port != 0 &&
                       !raft_endpoint_is_same(&endpoints->endpoint, &node->logged.endpoint);
         node->logged = *endpoints;
@@ -157,10 +165,12 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
             raft_mailbox_introduce(server->mailbox, &endpoints->endpoint);
             warn_if_moved(discovery, node);
         }
+
         if (is_new || (node->id != 0 && node->current.port == 0)) {
             raft_search_choose_retry(discovery, node);
             raft_search_use_endpoint(discovery, node);
         }
+
         forget_if_removed(discovery, node);
     }
 }
@@ -184,6 +194,7 @@ struct raft_member_place raft_discovery_endpoints(struct raft_discovery *discove
     if (node == NULL) {
         return (struct raft_member_place){.id = id};
     }
+
     struct raft_member_place endpoints = node->logged;
     if (endpoints.endpoint.port == 0) {
         endpoints.endpoint = node->given;
@@ -191,6 +202,7 @@ struct raft_member_place raft_discovery_endpoints(struct raft_discovery *discove
         endpoints.http = endpoints.endpoint;
         endpoints.http.port = find_http_port(discovery->server, node);
     }
+
     return endpoints;
 }
 

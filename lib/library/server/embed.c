@@ -58,15 +58,18 @@ static const char *check_node(const struct raft_server_place *place)
     if (place->id == 0) {
         return "id: expected a number from 1";
     }
+
     if (place->name != NULL && (place->name[0] == '\0' || strlen(place->name) > NAME_MAX_BYTES)) {
         return "name: expected 1 to 63 bytes";
     }
+
     enum raft_error error = place->endpoint == NULL
                                 ? RAFT_INVALID
                                 : raft_endpoint_read_name(place->endpoint, &endpoint);
     if (error == RAFT_TOO_LARGE) {
         return "endpoint: expected a host name of at most 63 bytes";
     }
+
     return error == RAFT_OK ? NULL
                             : "endpoint: expected an address or a host name, and a port, like "
                               "127.0.0.1:9101, [::1]:9101 or db1.example.org:9101";
@@ -81,6 +84,7 @@ static const char *check_pair(const struct raft_server_place *first,
     struct raft_endpoint endpoints[2] = {{.id = first->id}, {.id = second->id}};
     union raft_socket_address addresses[2];
     bool are_numeric = true;
+
     for (int i = 0; i < 2; i++) {
         (void)snprintf(names[i], sizeof names[i], "n%u", pair[i]->id);
         if (pair[i]->name != NULL) {
@@ -90,15 +94,19 @@ static const char *check_pair(const struct raft_server_place *first,
         ASSERT(error == RAFT_OK); /* It was checked. */
         are_numeric = raft_endpoint_parse(&endpoints[i], &addresses[i]) == RAFT_OK && are_numeric;
     }
+
     if (first->id == second->id) {
         return "id: expected each one once";
     }
+
     if (strcmp(names[0], names[1]) == 0) {
         return "name: expected each one once";
     }
+
     if (are_numeric && addresses[0].any.sa_family != addresses[1].any.sa_family) {
         return "endpoint: expected all of them IPv4 or all of them IPv6";
     }
+
     return raft_endpoint_is_same(&endpoints[0], &endpoints[1]) ? "endpoint: expected each one once"
                                                                : NULL;
 }
@@ -113,6 +121,7 @@ static enum raft_error check_nodes(const struct raft_server_config *config, cons
         for (uint32_t j = 0; problem == NULL && j < i; j++) {
             problem = check_pair(node_at(config, j), place);
         }
+
         if (problem != NULL && members != NULL) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s: %s", members, problem);
         }
@@ -124,6 +133,7 @@ static enum raft_error check_nodes(const struct raft_server_config *config, cons
                                   problem);
         }
     }
+
     return RAFT_OK;
 }
 
@@ -136,47 +146,59 @@ static const char *check_fields(const struct raft_server_config *config,
         strlen(config->cluster) > NAME_MAX_BYTES) {
         return "cluster: expected a name of 1 to 63 bytes";
     }
+
     if (config->working_dir == NULL || config->working_dir[0] == '\0') {
         *field = names->directory;
         return ": expected the path of a directory of this node's own";
     }
+
     if (config->others_count >= RAFT_NODES_MAX ||
         (config->others_count > 0 && config->others == NULL)) {
         *field = names->members != NULL ? names->members : "others_count";
         return ": expected 0 to 62, and so many others";
     }
+
     if (config->app == NULL) {
         return "app: expected one (app/kv.h has one to begin with)";
     }
+
     if (config->election_timeout < ELECTION_US_MIN) {
         *field = names->election;
         return ": expected at least 1000 microseconds (raft_server_defaults sets "
                "500000)";
     }
+
     if (config->heartbeat_interval == 0 ||
         config->heartbeat_interval >= config->election_timeout / 2) {
         *field = names->heartbeat;
         return ": expected more than 0 and less than half the election timeout";
     }
+
     if (config->fast_failover && !config->pre_vote) {
         return "fast_failover: needs pre_vote";
     }
+
     if ((unsigned)config->transport >= RAFT_TRANSPORT_COUNT) {
         return "transport: expected RAFT_TRANSPORT_UDP or RAFT_TRANSPORT_TCP";
     }
+
     if ((unsigned)config->founding >= RAFT_FOUNDING_COUNT) {
         return "founding: expected RAFT_FOUNDING_MAJORITY, RAFT_FOUNDING_ALL or "
                "RAFT_FOUNDING_NEVER";
     }
+
     if ((unsigned)config->copies >= RAFT_COPIES_COUNT) {
         return "copies: expected RAFT_COPIES_DETECT, RAFT_COPIES_ASSUME or RAFT_COPIES_TRUST";
     }
+
     if (config->key != NULL && config->key_file != NULL) {
         return "key_file: expected NULL, because key is set";
     }
+
     if ((config->key != NULL || config->key_file != NULL) && config->comms != NULL) {
         return "key: expected none, because comms is set, which has to check its datagrams itself";
     }
+
     return NULL;
 }
 
@@ -193,11 +215,13 @@ static enum raft_error check_adapters(const struct raft_server_config *config, c
     if (error == RAFT_OK && config->comms != NULL) {
         error = raft_comms_check(config->comms, message, message_bytes);
     }
+
     for (size_t i = 0; error == RAFT_OK && i < 2; i++) {
         if (serializers[i] != NULL) {
             error = raft_serializer_check(serializers[i], message, message_bytes);
         }
     }
+
     return error;
 }
 
@@ -211,6 +235,7 @@ static enum raft_error check_config(const struct raft_server_config *config,
     if (problem != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s%s", field, problem);
     }
+
     enum raft_error error = check_adapters(config, message, message_bytes);
     return error == RAFT_OK ? check_nodes(config, names->members, message, message_bytes) : error;
 }
@@ -232,10 +257,12 @@ static enum raft_error make_directory(const char *path, const char *field, char 
         (void)snprintf(parent, sizeof parent, "%.*s", (int)(at - path), path);
         (void)mkdir(parent, 0700);
     }
+
     (void)snprintf(parent, sizeof parent, "%s/.", path); /* open_server() checked the length. */
     if ((mkdir(path, 0700) == 0 || errno == EEXIST) && access(parent, W_OK | X_OK) == 0) {
         return RAFT_OK;
     }
+
     int code = errno;
     return raft_text_fail(message, message_bytes, raft_error_of_errno(code),
                           "%s: cannot write in %s: %s", field, path, strerror(code));
@@ -250,10 +277,12 @@ static enum raft_error open_log(const struct raft_server_config *config, const c
     if (error != RAFT_OK || parts->options.log != NULL) {
         return error;
     }
+
     error = make_directory(path, parts->names->directory, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     const struct raft_serializer *records = config->log_serializer;
     const struct raft_log_lmdb_options store = {
         .directory = path,
@@ -262,6 +291,7 @@ static enum raft_error open_log(const struct raft_server_config *config, const c
                      .records = records != NULL ? raft_log_codec_mark(records) : 0},
         .repairable = config->others_count > 0};
     error = raft_log_journal_open(&store, &parts->options.log, message, message_bytes);
+
     if (error == RAFT_OK && records != NULL) {
         parts->options.log = raft_log_codec_create(parts->options.log, records);
     }
@@ -289,6 +319,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .folder = is_durable ? raft_random_system() | 1 : 0, /* id for a new data folder */
         .founding = config->founding,
         .copies = config->copies};
+
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];
         endpoint->id = node_at(config, i)->id;
@@ -300,9 +331,11 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
             (void)raft_config_set(&options->node.config, endpoint->id, RAFT_MEMBER_VOTER);
         }
     }
+
     parts->transport = config->transport;
     parts->key = config->key;
     parts->key_file = config->key_file;
+
     options->serializer =
         config->serializer != NULL ? config->serializer : raft_serializer_msgpack();
     options->http = config->http;
@@ -321,9 +354,11 @@ static enum raft_error check_descriptors(char *message, size_t message_bytes)
         count++;
     }
     int code = errno;
+
     for (int i = 0; i < count; i++) {
         (void)close(fds[i]); /* nothing was written */
     }
+
     return count == DESCRIPTORS
                ? RAFT_OK
                : raft_text_fail(message, message_bytes, raft_error_of_errno(code),
@@ -338,6 +373,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
     char error_file[PATH_MAX];
     char log[PATH_MAX];
     char warning[PATH_MAX];
+
     enum raft_error error = check_config(config, parts->names, message, message_bytes);
     if (error == RAFT_OK) {
         error = check_descriptors(message, message_bytes);
@@ -345,23 +381,27 @@ static enum raft_error open_server(const struct raft_server_config *config,
     if (error != RAFT_OK) {
         return error;
     }
+
     if ((size_t)snprintf(error_file, sizeof error_file, "%s/errors.txt", config->working_dir) >=
         sizeof error_file) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s: the path is too long",
                               parts->names->directory);
     }
+
     parts->cluster = raft_hash_bytes(RAFT_HASH_SEED, config->cluster, strlen(config->cluster));
     (void)snprintf(log, sizeof log, "%s/log", config->working_dir); /* shorter than error_file */
     error = open_log(config, log, parts, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
+
     fill_parts(config, parts);
     parts->awaits_recovery = raft_directory_is_recovering(log, warning, sizeof warning);
     parts->options.error_file = error_file;
     parts->options.shm = raft_shm_private(parts->cluster);
     error = raft_server_open_with(parts, server, message, message_bytes);
     parts->options.error_file = NULL; /* The server has copied it. */
+
     if (error == RAFT_OK) {
         (*server)->table = parts->options.shm; /* The server owns it. */
         (*server)->publisher.has_no_readers = true;
@@ -371,6 +411,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
     } else {
         raft_shm_close(&parts->options.shm);
     }
+
     return error;
 }
 
@@ -405,6 +446,7 @@ enum raft_error raft_server_open_named(const struct raft_server_config *config,
     if (config == NULL) {
         return raft_server_check(config, message, message_bytes); /* writes the error */
     }
+
     struct raft_server_parts parts = {
         .options = {.log = config->log, .udp = config->comms, .app = config->app}, .names = names};
     enum raft_error error = open_server(config, &parts, server, message, message_bytes);
@@ -440,17 +482,20 @@ enum raft_error raft_server_introduce(struct raft_server *server,
     if (server == NULL) {
         return RAFT_CLOSED;
     }
+
     bool is_forgotten = place != NULL && place->id != 0 && place->endpoint == NULL;
     if (place == NULL || place->id == server->options.node.core.id ||
         (!is_forgotten && check_node(place) != NULL)) {
         return RAFT_INVALID;
     }
+
     struct introduction *introduction = raft_calloc(1, sizeof *introduction);
     introduction->server = server;
     introduction->endpoint.id = place->id;
     enum raft_error error =
         is_forgotten ? RAFT_OK : raft_endpoint_read_name(place->endpoint, &introduction->endpoint);
     ASSERT(error == RAFT_OK); /* It was checked. */
+
     error = raft_server_post(server, introduce, introduction);
     if (error != RAFT_OK) {
         free(introduction);

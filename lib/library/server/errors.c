@@ -44,11 +44,13 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
     struct raft_server_errors *errors = raft_calloc(1, sizeof *errors);
     errors->self = self;
     errors->lines = *lines;
+
     if (path != NULL) { /* The program may change its directory later. */
         char whole[PATH_MAX];
         raft_errors_make_absolute(path, whole);
         errors->path = raft_strdup(whole);
     }
+
     int failed = pthread_mutex_init(&errors->lock, NULL);
     ASSERT(failed == 0);
     return errors;
@@ -77,6 +79,7 @@ void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_lev
     va_start(list, format);
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
+
     if (errors->lines.write != NULL) {
         errors->lines.write(errors->lines.context, level, errors->self, text);
     } else {
@@ -99,6 +102,7 @@ void raft_errors_handled(struct raft_server_errors *errors, enum raft_server_tro
     fill_error(&errors->kept[errors->count % RAFT_ERRORS_KEPT], trouble, text);
     errors->count++;
     raft_unlock(&errors->lock);
+
     bool is_severe = trouble == RAFT_TROUBLE_STATE_DIFFERS || trouble == RAFT_TROUBLE_DATA_LOST ||
                      trouble == RAFT_TROUBLE_REMOVED;
     if (errors->lines.write != NULL || is_severe) { /* stderr gets only severe errors */
@@ -113,12 +117,14 @@ void raft_errors_unhandled(struct raft_server_errors *errors, enum raft_server_t
     if (errors->path == NULL) {
         return;
     }
+
     struct raft_server_error error;
     char report[sizeof error + 64];
     fill_error(&error, trouble, text);
     int bytes = snprintf(report, sizeof report, "START %s n%u %s\n%s\nEND %s n%u\n", error.when,
                          errors->self, raft_server_trouble_name(trouble), error.text, error.when,
                          errors->self);
+
     int fd = open(errors->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (fd < 0 || write(fd, report, (size_t)bytes) != bytes) {
         raft_errors_say(errors, RAFT_LINE_ERROR, "cannot write to %s", errors->path);
@@ -132,6 +138,7 @@ uint32_t raft_server_errors(struct raft_server *server, bool clear,
     if (server == NULL) {
         return 0;
     }
+
     struct raft_server_errors *errors = server->errors;
     raft_lock(&errors->lock);
     uint32_t count =
@@ -139,9 +146,11 @@ uint32_t raft_server_errors(struct raft_server *server, bool clear,
     for (uint32_t i = 0; list != NULL && i < count; i++) {
         list[i] = errors->kept[(errors->count - count + i) % RAFT_ERRORS_KEPT];
     }
+
     if (clear) {
         errors->count = 0;
     }
+
     raft_unlock(&errors->lock);
     return count;
 }
@@ -207,6 +216,7 @@ void raft_server_fail(struct raft_server *server, enum raft_server_trouble troub
 {
     raft_errors_say(server->errors, RAFT_LINE_ERROR, "%s", text);
     raft_server_end_unhandled(server, trouble, error, text);
+
     if (error == RAFT_CORRUPT) {
         raft_server_stop(server, RAFT_SHM_EXIT_CORRUPT);
     } else {

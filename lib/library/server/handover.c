@@ -28,6 +28,7 @@ static raft_id choose_successor(const struct raft_server *server)
     struct raft_node_status status;
     raft_id best = 0;
     uint64_t best_rank = 0;
+
     raft_node_status(server->node, &status);
     for (uint32_t i = 0; i < status.core.peers_count; i++) {
         const struct raft_peer_status *peer = &status.core.peers[i];
@@ -40,6 +41,7 @@ static raft_id choose_successor(const struct raft_server *server)
             best_rank = rank;
         }
     }
+
     return best;
 }
 
@@ -58,10 +60,13 @@ bool raft_handover_on_signal(struct raft_server *server)
     if (server->handover.to != 0) {
         return false; /* A second signal stops the server at once. */
     }
+
     raft_server_turn_begin(server); /* may find that the node is frozen */
+
     /* Another kind of node may need time to end, and then repeats the signal (node/kind.h). */
     bool ends_later = server->node->kind->terminate != NULL && !raft_gate_is_closed(server->gate) &&
                       server->node->kind->terminate(server->node);
+
     hand_over(server);
     raft_server_turn_end(server);
     return server->handover.to != 0 || ends_later;
@@ -74,6 +79,7 @@ void raft_handover_on_quit(struct raft_server *server)
     if (server->options.node.forwards && server->handover.to == 0) {
         hand_over(server);
     }
+
     if (server->handover.to == 0) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
     }
@@ -86,6 +92,7 @@ uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
     if (server->handover.to == 0 || server->stopping) {
         return sleep_ns;
     }
+
     raft_node_status(server->node, &status);
     uint64_t now = raft_clock_ns();
     bool is_over = status.core.transferee == 0 && status.core.leader != 0;
@@ -93,6 +100,7 @@ uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
         return sleep_ns;
     }
+
     uint64_t left = server->handover.deadline - now;
     return sleep_ns < left ? sleep_ns : left;
 }

@@ -45,6 +45,7 @@ static void change_keys(void *context, struct raft_node *node)
                             "its transport refused the new keys: %s", raft_error_text(error));
         }
     }
+
     free_change(change);
 }
 
@@ -53,12 +54,15 @@ enum raft_error raft_server_change_keys(struct raft_server *server, const struct
     if (server == NULL) {
         return RAFT_CLOSED;
     }
+
     if (cannot_change_keys(server) || keys->count == 0 || keys->count > RAFT_KEYS_MAX) {
         return RAFT_INVALID;
     }
+
     struct key_change *change = raft_malloc(sizeof *change);
     change->server = server;
     change->keys = *keys;
+
     enum raft_error error = raft_server_post(server, change_keys, change);
     if (error != RAFT_OK) {
         free_change(change);
@@ -75,6 +79,7 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
                               "the node was started without a key, or its transport cannot change "
                               "keys: restart it with the key");
     }
+
     enum raft_error error = raft_key_read(key_file, &keys, message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_server_change_keys(server, &keys);
@@ -82,6 +87,7 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
             (void)raft_text_fail(message, message_bytes, error, "the server has ended");
         }
     }
+
     explicit_bzero(&keys, sizeof keys);
     return error;
 }

@@ -71,6 +71,8 @@ static void fail_connection(struct raft_leader_link *link, int error)
     struct raft_server *server = link->server;
     const raft_id leader = link->leader; /* A datagram may name another one. */
     connect_after_pause(link);
+
+    /* A firewall may refuse each connection, so a refusal counts only after one has succeeded. */
     if (error == ECONNREFUSED && link->has_connected) {
         raft_server_turn_begin(server);
         (void)raft_comms_read(server->options.udp, DATAGRAMS_MAX); /* The turn reads the rest. */
@@ -85,9 +87,11 @@ static void end_connection(evutil_socket_t fd, short what, void *context)
     struct raft_leader_link *link = context;
     (void)fd;
     (void)what;
+
     if (raft_clock_ms() - link->connected_ms >= STEADY_MS) {
         link->pause_ms = 0;
     }
+
     connect_after_pause(link);
 }
 
@@ -101,6 +105,7 @@ static void complete_connection(evutil_socket_t fd, short what, void *context)
         fail_connection(link, error);
         return;
     }
+
     link->has_connected = true;
     link->connected_ms = raft_clock_ms();
     await(link, EV_READ, end_connection, NULL);
@@ -113,10 +118,12 @@ static void begin_connection(evutil_socket_t fd, short what, void *context)
         raft_peers_route(raft_network_peers(link->server->options.udp), link->leader);
     (void)fd;
     (void)what;
+
     if (peer == NULL) {
         connect_after_pause(link);
         return;
     }
+
     const union raft_socket_address *address = &peer->address;
     link->fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (link->fd >= 0 && (connect(link->fd, &address->any, raft_endpoint_bytes(address)) == 0 ||
@@ -136,12 +143,15 @@ static void follow_leader(void *context, raft_id leader, raft_term term)
     if (leader == 0 || (leader == link->leader && term == link->term)) {
         return;
     }
+
     disconnect(link);
     raft_file_close(&link->listener);
+
     link->leader = leader != peers->self ? leader : 0;
     link->term = term;
     link->has_connected = false;
     link->pause_ms = 0;
+
     if (link->leader != 0) {
         connect_after_pause(link);
     } else { /* This fails if HTTP has the port. */
@@ -155,6 +165,7 @@ struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
     if (comms->ops->fd != raft_comms_udp_fd || !((const struct raft_network *)comms)->gives_hints) {
         return NULL;
     }
+
     struct raft_leader_link *link = raft_malloc(sizeof *link);
     *link = (struct raft_leader_link){
         .server = server,
@@ -163,6 +174,7 @@ struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
         .listener = -1,
         .fd = -1};
     ASSERT(link->event != NULL);
+
     raft_node_observe(server->node, &link->observer);
     return link;
 }
@@ -174,6 +186,7 @@ void raft_leader_link_free(struct raft_leader_link **link)
         raft_file_close(&(*link)->listener);
         event_free((*link)->event);
     }
+
     free(*link);
     *link = NULL;
 }

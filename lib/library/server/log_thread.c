@@ -64,6 +64,7 @@ static void unlock_and_wake(struct raft_server_log_thread *thread)
     bool was_signalled = thread->is_signalled;
     thread->is_signalled = true;
     raft_unlock(&thread->mutex);
+
     if (!was_signalled) {
         ssize_t written = write(thread->finished_fd, &one, sizeof one);
         ASSERT(written == (ssize_t)sizeof one);
@@ -81,6 +82,7 @@ void raft_server_log_release(struct raft_server_log_thread *thread)
     if (thread->gathered.head == NULL) {
         return;
     }
+
     raft_lock(&thread->mutex);
     for (struct raft_operation *operation = raft_operation_pop(&thread->gathered);
          operation != NULL; operation = raft_operation_pop(&thread->gathered)) {
@@ -129,6 +131,7 @@ static void report_space(struct raft_server_log_thread *thread, enum raft_space 
         raft_unlock(&thread->mutex);
         return;
     }
+
     thread->space = space;
     raft_operation_push(&thread->finished, raft_operation_make(kinds[space], 0));
     unlock_and_wake(thread);
@@ -147,7 +150,9 @@ static enum raft_error write_log(struct raft_server_log_thread *thread,
     if (thread->sink.writing != NULL) {
         thread->sink.writing(thread->sink.outcomes.context, true);
     }
+
     enum raft_error error = raft_log_write(thread->log, writes, count);
+
     if (thread->sink.writing != NULL) {
         thread->sink.writing(thread->sink.outcomes.context, false);
     }
@@ -169,17 +174,21 @@ static void watch_folder(struct raft_server_log_thread *thread)
     if (thread->is_stopping || raft_clock_ms() < thread->folder_check_ms) {
         return;
     }
+
     thread->is_renewing = !thread->is_loop_writing && thread->space != RAFT_SPACE_GONE;
     raft_unlock(&thread->mutex);
+
     bool is_lost = raft_folder_check(raft_log_folder(thread->log)) != NULL;
     if (is_lost) {
         report_failure(thread, RAFT_IO);
     } else if (thread->is_renewing) {
         renew_reserve(thread);
     }
+
     uint32_t pause_ms = thread->space == RAFT_SPACE_LOW ? FULL_RETRY_MS : FOLDER_MS;
     thread->folder_check_ms = raft_clock_ms() + pause_ms;
     thread->folder_check_at = raft_clock_after(pause_ms);
+
     raft_lock(&thread->mutex);
     thread->is_renewing = false;
     thread->is_stopping = thread->is_stopping || is_lost;
@@ -190,6 +199,7 @@ static void watch_folder(struct raft_server_log_thread *thread)
 static uint32_t await_batch(struct raft_server_log_thread *thread, struct raft_operation **batch)
 {
     uint32_t count = 0;
+
     raft_lock(&thread->mutex);
     watch_folder(thread);
     while ((thread->requested.head == NULL || thread->is_loop_writing) && !thread->is_stopping) {
@@ -198,6 +208,7 @@ static uint32_t await_batch(struct raft_server_log_thread *thread, struct raft_o
         ASSERT(failed == 0 || failed == ETIMEDOUT);
         watch_folder(thread);
     }
+
     if (!thread->is_stopping) {
         batch[count++] = raft_operation_pop(&thread->requested);
     }
@@ -206,6 +217,7 @@ static uint32_t await_batch(struct raft_server_log_thread *thread, struct raft_o
            thread->requested.head->kind == RAFT_OPERATION_PERSIST) {
         batch[count++] = raft_operation_pop(&thread->requested);
     }
+
     raft_unlock(&thread->mutex);
     return count;
 }
@@ -215,10 +227,12 @@ static bool wait_for_space(struct raft_server_log_thread *thread)
 {
     const struct timespec until = raft_clock_after(FULL_RETRY_MS);
     int timed_out = 0;
+
     raft_lock(&thread->mutex);
     while (!thread->is_stopping && timed_out == 0) {
         timed_out = pthread_cond_timedwait(&thread->has_work, &thread->mutex, &until);
     }
+
     watch_folder(thread);
     bool is_stopping = thread->is_stopping;
     raft_unlock(&thread->mutex);
@@ -237,22 +251,26 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
             thread->installed = writes[i].install->index;
         }
     }
+
     uint64_t took_ns;
     enum raft_error error = write_log(thread, writes, count, &took_ns);
     raft_lock(&thread->mutex);
     thread->is_slow = took_ns > SLOW_NS;
     raft_unlock(&thread->mutex);
+
     if (error == RAFT_FULL) {
         report_space(thread, RAFT_SPACE_GONE);
         while (error == RAFT_FULL && wait_for_space(thread)) {
             error = write_log(thread, writes, count, &took_ns);
         }
     }
+
     bool is_newly_low = thread->space == RAFT_SPACE_ENOUGH && raft_log_lacks_reserve(thread->log);
     if (error == RAFT_OK && (is_newly_low || thread->space == RAFT_SPACE_GONE)) {
         renew_reserve(thread);
         thread->folder_check_ms = 0; /* The pause depends on the result. */
     }
+
     if (error != RAFT_OK && error != RAFT_FULL) {
         report_failure(thread, error);
     }
@@ -273,6 +291,7 @@ static void prepare_images(void *context)
             store->error = raft_log_prepare(thread->log, &store->snapshot, store->image, &done);
             raft_lock(&thread->mutex);
         }
+
         store->is_prepared = true;
         thread->preparing--;
         raft_operation_push(&thread->requested, store);
@@ -289,10 +308,12 @@ static bool pass_image_to_worker(struct raft_server_log_thread *thread,
     if (operation->is_prepared || ops->version < PREPARE_VERSION || ops->prepare == NULL) {
         return false;
     }
+
     raft_lock(&thread->mutex);
     raft_operation_push(&thread->images, operation);
     bool is_first = thread->preparing++ == 0;
     raft_unlock(&thread->mutex);
+
     if (is_first) {
         raft_worker_wait(thread->worker); /* Its last task may still be returning. */
         raft_worker_run(thread->worker, prepare_images, thread);
@@ -311,12 +332,15 @@ static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_op
                      : raft_log_compact(thread->log, &operation->snapshot, operation->image,
                                         operation->first);
     }
+
     if (thread->space == RAFT_SPACE_LOW) {
         renew_reserve(thread);
     }
+
     if (*error == RAFT_OK || *error == RAFT_FULL || *error == RAFT_EXISTS) {
         return true;
     }
+
     report_failure(thread, *error);
     return false;
 }
@@ -330,6 +354,7 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
     if (is_store && pass_image_to_worker(thread, batch[0])) {
         return true;
     }
+
     bool is_ok = true;
     if (is_store) {
         is_ok = store_snapshot(thread, batch[0]);
@@ -338,6 +363,7 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
     } else {
         raft_operation_read(batch[0], thread->log);
     }
+
     for (uint32_t i = 0; i + 1 < count; i++) {
         raft_operation_free(batch[i]);
     }
@@ -346,6 +372,7 @@ static bool run_batch(struct raft_server_log_thread *thread, struct raft_operati
     } else {
         raft_operation_free(batch[count - 1]);
     }
+
     return is_ok;
 }
 
@@ -377,10 +404,12 @@ static bool acquire_log(struct raft_server_log_thread *thread)
         !raft_operation_are_small(&thread->gathered)) {
         return false;
     }
+
     if (thread->writes_to_skip > 0) {
         thread->writes_to_skip--;
         return false;
     }
+
     raft_lock(&thread->mutex);
     thread->is_loop_writing = thread->open == thread->preparing && thread->finished.head == NULL &&
                               !thread->is_stopping && !thread->is_slow && !thread->is_renewing &&
@@ -400,6 +429,7 @@ static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_
         }
         return;
     }
+
     thread->writes_to_skip = thread->backoff;
     thread->backoff = thread->backoff < BACKOFF_MAX / 2 ? 2 * thread->backoff + 1 : BACKOFF_MAX;
 }
@@ -421,23 +451,28 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
     if (!acquire_log(thread)) {
         return false;
     }
+
     struct raft_operation *last = thread->gathered.head;
     writes[count++] = last->write;
     while (last->next != NULL && count < BATCH_MAX) {
         last = last->next;
         writes[count++] = last->write;
     }
+
     uint64_t took_ns;
     enum raft_error error = write_log(thread, writes, count, &took_ns);
     update_backoff(thread, took_ns);
+
     if (error != RAFT_OK && error != RAFT_FULL) {
         ask_thread_to_end(thread); /* Nothing may be written after a failed write. */
         report_failure(thread, error);
     }
     give_log_back(thread);
+
     if (error != RAFT_OK) {
         return false; /* If the disk is full, the thread tries again. */
     }
+
     struct raft_operation *operation = raft_operation_pop(&thread->gathered);
     while (operation != last) {
         raft_operation_free(operation);
@@ -455,6 +490,7 @@ struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
                                                   .request = request};
     thread->log = log;
     thread->sink = *sink;
+
     int failed = pthread_mutex_init(&thread->mutex, NULL);
     raft_clock_condition(&thread->has_work);
     thread->worker = raft_worker_create();
@@ -488,12 +524,14 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
     if (ended == NULL) {
         return;
     }
+
     ask_thread_to_end(ended);
     int failed = ended->is_running ? pthread_join(ended->thread, NULL) : 0;
     raft_worker_free(&ended->worker);
     failed |= pthread_cond_destroy(&ended->has_work);
     failed |= pthread_mutex_destroy(&ended->mutex);
     ASSERT(failed == 0);
+
     raft_operation_free_all(&ended->images);
     raft_operation_free_all(&ended->gathered);
     raft_operation_free_all(&ended->requested);
@@ -510,6 +548,7 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
     struct raft_operation *operation;
     struct raft_operations written = thread->written;
     thread->written = (struct raft_operations){.head = NULL};
+
     raft_lock(&thread->mutex);
     struct raft_operations finished = thread->finished;
     thread->finished = (struct raft_operations){.head = NULL};
@@ -517,6 +556,7 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
         thread->is_signalled = read(thread->finished_fd, &ignored, sizeof ignored) < 0;
     }
     raft_unlock(&thread->mutex);
+
     while ((operation = raft_operation_pop(&written)) != NULL ||
            (operation = raft_operation_pop(&finished)) != NULL) {
         raft_operation_deliver(operation, &thread->sink.outcomes, gate);
@@ -529,6 +569,7 @@ enum raft_server_work raft_server_log_work(struct raft_server_log_thread *thread
     bool is_full = thread->space == RAFT_SPACE_GONE;
     bool is_busy = thread->gathered.head != NULL || (thread->open > 0 && !is_full);
     raft_unlock(&thread->mutex);
+
     if (is_busy) {
         return RAFT_SERVER_WORKS;
     }

@@ -71,6 +71,7 @@ static void set_timer(struct raft_server_loop *loop, uint64_t at)
 struct raft_server_loop *raft_server_loop_create(raft_server_callback wake, void *context)
 {
     struct raft_server_loop *loop = raft_calloc(1, sizeof *loop);
+
     struct event_config *config = event_config_new();
     ASSERT(config != NULL);
     const struct timeval interval = {.tv_usec = LATER_USEC_MAX};
@@ -79,15 +80,18 @@ struct raft_server_loop *raft_server_loop_create(raft_server_callback wake, void
     loop->base = event_base_new_with_config(config);
     event_config_free(config);
     ASSERT(failed == 0 && loop->base != NULL);
+
     failed = event_base_priority_init(loop->base, RAFT_SERVER_PRIORITIES);
     loop->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     ASSERT(failed == 0 && loop->timer_fd >= 0);
     raft_server_loop_watch(loop, loop->timer_fd, RAFT_SERVER_FIRST, read_timer, loop);
+
     loop->wake = (struct raft_server_watch){.callback = wake, .context = context};
     loop->wake.event = event_new(loop->base, -1, 0, call_watch, &loop->wake);
     ASSERT(loop->wake.event != NULL);
     failed = event_priority_set(loop->wake.event, RAFT_SERVER_LATER);
     ASSERT(failed == 0);
+
     return loop;
 }
 
@@ -98,11 +102,13 @@ void raft_server_loop_watch(struct raft_server_loop *loop, int fd,
     struct raft_server_watch *watch = raft_calloc(1, sizeof *watch);
     *watch =
         (struct raft_server_watch){.next = loop->watches, .callback = callback, .context = context};
+
     watch->event = event_new(loop->base, fd, EV_READ | EV_PERSIST, call_watch, watch);
     ASSERT(watch->event != NULL);
     int failed = event_priority_set(watch->event, (int)priority);
     failed |= event_add(watch->event, NULL);
     ASSERT(failed == 0);
+
     loop->watches = watch;
 }
 
@@ -122,10 +128,12 @@ void raft_server_loop_wake_in(struct raft_server_loop *loop, uint64_t ns)
         set_timer(loop, 0);
         return;
     }
+
     if (ns == 0) { /* The callbacks that wait run first. */
         raft_server_loop_wake_soon(loop);
         return;
     }
+
     uint64_t now = raft_clock_ns();
     uint64_t at = now + (ns < SLEEP_NS_MAX ? ns : SLEEP_NS_MAX);
     bool is_too_late = loop->timer_at > at;

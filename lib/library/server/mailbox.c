@@ -89,9 +89,11 @@ void raft_mailbox_introduce(struct raft_server_mailbox *mailbox,
             slot = at;
         }
     }
+
     if (slot != NULL) { /* If there is none, replies lack the address of this node. */
         *slot = endpoint->port != 0 ? *endpoint : (struct raft_endpoint){.id = 0};
     }
+
     find_endpoint(mailbox, mailbox->leader, mailbox->leader_endpoint);
     raft_unlock(&mailbox->lock);
 }
@@ -112,10 +114,12 @@ struct raft_server_mailbox *raft_mailbox_create(struct raft_server *server)
     struct raft_server_mailbox *mailbox = raft_calloc(1, sizeof *mailbox);
     mailbox->server = server;
     mailbox->last = &mailbox->first;
+
     mailbox->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int failed = pthread_mutex_init(&mailbox->lock, NULL);
     ASSERT(failed == 0 && mailbox->fd >= 0);
     raft_clock_condition(&mailbox->leader_changed);
+
     mailbox->observer = (struct raft_node_observer){.context = mailbox, .leader = on_leader};
     raft_node_observe(server->node, &mailbox->observer);
     server->users =
@@ -180,11 +184,13 @@ static void reply_to(struct message *message, enum raft_reply_status status, raf
     struct raft_server_reply reply = {
         .status = status, .index = index, .leader = mailbox->leader, .result = result};
     memcpy(reply.leader_endpoint, mailbox->leader_endpoint, sizeof reply.leader_endpoint);
+
     if (message->done != NULL) {
         uint64_t begin = raft_watchdog_begin(&mailbox->server->watchdog);
         message->done(message->context, &reply);
         raft_watchdog_end(&mailbox->server->watchdog, begin, "done");
     }
+
     free(message);
 }
 
@@ -224,6 +230,8 @@ static void answer_message(void *context, enum raft_reply_status status, raft_in
     struct message *message = context;
     struct raft_server *server = message->mailbox->server;
     uint32_t slot = message->slot;
+
+    /* The thread stays blocked while its callback learns of the refusal (struct thread_slot). */
     bool blocks = blocks_later_commands(message, status);
     if (blocks) {
         raft_mailbox_block_thread(server, slot);
@@ -269,6 +277,7 @@ static void handle_message(struct message *message, struct raft_node *node)
         }
         break;
     }
+
     free(message);
 }
 
@@ -281,6 +290,7 @@ static struct message *pop_message(struct raft_server_mailbox *mailbox)
         mailbox->last = &mailbox->first;
         raft_unlock(&mailbox->lock);
     }
+
     struct message *message = mailbox->taken;
     if (message != NULL) {
         mailbox->taken = message->next;
@@ -295,6 +305,7 @@ static void wake_loop(struct raft_server_mailbox *mailbox)
     if (mailbox->is_signalled || mailbox->is_polling) {
         return;
     }
+
     mailbox->is_signalled = true;
     ssize_t written = write(mailbox->fd, &one, sizeof one);
     ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* EAGAIN: it is readable. */
@@ -332,10 +343,12 @@ bool raft_mailbox_deliver(struct raft_server_mailbox *mailbox)
         } else {
             (void)raft_gate_give(mailbox->server->gate, &message->input);
         }
+
         if (raft_server_must_yield(mailbox->server)) {
             break;
         }
     }
+
     return count > 0;
 }
 
@@ -367,6 +380,7 @@ void raft_mailbox_drop(struct raft_server *server)
     while ((left = pop_message(server->mailbox)) != NULL) {
         handle_message(left, NULL);
     }
+
     if (server->node != NULL && server->exit_code != 0) { /* It failed: answers all now. */
         raft_node_abandon(server->node);
     }
@@ -375,10 +389,12 @@ void raft_mailbox_drop(struct raft_server *server)
 void raft_mailbox_free(struct raft_server_mailbox **mailbox)
 {
     struct raft_server_mailbox *ended = *mailbox;
+
     raft_mailbox_close(ended);
     raft_mailbox_drop(ended->server);
     raft_server_wait_for_users(ended->server);
     *mailbox = NULL; /* not earlier: the callbacks may send commands, which are refused */
+
     int failed = close(ended->fd) | pthread_mutex_destroy(&ended->lock);
     failed |= pthread_cond_destroy(&ended->leader_changed);
     ASSERT(failed == 0);
@@ -405,6 +421,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     if (server == NULL) {
         return RAFT_CLOSED;
     }
+
     struct raft_server_mailbox *mailbox = server->mailbox;
     if (command.bytes > RAFT_COMMAND_BYTES_MAX) {
         return RAFT_TOO_LARGE;
@@ -412,15 +429,18 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
     if (command.data == NULL && command.bytes > 0) {
         return RAFT_INVALID;
     }
+
     struct message *message = malloc(sizeof *message + command.bytes);
     if (message == NULL) {
         return RAFT_MEMORY;
     }
+
     *message = *fields;
     message->mailbox = mailbox;
     message->slot = raft_mailbox_thread_slot();
     message->bytes = command.bytes;
     raft_bytes_put_span(message->command, command);
+
     raft_lock(&mailbox->lock);
     bool is_closed = mailbox->is_closed;
     if (!is_closed) {
@@ -433,6 +453,7 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
         wake_loop(mailbox);
     }
     raft_unlock(&mailbox->lock);
+
     if (is_closed) {
         free(message);
     }
@@ -475,18 +496,22 @@ enum raft_error raft_server_wait_leader(struct raft_server *server, uint32_t tim
     if (endpoint != NULL) {
         endpoint[0] = '\0';
     }
+
     if (server == NULL) {
         return RAFT_CLOSED;
     }
+
     struct raft_server_mailbox *mailbox = server->mailbox;
     const struct timespec until = raft_clock_after(timeout_ms);
     int failed = 0;
+
     raft_server_acquire(server);
     raft_lock(&mailbox->lock);
     bool waits_for_itself = runs_on_loop(mailbox);
     while (failed == 0 && mailbox->leader == 0 && !mailbox->is_closed && !waits_for_itself) {
         failed = pthread_cond_timedwait(&mailbox->leader_changed, &mailbox->lock, &until);
     }
+
     const raft_id found = mailbox->leader;
     bool is_closed = mailbox->is_closed;
     if (endpoint != NULL) {
@@ -494,9 +519,11 @@ enum raft_error raft_server_wait_leader(struct raft_server *server, uint32_t tim
     }
     raft_unlock(&mailbox->lock);
     raft_server_release(server);
+
     if (leader != NULL) {
         *leader = found;
     }
+
     if (found != 0) {
         return RAFT_OK;
     }

@@ -70,8 +70,10 @@ void raft_server_marks_init(struct raft_server *server)
     if (server->options.embedded) {
         return;
     }
+
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_ENTRY, 1);
     raft_shm_marks_clear(server->options.shm, server->options.slot, RAFT_SHM_MARK_APPLIED, 1);
+
     server->marks = (struct raft_node_observer){.context = server,
                                                 .term = remember_term,
                                                 .appended = mark_entry,

@@ -31,6 +31,7 @@ static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft
     if (known->id == id) {
         return;
     }
+
     if (known->id != 0) {
         raft_comms_forget(server->comms, known->id);
     }
@@ -57,6 +58,7 @@ static void add_peer(struct raft_server *server, uint32_t slot,
     if (service->id == 0 || service->id == self || is_known) {
         return;
     }
+
     struct raft_endpoint endpoint = {.id = service->id, .port = service->port};
     (void)snprintf(endpoint.host, sizeof endpoint.host, "%s", service->host);
     if (raft_server_introduce_peer(server, &endpoint)) {
@@ -76,9 +78,11 @@ void raft_server_update_peers(struct raft_server *server)
         }
         forget_replaced_peer(server, slot, services[slot].id);
     }
+
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         add_peer(server, slot, &services[slot]);
     }
+
     bool has_supervisor = services[server->options.slot].id != 0;
     raft_discovery_update(server->discovery, has_supervisor);
 }
@@ -109,6 +113,7 @@ static raft_id find_repeated_id(const struct raft_json *changes)
         }
         (void)raft_config_set(&seen, id, RAFT_MEMBER_VOTER); /* They all fit. */
     }
+
     return 0;
 }
 
@@ -123,6 +128,7 @@ static const char *read_endpoint(const struct raft_json *change, const char *key
     if (error == RAFT_OK) {
         return NULL;
     }
+
     return error == RAFT_TOO_LARGE
                ? "endpoint, http: expected a host name of at most 63 bytes"
                : "endpoint, http: expected an address or a host name, and a port, like "
@@ -145,10 +151,12 @@ static const char *add_new_endpoints(const struct raft_server *server,
     uint32_t count = raft_node_places(server->node, known);
     raft_id id = read_id(change);
     *endpoints = (struct raft_member_place){.id = id, .endpoint.id = id, .http.id = id};
+
     const char *problem = read_endpoint(change, "endpoint", &endpoints->endpoint);
     if (problem == NULL) {
         problem = read_endpoint(change, "http", &endpoints->http);
     }
+
     bool is_new = endpoints->endpoint.port != 0 || endpoints->http.port != 0;
     for (uint32_t i = 0; i < count; i++) {
         if (known[i].id == id) {
@@ -163,6 +171,7 @@ static const char *add_new_endpoints(const struct raft_server *server,
                      is_changed(&endpoints->http, &known[i].http);
         }
     }
+
     if (is_new) {
         wanted->places_count++; /* Else the next change reuses this place. */
     }
@@ -178,6 +187,7 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
     if (id == 0) {
         return "id: expected a node's number or name, like 3 or n3";
     }
+
     uint32_t flags = raft_config_flags(target, id);
     bool has_endpoint =
         raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
@@ -187,12 +197,14 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
         return may_be_member ? NULL
                              : "id: this node is no member: check the id, or add the node first";
     }
+
     /* A client may send back the answer of GET /members. During a joint change, that has "leaving"
      * for a voter that is removed or becomes a learner. Such an entry changes nothing. */
     bool may_be_leaving = flags == 0 || is_joint || !is_leader;
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0 && may_be_leaving) {
         return NULL;
     }
+
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {
             bool is_joining = (kinds[i].flags & RAFT_MEMBER_JOINING) != 0;
@@ -204,6 +216,7 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
                        : "there is no room for one more member";
         }
     }
+
     return "as: expected none, voter, learner or joining";
 }
 
@@ -231,6 +244,7 @@ static void add_refusal(struct raft_json *answer, const struct raft_server *serv
     } else if (refusal == RAFT_REFUSAL_NOT_HEARD_YET) {
         (void)snprintf(why, sizeof why, "%s: try again", raft_refusal_text(refusal));
     }
+
     raft_json_add_string(answer, "refusal", raft_refusal_name(refusal));
     raft_json_add_string(answer, "why", why);
 }
@@ -244,15 +258,20 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     const struct raft_json *changes = raft_json_get(request, "members");
     size_t count = changes != NULL ? raft_json_count(changes) : 0;
     const char *problem = count == 0 || count > RAFT_NODES_MAX ? "members: expected some" : NULL;
+
     raft_server_update_peers(server);
     struct raft_node_status status;
     raft_node_status(server->node, &status);
+
     bool is_joint =
         raft_config_is_joint(&status.core.config) || raft_json_bool(request, "joint", false);
+
+    /* During a joint change, the request applies to the new voters. */
     struct wanted_members wanted = {.target = status.core.config};
     for (uint32_t i = 0; i < wanted.target.count; i++) {
         wanted.target.members[i].flags &= ~(uint32_t)RAFT_MEMBER_OLD_VOTER;
     }
+
     for (size_t i = 0; problem == NULL && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
         problem = apply_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
@@ -260,15 +279,18 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
             problem = add_new_endpoints(server, one, &wanted);
         }
     }
+
     if (problem != NULL) {
         return raft_control_error(EXIT_USAGE, "change: %s", problem);
     }
+
     raft_index index = 0;
     const struct raft_member_places places = {wanted.places, wanted.places_count};
     const struct raft_change_request change = {.target = &wanted.target,
                                                .places = places.count > 0 ? &places : NULL,
                                                .heard_within_ms = heard_within_ms};
     enum raft_refusal refusal = raft_node_request_change(server->node, &change, &index);
+
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     add_refusal(answer, server, refusal, &wanted.target);
     raft_json_add_integer(answer, "index", (int64_t)index);
@@ -281,11 +303,13 @@ const char *raft_server_member_kind(uint32_t flags)
     if ((flags & RAFT_MEMBER_OLD_VOTER) != 0) {
         return (flags & RAFT_MEMBER_VOTER) != 0 ? "voter" : "leaving";
     }
+
     for (size_t i = 1; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (kinds[i].flags == flags) {
             return kinds[i].name;
         }
     }
+
     return "none";
 }
 
@@ -304,6 +328,7 @@ struct raft_json *raft_server_render_config(const struct raft_server *server,
 {
     struct raft_json *json = raft_json_object();
     struct raft_shm_cluster cluster;
+
     if (!raft_shm_cluster_read(server->options.shm, &cluster) ||
         (cluster.lacks & RAFT_CAN_USE_TRANSPORT) == 0) {
         raft_json_add_integer(json, "index", (int64_t)status->config_index);
@@ -312,7 +337,9 @@ struct raft_json *raft_server_render_config(const struct raft_server *server,
         raft_json_add_null(json, "index");
         raft_json_add_null(json, "committed");
     }
+
     raft_json_add_bool(json, "joint", raft_config_is_joint(&status->config));
+
     struct raft_json *members = raft_json_add_array(json, "members");
     for (uint32_t i = 0; i < status->config.count; i++) {
         struct raft_json *member = raft_json_add_object(members, NULL);

@@ -42,6 +42,7 @@ static void call_all(struct raft_server_monitors *monitors, enum callback callba
 {
     static const char *const callback_names[] = {"new_state", "new_substate",
                                                  "finish_state_change"};
+
     monitors->next = monitors->first;
     while (monitors->next != NULL) {
         const struct raft_server_monitor *monitor = monitors->next;
@@ -49,10 +50,12 @@ static void call_all(struct raft_server_monitors *monitors, enum callback callba
         (void)snprintf(name, sizeof name, "monitor %.60s %s",
                        monitor->name != NULL ? monitor->name : "without a name",
                        callback_names[callback]);
+
         monitors->next = monitor->next;
         uint64_t begin = raft_watchdog_begin(monitors->watchdog);
         bool is_ok = call_monitor(monitor, callback, change);
         raft_watchdog_end(monitors->watchdog, begin, name);
+
         if (!is_ok) {
             raft_errors_handled(monitors->watchdog->errors, RAFT_TROUBLE_MONITOR_FAILED, name);
         }
@@ -108,6 +111,7 @@ static struct raft_server_monitor **find_link(struct raft_server *server,
                         "monitors were changed on another thread than that of the loop, which may "
                         "crash: use raft_server_post");
     }
+
     struct raft_server_monitor **link = &server->monitors.first;
     while (*link != NULL && *link != monitor) {
         link = &(*link)->next;
@@ -130,6 +134,7 @@ void raft_server_remove_monitor(struct raft_server *server, struct raft_server_m
     if (*link == NULL) {
         return;
     }
+
     *link = monitor->next;
     if (server->monitors.next == monitor) {
         server->monitors.next = monitor->next;

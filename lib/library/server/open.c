@@ -37,6 +37,7 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
             return error;
         }
     }
+
     /* Despite "udp" in their names, these options and options.udp serve TCP too. */
     const struct raft_comms_udp_options comms = {.cluster = parts->cluster,
                                                  .self = parts->options.node.core.id,
@@ -49,10 +50,12 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
                                                      parts->options.node.core.fast_failover,
                                                  .key = parts->key,
                                                  .keys = parts->key_file != NULL ? &keys : NULL};
+
     struct raft_comms **udp = &parts->options.udp;
     enum raft_error error = parts->transport == RAFT_TRANSPORT_TCP
                                 ? raft_comms_tcp_open(&comms, udp, message, message_bytes)
                                 : raft_comms_udp_open(&comms, udp, message, message_bytes);
+
     explicit_bzero(&keys, sizeof keys);
     return error;
 }
@@ -61,22 +64,27 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
                                       char *message, size_t message_bytes)
 {
     list_numeric_endpoints(&parts->nodes, parts->options.node.core.id);
+
     bool opens_comms = parts->options.udp == NULL; /* else the caller supplies the transport */
     bool lacks_key = opens_comms && parts->key == NULL && parts->key_file == NULL;
     enum raft_error error = opens_comms ? open_comms(parts, message, message_bytes) : RAFT_OK;
     if (error != RAFT_OK) {
         return error;
     }
+
     if (parts->options.error_file != NULL && raft_waits_take_trust(parts->options.error_file)) {
         parts->options.node.copies = RAFT_COPIES_TRUST;
     }
+
     *server = raft_server_make(&parts->options, &parts->maker);
     if (parts->awaits_recovery) {
         raft_node_await_recovery((*server)->node);
     }
+
     raft_waits_init(*server, parts);
     (*server)->lacks_key = lacks_key;
     (*server)->http->cluster = parts->cluster;
+
     for (uint32_t i = 0; i < parts->nodes.count; i++) {
         raft_mailbox_introduce((*server)->mailbox, &parts->nodes.list[i]);
     }

@@ -62,9 +62,11 @@ static void report_lost(struct raft_server *server, uint32_t held, uint64_t lost
     struct raft_server_parking *parking = &server->parking;
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,
                                    .freeze.state = RAFT_SHM_OVERFLOW};
+
     if (held == 0) {
         parking->is_loss_reported = false;
     }
+
     if (lost > server->publisher.record.held_lost && !parking->is_loss_reported) {
         parking->is_loss_reported = true;
         (void)snprintf(event.text, sizeof event.text,
@@ -82,10 +84,12 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     struct raft_shm_node *record = &server->publisher.record;
     uint64_t epoch = raft_shm_gate_epoch(server->options.shm);
     struct raft_gate_counts counts;
+
     /* RAFT_SERVER_WORKS: the log thread has not finished its work. On a held disk it cannot. */
     bool is_parked = is_closed && must_stop(server) &&
                      (raft_server_log_work(server->log_thread) != RAFT_SERVER_WORKS ||
                       raft_faults_hold_disk(&server->faults, server->now, server->options.slot));
+
     if (is_closed != parking->was_closed) {
         parking->was_closed = is_closed;
         raft_http_freeze(server->http, is_closed);
@@ -93,6 +97,7 @@ static void publish_parked(struct raft_server *server, bool is_closed)
             raft_shm_note_stop(server->options.shm, server->options.slot, raft_clock_ns());
         }
     }
+
     raft_gate_count(server->gate, &counts);
     uint32_t out = counts.waiting[RAFT_GATE_OUTGOING];
     uint32_t in = counts.waiting[RAFT_GATE_MESSAGE];
@@ -101,6 +106,7 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     if (!is_parked) {
         epoch = 0; /* 0 = not parked */
     }
+
     if (record->parked != epoch || record->held_in != in || record->held_out != out ||
         record->held_lost != counts.lost) {
         record->parked = epoch;
@@ -117,10 +123,12 @@ uint64_t raft_parking_end(struct raft_server *server)
     raft_time deadline = raft_node_deadline(server->node);
     bool is_closed = raft_gate_is_closed(server->gate);
     publish_parked(server, is_closed);
+
     if (!is_closed) {
         return raft_shm_real_until(server->options.shm,
                                    delay_ends < deadline ? delay_ends : deadline);
     }
+
     return must_stop(server) ? PARKED_SLEEP_NS : 0; /* 0: it was thawed during this turn */
 }
 
@@ -150,6 +158,7 @@ static void signal_others(const struct raft_server *server)
              service.process != RAFT_SHM_PROCESS_PAUSED)) {
             continue;
         }
+
         int process = raft_process_find(service.pid, service.start_ticks);
         if (process >= 0) {
             (void)raft_process_signal(process, SIGUSR1); /* It may have ended. */
@@ -164,11 +173,14 @@ static void note_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_server *server = context;
     const struct raft_shm_event event = raft_shm_event_of_hit(hit);
+
     if (hit->action == RAFT_BREAK_FREEZE) {
         (void)raft_shm_freeze(server->options.shm); /* It may be frozen already. */
         signal_others(server);
     }
+
     (void)raft_server_publish_event(&server->publisher, &event);
+
     if (hit->action == RAFT_BREAK_KILL) {
         server->publisher.record.exit_reason = RAFT_SHM_KILLED_BY_BREAK;
         raft_shm_node_write(server->options.shm, server->options.slot, &server->publisher.record);
@@ -186,8 +198,10 @@ void raft_server_gate_create(struct raft_server *server, struct raft_node_ports 
                                               .count = count_hit,
                                               .hit = note_hit,
                                               .clock = read_boottime};
+
     raft_breaks_init(&parking->breaks);
     (void)raft_shm_breaks_read(server->options.shm, &parking->breaks_epoch, &parking->breaks);
+
     server->gate = raft_gate_create(&options);
     raft_gate_wrap(server->gate, ports);
 }

@@ -21,6 +21,7 @@ void raft_server_promise_commit(void *context, raft_index from, raft_index to)
         publisher->has_no_readers) {
         return;
     }
+
     raft_node_status(publisher->node, &status);
     if (status.core.role == RAFT_ROLE_LEADER) {
         publisher->observer.promise(publisher, status.core.term, 0,
@@ -42,6 +43,7 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
     struct raft_shm_node *promised = &publisher->record;
     struct raft_node_status status;
     raft_node_status(publisher->node, &status);
+
     if (status.core.lost.index != 0 && is_only_voter(&status.core)) {
         (void)snprintf(message, message_bytes,
                        "the disk of n%u has lost the entries %llu to %llu, and no other voter can "
@@ -50,11 +52,13 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
                        (unsigned long long)status.core.lost.index);
         return RAFT_CORRUPT;
     }
+
     if (status.core.term == 0 && raft_node_is_unregistered(publisher->node)) {
         promised->promised_term = 0; /* The data folder is new; it has promised nothing. */
         promised->promised_vote = 0;
         promised->promised_index = 0;
     }
+
     /* An only voter has begun an election at its start. Its log has the term before that one. */
     bool has_new_term = status.core.substate == RAFT_SUBSTATE_VOTING && status.unknown == 0;
     raft_term term = status.core.term - (has_new_term ? 1 : 0);
@@ -65,10 +69,12 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
     bool is_log_kept = status.core.last >= promised->promised_index ||
                        status.core.lost.index >= promised->promised_index;
     bool is_probed = (status.unknown & RAFT_SHM_POLLED) != 0; /* a third-party server */
+
     if (term > promised->promised_term || is_probed ||
         (is_same_term && is_vote_kept && is_log_kept)) {
         return RAFT_OK;
     }
+
     (void)snprintf(message, message_bytes,
                    "n%u has forgotten what it promised (term %llu, entry %llu; it finds term %llu, "
                    "entry %llu): its data was lost or replaced",

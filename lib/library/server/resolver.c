@@ -45,11 +45,13 @@ static bool try_address(union raft_socket_address address, bool to_send)
     if (fd < 0) {
         return false;
     }
+
     in_port_t *port =
         address.any.sa_family == AF_INET6 ? &address.v6.sin6_port : &address.v4.sin_port;
     *port = htons(to_send ? DUMMY_PORT : 0);
     bool is_usable = to_send ? connect(fd, &address.any, raft_endpoint_bytes(&address)) == 0
                              : raft_family_bind(fd, &address);
+
     (void)close(fd); /* nothing was written */
     return is_usable;
 }
@@ -64,10 +66,12 @@ static int add_addresses(int family, struct raft_resolved *answer, union raft_so
     if (code != 0) {
         return code;
     }
+
     for (const struct addrinfo *at = list; at != NULL; at = at->ai_next) {
         union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
         ASSERT(at->ai_addrlen <= sizeof address);
         memcpy(&address, at->ai_addr, at->ai_addrlen);
+
         if (first->any.sa_family == AF_UNSPEC) {
             *first = address;
         }
@@ -75,6 +79,7 @@ static int add_addresses(int family, struct raft_resolved *answer, union raft_so
             answer->addresses[answer->count++] = address;
         }
     }
+
     freeaddrinfo(list);
     return 0;
 }
@@ -86,12 +91,15 @@ static void resolve(int family, bool wants_all, struct raft_resolved *answer)
     union raft_socket_address first = {.any.sa_family = AF_UNSPEC};
     int code = add_addresses(family == AF_UNSPEC ? AF_INET : family, answer, &first);
     answer->is_complete = family != AF_UNSPEC || wants_all || answer->count == 0;
+
     if (family == AF_UNSPEC && answer->is_complete) {
         (void)add_addresses(AF_INET6, answer, &first); /* The first error is reported. */
     }
+
     if (answer->count == 0 && first.any.sa_family != AF_UNSPEC) {
         answer->addresses[answer->count++] = first;
     }
+
     if (answer->count == 0) {
         (void)snprintf(answer->why, sizeof answer->why, "%s", gai_strerror(code));
     }
@@ -112,6 +120,7 @@ static void unlock_and_release(struct raft_resolver *resolver)
 {
     bool is_last = resolver->is_closed && find_lookup(resolver, RUNNING) == NULL;
     raft_unlock(&resolver->lock);
+
     if (is_last) {
         (void)close(resolver->answered); /* nothing was written */
         int failed = pthread_mutex_destroy(&resolver->lock);
@@ -126,6 +135,7 @@ static void *run_thread(void *context)
     struct raft_resolver *resolver = lookup->resolver;
     const uint64_t one = 1;
     resolve(resolver->family, lookup->wants_all, &lookup->answer);
+
     raft_lock(&resolver->lock);
     lookup->state = ANSWERED;
     ssize_t written = write(resolver->answered, &one, sizeof one);
@@ -169,6 +179,7 @@ void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wa
             lookup = NULL; /* This name has a lookup already. */
         }
     }
+
     if (lookup != NULL) {
         *lookup = (struct lookup){.resolver = resolver, .wants_all = wants_all};
         (void)snprintf(lookup->answer.name, sizeof lookup->answer.name, "%s", name);
@@ -220,6 +231,7 @@ const union raft_socket_address *raft_resolver_own(const struct raft_resolved *a
             count++;
         }
     }
+
     return count == 1 ? own : NULL;
 }
 
@@ -230,11 +242,13 @@ void raft_resolver_prepare_bind(struct raft_endpoint *endpoint)
         !raft_endpoint_is_name(endpoint->host)) {
         return; /* It is numeric already, or invalid: then bind() reports the error. */
     }
+
     const union raft_socket_address any_ipv6 = {.v6.sin6_family = AF_INET6};
     const char *host = "127.0.0.1";
     if (strcmp(endpoint->host, "localhost") != 0) {
         host = raft_resolver_is_local(&any_ipv6) ? "::" : "0.0.0.0";
     }
+
     (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
 }
 
@@ -266,5 +280,6 @@ bool raft_resolver_skip_tried(const struct raft_tried *tried, const struct raft_
             return true;
         }
     }
+
     return false;
 }

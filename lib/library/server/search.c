@@ -57,12 +57,14 @@ void raft_search_delay_bootstrap(struct raft_discovery *discovery, struct known_
     if (node->delays_bootstrap == delays) {
         return;
     }
+
     node->delays_bootstrap = delays;
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (discovery->nodes[i].delays_bootstrap) {
             nodes.members[nodes.count++].id = discovery->nodes[i].id;
         }
     }
+
     raft_node_await_search(discovery->server->node, &nodes);
 }
 
@@ -72,10 +74,12 @@ static void set_address(struct raft_discovery *discovery, struct known_node *nod
     if (raft_endpoint_is_same(&node->current, endpoint)) {
         return;
     }
+
     node->current = *endpoint;
     if (node->delays_bootstrap) {
         node->silent_since = raft_clock_ns();
     }
+
     (void)raft_server_introduce_peer(discovery->server, endpoint); /* It logs a failure. */
 }
 
@@ -93,15 +97,18 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
     if (endpoint->port == 0 || (is_self(discovery, node) && !needs_own_address)) {
         return;
     }
+
     if (is_numeric) {
         set_address(discovery, node, endpoint);
         return;
     }
+
     if (discovery->resolver == NULL) {
         discovery->resolver = raft_resolver_create(discovery->family);
         raft_server_loop_watch(discovery->server->loop, raft_resolver_fd(discovery->resolver),
                                RAFT_SERVER_LATER, wake_loop, discovery->server->loop);
     }
+
     bool wants_all = node->attempt > 0 || is_self(discovery, node);
     raft_resolver_ask(discovery->resolver, endpoint->host, wants_all);
 }
@@ -117,6 +124,7 @@ static void use_answer(struct raft_discovery *discovery, struct known_node *node
         /* All were tried, so the delay ends, unless the answer still lacks the IPv6 addresses. */
         raft_search_delay_bootstrap(discovery, node, !answer->is_complete);
     }
+
     bool was_unresolved = strcmp(node->unresolved, answer->name) == 0;
     if (answer->count == 0) {
         if (!was_unresolved) {
@@ -127,9 +135,11 @@ static void use_answer(struct raft_discovery *discovery, struct known_node *node
         memcpy(node->unresolved, answer->name, sizeof node->unresolved);
         return;
     }
+
     if (was_unresolved) {
         node->unresolved[0] = '\0';
     }
+
     if (is_self(discovery, node)) {
         struct raft_peers *peers = discovery->keyless_peers;
         raft_peers_set_source(peers, AF_INET, raft_resolver_own(answer, AF_INET));
@@ -181,6 +191,7 @@ static bool needs_search(const struct raft_discovery *discovery, const struct kn
     if (is_self(discovery, node)) {
         return needs_own_name(discovery) && (record->leader == 0 || node->unresolved[0] != '\0');
     }
+
     return discovery->search_start != 0 && can_move(node) &&
            (record->leader == 0 || may_be_member(discovery, node));
 }
@@ -194,6 +205,7 @@ static bool has_moved(const struct raft_discovery *discovery, const struct known
     if (node->is_move_checked || (node->was_heard && now - node->silent_since < timeout)) {
         return false;
     }
+
     raft_comms_counters(discovery->server->comms, &counters);
     return counters.moved == node->id;
 }
@@ -206,6 +218,7 @@ static uint64_t search(struct raft_discovery *discovery, struct known_node *node
 {
     uint64_t silent_since =
         node->silent_since > discovery->search_start ? node->silent_since : discovery->search_start;
+
     if (now - silent_since >= retry_time_of(node)) {
         if (discovery->peers != NULL) {
             raft_peers_seek(discovery->peers, node->id); /* accepts it from any address */
@@ -226,6 +239,7 @@ static uint64_t search(struct raft_discovery *discovery, struct known_node *node
         node->attempt = 0;
         raft_search_use_endpoint(discovery, node);
     }
+
     return silent_since + retry_time_of(node);
 }
 
@@ -233,15 +247,18 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
 {
     const struct raft_shm_node *record = &discovery->server->publisher.record;
     use_all_answers(discovery);
+
     if (discovery->alone_until != 0 && raft_clock_ns() >= discovery->alone_until) {
         /* A node without peers (nodes[0]) has waited long enough to be found by a cluster. This
          * needs no timer, because the node's own queries cause turns. */
         discovery->alone_until = 0;
         raft_search_delay_bootstrap(discovery, &discovery->nodes[0], false);
     }
+
     if (discovery->peers != NULL) {
         discovery->peers->is_searching = record->leader == 0;
     }
+
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
     if (is_following) {
         discovery->search_start = 0;
@@ -249,17 +266,20 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
             return sleep;
         }
     }
+
     uint64_t now = raft_clock_ns();
     bool is_search_start = discovery->search_start == 0 && !is_following;
     if (is_search_start) {
         discovery->search_start = now;
     }
+
     for (uint32_t i = 0; i < discovery->nodes_end; i++) {
         if (needs_search(discovery, &discovery->nodes[i])) {
             uint64_t left = search(discovery, &discovery->nodes[i], now, is_search_start) - now;
             sleep = MIN(sleep, left);
         }
     }
+
     return sleep;
 }
 
@@ -273,6 +293,7 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
             return discovery->cause;
         }
     }
+
     return NULL;
 }
 

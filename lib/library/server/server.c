@@ -63,8 +63,10 @@ void raft_server_turn_begin(struct raft_server *server)
     begin_slice(server);
     read_faults(server);
     server->now = MAX(server->now, now);
+
     raft_comms_fault_run(server->comms);
     raft_node_advance(server->node, server->now);
+
     raft_node_gather(server->node);
     raft_server_log_gather(server->log_thread);
     raft_parking_begin(server);
@@ -83,22 +85,28 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
     raft_monitor_turn(&server->monitors);
     raft_server_control_turn(server->control);
     raft_server_set_reserve(server);
+
     if (server->publisher.members_changed) {
         server->publisher.members_changed = false;
         raft_server_update_peers(server);
     }
+
     raft_node_release(server->node);
     raft_server_log_release(server->log_thread);
+
     uint64_t sleep = raft_parking_end(server);
     uint64_t delay = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
     sleep = MIN(sleep, delay); /* until a bad link sends a delayed packet */
+
     raft_server_publish(&server->publisher, server->now);
     raft_waits_turn(server);
+
     if (server->publisher.wake_pending && sleep > WAKE_RETRY_NS) {
         sleep = WAKE_RETRY_NS;
     } else if (server->publisher.is_late && sleep > LATE_NS) {
         sleep = LATE_NS;
     }
+
     sleep = raft_handover_turn(server, raft_discovery_turn(server->discovery, sleep));
     raft_server_loop_wake_in(server->loop, is_work_left ? 0 : sleep);
 }
@@ -111,17 +119,22 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
 static bool run_round(struct raft_server *server, bool was_empty)
 {
     raft_server_turn_begin(server);
+
     bool must_read = !was_empty || server->now >= raft_node_timer(server->node);
     bool has_unread = must_read && raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);
     raft_node_poll(server->node);
     raft_server_log_deliver(server->log_thread, server->gate);
+
     begin_slice(server); /* New requests must not wait until a slow app has caught up. */
     bool had_mailbox_requests = raft_mailbox_deliver(server->mailbox);
+
     server->backlog = has_unread ? server->backlog + 1 : 0;
     if (server->backlog == 0 || server->backlog >= BACKLOG_MAX) {
         raft_parking_run_timers(server);
     }
+
     raft_node_release(server->node);
+
     /* While requests arrive, the write is left to the log's thread, so that the loop can read more
      * of them. Otherwise the loop writes by itself, which saves two wake-ups. */
     bool has_requests = server->has_requests;
@@ -129,6 +142,7 @@ static bool run_round(struct raft_server *server, bool was_empty)
     if (has_requests || !raft_server_log_write(server->log_thread)) {
         return had_mailbox_requests;
     }
+
     begin_slice(server);
     raft_node_gather(server->node);
     raft_server_log_deliver(server->log_thread, server->gate); /* reports this write at once */
@@ -145,6 +159,7 @@ static void run_turn(struct raft_server *server, bool was_empty)
         }
         is_work_left = run_round(server, false);
     }
+
     finish_turn(server, is_work_left);
     raft_mailbox_end_polling(server->mailbox);
 }
@@ -175,6 +190,7 @@ static void read_signals(void *context)
             raft_server_stop(server, RAFT_SHM_EXIT_STOP);
         }
     }
+
     raft_server_update_peers(server);
     turn(server);
 }
@@ -218,9 +234,11 @@ static void on_entries_read(void *context, bool is_for_host, uint64_t token, enu
         raft_server_control_entries(server->control, token, error, entries, count);
         return;
     }
+
     if (error == RAFT_IO || error == RAFT_CORRUPT) {
         fail_on_log_error(server, error); /* It can neither apply nor send these entries. */
     }
+
     raft_node_entries(server->node, token, error, entries, count);
 }
 
@@ -289,6 +307,7 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     raft_faults_init(&server->faults);
     server->now = raft_shm_now(options->shm);
     server->loop = raft_server_loop_create(turn, server);
+
     const struct raft_server_log_sink sink = {.outcomes = {.context = server,
                                                            .persisted = on_persisted,
                                                            .entries = on_entries_read,
@@ -298,25 +317,31 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
                                                            .failed = fail_on_log_error},
                                               .is_quick = raft_log_is_quick,
                                               .writing = on_writing};
+
     server->log_thread = raft_server_log_create(options->log, &sink);
     server->comms = wrap_comms(server);
+
     server->errors =
         raft_errors_create(options->error_file, options->node.core.id, &options->lines);
     raft_watchdog_init(&server->watchdog, &options->patience, server->errors);
     server->app = raft_watchdog_app(&server->watchdog, options->app);
+
     struct raft_node_ports ports = {.log = options->log,
                                     .writer = raft_server_log_writer(server->log_thread),
                                     .comms = server->comms,
                                     .app = &server->app.base,
                                     .serializer = options->serializer};
+
     struct raft_node_options node = options->node;
     node.clock = read_clock;
     node.clock_context = options->shm;
     node.must_yield = raft_server_must_yield;
     node.must_yield_context = server;
     node.compares = true;
+
     raft_server_gate_create(server, &ports);
     server->node = raft_node_make(maker, &node, &ports);
+
     raft_server_publish_init(&server->publisher, options->shm, options->slot, &options->node);
     server->publisher.node = server->node;
     server->publisher.comms = server->comms;
@@ -325,9 +350,11 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
     server->publisher.lines = options->lines;
     raft_node_observe(server->node, &server->publisher.observer);
     raft_gate_attach(server->gate, server->node); /* A change is published before its hit kills. */
+
     raft_server_marks_init(server);
     raft_server_differences_init(server);
     raft_monitor_init(&server->monitors, server->node, &server->watchdog);
+
     server->mailbox = raft_mailbox_create(server);
     server->discovery = raft_discovery_create(server);
     server->control = raft_server_control_create(server);
@@ -359,6 +386,7 @@ static void watch(struct raft_server *server, int fd, enum raft_server_priority 
 static enum raft_error start_server(struct raft_server *server, char *message, size_t message_bytes)
 {
     server->publisher.record.pid = (uint32_t)getpid(); /* The program may have forked since. */
+
     enum raft_error error = RAFT_OK;
     if (server->options.socket != NULL) {
         error = raft_server_control_open(server->control, server->options.socket, message,
@@ -370,9 +398,11 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     if (error != RAFT_OK) {
         return error;
     }
+
     if (!server->options.embedded) {
         catch_signals(server);
     }
+
     read_faults(server); /* Faults apply to the first message too. */
     error = raft_node_start(server->node, server->now);
     if (error != RAFT_OK) {
@@ -383,8 +413,10 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
         }
         return raft_text_fail(message, message_bytes, error, "cannot start the node: %s", why);
     }
+
     raft_log_store_snapshots(server->options.log, server->app.is_durable);
     raft_server_changes_start(server);
+
     error = raft_server_differences_start(server, message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_server_publish_check(&server->publisher, message, message_bytes);
@@ -392,6 +424,7 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
     if (error != RAFT_OK) {
         return error;
     }
+
     raft_server_set_reserve(server); /* The log's thread begins with a look at the reserve. */
     if (!raft_server_log_start(server->log_thread)) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
@@ -399,11 +432,13 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
                               "threads of a user)",
                               strerror(errno));
     }
+
     watch(server, raft_comms_fd(server->options.udp), RAFT_SERVER_FIRST);
     watch(server, raft_mailbox_fd(server->mailbox), RAFT_SERVER_FIRST);
     watch(server, raft_server_log_fd(server->log_thread), RAFT_SERVER_FIRST);
     /* The node's descriptor may always be readable; a high priority would starve the clients. */
     watch(server, raft_node_fd(server->node), RAFT_SERVER_LATER);
+
     raft_server_turn_begin(server);
     server->publisher.is_dirty = true;
     raft_server_turn_end(server);
@@ -422,11 +457,13 @@ enum raft_error raft_server_start(struct raft_server *server, char *message, siz
         return raft_text_fail(message, message_bytes, RAFT_EXISTS, "the server was started before");
     }
     server->started = true;
+
     char text[RAFT_ERROR_TEXT];
     if (message == NULL || message_bytes == 0) { /* The app and the error file need the reason. */
         message = text;
         message_bytes = sizeof text;
     }
+
     enum raft_error error = start_server(server, message, message_bytes);
     if (error != RAFT_OK) {
         raft_server_end_unhandled(server, RAFT_TROUBLE_START_FAILED, error, message);
@@ -480,11 +517,13 @@ int raft_server_run(struct raft_server *server)
         (void)fprintf(stderr, "raft_server_run: %s\n", problem);
         return RAFT_SHM_EXIT_CONFIG;
     }
+
     bool was_pending = block_sigpipe(&former);
     if (!server->stopping) {
         raft_server_loop_run(server->loop);
     }
     unblock_sigpipe(&former, was_pending);
+
     int code = server->exit_code;
     raft_mailbox_close(server->mailbox); /* Afterwards another thread may free the server. */
     return code;
@@ -511,15 +550,18 @@ void raft_server_free(struct raft_server **server)
     if (ended == NULL) {
         return;
     }
+
     if (raft_mailbox_has_loop(ended->mailbox)) {
         (void)fprintf(stderr, "raft_server_free: the loop of this server runs, and nothing was "
                               "freed: call raft_server_quit, and wait until raft_server_run "
                               "returns\n");
         return;
     }
+
     *server = NULL; /* first, because callbacks of open commands may call this function again */
     raft_mailbox_close(ended->mailbox);
     raft_server_loop_unwatch(ended->loop);
+
     raft_server_control_free(&ended->control);
     raft_http_free(&ended->http);
     raft_discovery_free(&ended->discovery);
@@ -528,6 +570,7 @@ void raft_server_free(struct raft_server **server)
     raft_leader_link_free(&ended->leader_link);
     raft_gate_destroy(&ended->gate);
     raft_mailbox_free(&ended->mailbox);
+
     raft_comms_destroy(&ended->comms);
     raft_app_destroy(&ended->options.app);
     raft_errors_free(&ended->errors);

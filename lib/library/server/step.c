@@ -61,6 +61,7 @@ struct raft_step *raft_step_begin(struct raft_server *server)
     step->notes = raft_json_array();
     step->observer =
         (struct raft_node_observer){.context = step, .trace = note_trace, .message = note_message};
+
     raft_node_release(server->node); /* Ends the batching of entries for this turn. */
     raft_node_status(server->node, &step->before);
     raft_node_observe(server->node, &step->observer);
@@ -87,6 +88,7 @@ static struct raft_json *render_changes(const struct raft_step *step)
     struct raft_json *changes = raft_json_array();
     struct raft_node_status now;
     raft_node_status(step->server->node, &now);
+
     const struct raft_status *from = &step->before.core;
     const struct raft_status *to = &now.core;
     const struct {
@@ -103,10 +105,12 @@ static struct raft_json *render_changes(const struct raft_step *step)
         {"commit", RAFT_KNOWN_COMMIT, from->commit, to->commit},
         {"applied", RAFT_KNOWN_APPLIED, step->before.applied, now.applied},
     };
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].from == rows[i].to || (now.unknown & rows[i].field) != 0) {
             continue;
         }
+
         struct raft_json *change = raft_json_add_object(changes, NULL);
         raft_json_add_string(change, "field", rows[i].name);
         add_value(change, "from", rows[i].field, rows[i].from);
@@ -115,6 +119,7 @@ static struct raft_json *render_changes(const struct raft_step *step)
             raft_json_add_bool(change, "was_unknown", true);
         }
     }
+
     return changes;
 }
 
@@ -126,13 +131,16 @@ struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
     raft_json_add_string(input, "kind", step->kind);
     raft_json_add_string(input, "text", step->text);
     raft_json_add_string(input, "content", step->content);
+
     raft_json_add(answer, "changes", render_changes(step));
     raft_json_add(answer, "notes", step->notes);
     step->notes = NULL;
+
     struct raft_json *sent = raft_json_add_array(answer, "sent");
     for (uint32_t i = 0; i < step->sent_count; i++) {
         raft_json_add_string(sent, NULL, step->sent[i]);
     }
+
     server->publisher.is_dirty = true;
     raft_step_cancel(step);
     return answer;
@@ -161,11 +169,13 @@ bool raft_step_next(const struct raft_server *server, uint32_t kinds,
     raft_time due = delayed != NULL ? raft_delayed_due(delayed) : UINT64_MAX;
     bool is_found = raft_gate_next(server->gate, kinds, next);
     bool is_timer_next = next->kind == RAFT_GATE_TIMER && (kinds >> RAFT_GATE_TIMER & 1) != 0;
+
     if (is_timer_next && due != UINT64_MAX && due <= next->due) { /* The link's delay ends first. */
         *next =
             (struct raft_gate_message){.id = RAFT_STEP_LINK, .kind = RAFT_GATE_TIMER, .due = due};
         return true;
     }
+
     return is_found;
 }
 
@@ -180,9 +190,11 @@ struct raft_json *raft_step_send_delayed(struct raft_server *server)
     struct raft_step *step = raft_step_begin(server);
     uint32_t before = raft_step_count_delayed(server);
     char note[RAFT_GATE_TEXT];
+
     raft_comms_fault_run(server->comms);
     describe_delayed(note, sizeof note, "sent", before - raft_step_count_delayed(server));
     raft_json_add_string(step->notes, NULL, note);
+
     step->kind = "timer";
     (void)snprintf(step->text, sizeof step->text, "ran its link timer");
     return raft_step_end(step, raft_shm_seq(server->options.shm));
@@ -195,6 +207,7 @@ struct raft_json *raft_step_drop_delayed(struct raft_server *server)
     if (count > 0) {
         raft_delayed_finish(raft_comms_fault_delayed(server->comms));
     }
+
     step->kind = "message";
     describe_delayed(step->text, sizeof step->text, "lost", count);
     return raft_step_end(step, raft_shm_seq(server->options.shm));

@@ -114,8 +114,10 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
     struct raft_gate_counts counts;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(shm));
     struct raft_json *list = raft_json_array();
+
     collect_inputs(server);
     raft_gate_count(gate, &counts);
+
     uint32_t count = 0;
     for (int kind = 0; kind < RAFT_GATE_KINDS; kind++) {
         count += counts.waiting[kind];
@@ -128,10 +130,12 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
         }
     }
     free(held);
+
     raft_time timer = raft_node_deadline(server->node);
     raft_json_add_bool(answer, "parked", raft_gate_is_closed(server->gate));
     raft_json_add_count(answer, "now", raft_shm_now(shm));
     raft_json_add_known(answer, "timer", timer != UINT64_MAX, (int64_t)timer);
+
     struct raft_timers timers;
     raft_node_timers(server->node, &timers);
     raft_time election = timers.at[RAFT_TIMER_ELECTION];
@@ -143,6 +147,7 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
     const char *name = raft_node_timer_name(server->node, timer);
     raft_json_add_string(answer, "timer_name", is_raft_timer ? name : NULL);
     raft_json_add_known(answer, "election_timer", election != UINT64_MAX, (int64_t)election);
+
     raft_json_add_integer(answer, "writes", counts.waiting[RAFT_GATE_OUTCOME]);
     raft_json_add_integer(answer, "requests", counts.waiting[RAFT_GATE_REQUEST]);
     raft_json_add(answer, "http", raft_http_render_held(server->http));
@@ -150,6 +155,7 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
     raft_json_add(answer, "held", list);
     raft_json_add_count(answer, "delayed", raft_step_count_delayed(server));
     add_next(answer, server);
+
     return answer;
 }
 
@@ -179,6 +185,7 @@ static void describe_step(struct raft_step *step, const struct raft_gate_message
     } else if (input->kind == RAFT_GATE_OUTGOING && input->type == 0) {
         verb = "went on:"; /* no message, but a write or an entry to apply */
     }
+
     step->kind = kinds[input->kind].name;
     (void)snprintf(step->content, sizeof step->content, "%s", input->text + input->content_at);
     (void)snprintf(step->text, sizeof step->text, "%s %s%s", verb,
@@ -213,6 +220,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
     uint32_t kinds_mask = find_kinds(wanted);
     struct raft_gate *gate = server->gate;
     struct raft_gate_message next;
+
     if (!raft_gate_is_closed(server->gate)) {
         return refuse_running(server, "step");
     }
@@ -222,6 +230,7 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
                                  "\"%s\"",
                                  wanted);
     }
+
     collect_inputs(server);
     struct raft_step *step = raft_step_begin(server);
     if (raft_step_next(server, kinds_mask, &next) &&
@@ -236,10 +245,12 @@ struct raft_json *raft_server_answer_step(struct raft_server *server,
             (void)snprintf(next.text, sizeof next.text, "%s",
                            raft_node_timer_name(server->node, next.due));
         }
+
         (void)raft_gate_pass(gate, next.id, RAFT_GATE_DELIVER);
         describe_step(step, &next, RAFT_GATE_DELIVER);
         return raft_step_end(step, raft_shm_seq(server->options.shm));
     }
+
     raft_step_cancel(step);
     const char *why = raft_shm_is_frozen(server->options.shm)
                           ? ""
@@ -287,19 +298,23 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
     raft_id self = server->options.node.core.id;
     uint32_t action = read_action(word);
     struct raft_gate_message message;
+
     if (action == NO_ACTION) {
         return raft_control_fail("pass", EXIT_USAGE, "expected deliver, drop or copy, not \"%s\"",
                                  word);
     }
+
     if (action == RAFT_GATE_LOSE && raft_json_bool(request, "delayed", false)) {
         return raft_step_drop_delayed(server);
     }
+
     collect_inputs(server);
     if (!raft_gate_find(server->gate, id, &message) || !is_message(&message)) {
         return raft_control_error(EXIT_NO_SUCH,
                                   "n%u holds no message %lld (raftctl held lists them)", self,
                                   (long long)id);
     }
+
     struct raft_step *step = raft_step_begin(server);
     if (raft_gate_pass(server->gate, id, (enum raft_gate_action)action)) {
         describe_step(step, &message, (enum raft_gate_action)action);
@@ -308,6 +323,7 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
         }
         return raft_step_end(step, raft_shm_seq(server->options.shm));
     }
+
     raft_step_cancel(step);
     if (message.kind == RAFT_GATE_MESSAGE) {
         return raft_control_error(EXIT_FALSE,
@@ -315,6 +331,7 @@ struct raft_json *raft_server_answer_pass(struct raft_server *server,
                                   "order; UDP can also be dropped",
                                   self, (unsigned long long)id);
     }
+
     return raft_control_error(EXIT_FALSE,
                               "n%u.%llu is a write or an entry to apply: it can only be delivered, "
                               "after those before it",
@@ -336,6 +353,7 @@ static struct raft_json *refuse_campaign(struct raft_node *node, const struct ra
         why = "its data folder is new or may be a copy, and has no vote until a leader has sent it "
               "all entries";
     }
+
     return raft_control_fail("campaign", EXIT_FALSE, "n%u cannot begin an election: %s", status->id,
                              why);
 }
@@ -346,12 +364,14 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
     uint64_t seq = raft_server_publish_command(server, request, RAFT_SHM_CHANGE_CAMPAIGN);
     struct raft_node_status now;
     bool is_parked = raft_gate_is_closed(server->gate);
+
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
     server->publisher.is_commanded = true; /* Its events say that a command is the cause. */
     raft_node_campaign(server->node);
     server->publisher.is_commanded = false;
     raft_node_status(server->node, &now);
+
     /* If no campaign has begun, the node leads, is in an election already, or is unable. */
     bool was_leader = !step->has_campaigned && now.core.role == RAFT_ROLE_LEADER;
     bool is_voting = now.core.role == RAFT_ROLE_CANDIDATE && now.core.vote == now.core.id;
@@ -360,12 +380,14 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
         raft_step_cancel(step);
         return refuse_campaign(server->node, &now.core);
     }
+
     if (!is_parked) {
         raft_step_cancel(step);
         struct raft_json *answer = raft_control_ok(seq);
         raft_json_add_bool(answer, "already", was_leader);
         return answer;
     }
+
     step->kind = "command";
     (void)snprintf(step->text, sizeof step->text,
                    was_leader ? "leads already" : "began an election");
@@ -388,15 +410,18 @@ static const char *read_edit(const struct raft_json *request, raft_term present,
     int64_t term = raft_json_integer(request, "term", 0);
     int64_t vote = raft_json_integer(request, "vote", 0);
     int64_t truncate = raft_json_integer(request, "truncate", 0);
+
     if (term < 0 || truncate < 0 || vote < 0 || vote > UINT32_MAX) {
         return "expected no negative number, and a node as the vote";
     }
     if (term == 0 && present != 0 && raft_json_get(request, "term") != NULL) {
         return "the term cannot go back to 0; give a term from 1"; /* In an edit, 0 = keep it. */
     }
+
     if (count > APPENDED_MAX) {
         return "at most 1000 entries can be appended at once";
     }
+
     for (size_t i = 0; i < count; i++) {
         int64_t entry_term = raft_json_integer_at(append, i, 0);
         if (entry_term <= 0) {
@@ -404,12 +429,14 @@ static const char *read_edit(const struct raft_json *request, raft_term present,
         }
         terms[i] = (raft_term)entry_term;
     }
+
     *edit = (struct raft_edit){.term = (raft_term)term,
                                .has_vote = raft_json_get(request, "vote") != NULL,
                                .vote = (raft_id)vote,
                                .truncate = (raft_index)truncate,
                                .append = terms,
                                .append_count = (uint32_t)count};
+
     bool is_empty = term == 0 && !edit->has_vote && truncate == 0 && count == 0;
     return is_empty ? "there is nothing to change" : NULL;
 }
@@ -423,6 +450,7 @@ static void publish_edit(struct raft_server *server)
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_EDIT,
         .edit = {.has_state = true, .vote = now.core.vote, .term = now.core.term}};
+
     if (now.core.vote != 0) {
         (void)snprintf(vote, sizeof vote, "vote n%u", now.core.vote);
     }
@@ -446,6 +474,7 @@ static const char *edit_node(struct raft_server *server, const struct raft_edit 
     record->promised_index = 0;
     record->edited = 1;
     raft_shm_node_write(server->options.shm, server->options.slot, record);
+
     const char *refusal = raft_node_edit(server->node, edit);
     if (refusal != NULL) {
         record->promised_term = former.promised_term;
@@ -463,6 +492,7 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
     raft_term terms[APPENDED_MAX];
     struct raft_edit edit;
     raft_id self = server->options.node.core.id;
+
     if (!raft_gate_is_closed(server->gate)) {
         return refuse_running(server, "poke");
     }
@@ -470,16 +500,19 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
         return raft_control_fail("poke", EXIT_FALSE, "n%u still writes to its log; try again",
                                  self);
     }
+
     struct raft_node_status now;
     raft_node_status(server->node, &now);
     const char *problem = read_edit(request, now.core.term, terms, &edit);
     if (problem != NULL) {
         return raft_control_fail("poke", EXIT_USAGE, "%s", problem);
     }
+
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
     step->kind = "command";
     (void)snprintf(step->text, sizeof step->text, "was edited by hand");
+
     problem = edit_node(server, &edit);
     if (problem != NULL) {
         uint32_t max = server->options.node.limits.batch_max;
@@ -492,6 +525,7 @@ struct raft_json *raft_server_answer_poke(struct raft_server *server,
         return raft_control_fail("poke", EXIT_FALSE, "n%u cannot have this state: %s%s", self,
                                  problem, limit);
     }
+
     publish_edit(server);
     return raft_step_end(step, raft_shm_seq(server->options.shm));
 }

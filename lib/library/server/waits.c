@@ -61,6 +61,7 @@ static void check_trust(struct raft_server *server)
     const struct raft_shm_node *record = &server->publisher.record;
     bool is_needed = raft_shm_lacks_vote(record) && record->leader == 0;
     bool is_unused = !is_needed && has_trust(server->waits.folder, path);
+
     if (is_unused && server->waits.has_unused_trust) {
         raft_waits_remove_trust(server);
         is_unused = false;
@@ -80,17 +81,21 @@ void raft_waits_init(struct raft_server *server, const struct raft_server_parts 
     struct raft_server_waits *waits = &server->waits;
     char former[RAFT_SHM_NOTE_BYTES];
     waits->host = parts->host;
+
     if (raft_errors_path(server->errors) != NULL) {
         find_folder(raft_errors_path(server->errors), waits->folder);
     }
     if (parts->spec_file != NULL) {
         raft_errors_make_absolute(parts->spec_file, waits->spec);
     }
+
     for (uint32_t i = 0; i < parts->nodes.count; i++) {
         if (parts->nodes.list[i].id == server->options.node.core.id) {
             raft_endpoint_text(&parts->nodes.list[i], waits->endpoint, sizeof waits->endpoint);
         }
     }
+
+    /* The note of this node's former process is outdated. */
     if (raft_shm_note_read(server->options.shm, RAFT_SHM_NOTE_ADVICE, server->options.slot,
                            former) > 0) {
         write_note(server, "");
@@ -104,6 +109,7 @@ struct raft_node_wait raft_waits_find(const struct raft_server *server)
     if (record->lost != 0 && record->leader == 0 && record->waiting != RAFT_SHM_WAITS_FOREIGN) {
         return (struct raft_node_wait){RAFT_WAIT_REPAIRS, 0};
     }
+
     if (wait.kind == RAFT_WAIT_NOTHING && raft_shm_awaits_log(record)) {
         wait.kind = RAFT_WAIT_EMPTY;
     }
@@ -158,6 +164,7 @@ static void check_wait(struct raft_server *server, const struct raft_node_wait *
     if (needs_advice && is_same(wait, &waits->checked) && !is_same(wait, &waits->logged)) {
         raft_waits_log(server, wait);
     }
+
     waits->checked = *wait;
 }
 
@@ -168,9 +175,11 @@ void raft_waits_turn(struct raft_server *server)
     bool is_due = server->now >= waits->check_at;
     bool may_wait = record->leader == 0 || raft_shm_lacks_vote(record) ||
                     waits->published.kind != RAFT_WAIT_NOTHING;
+
     if (!is_due && !may_wait) {
         return;
     }
+
     const struct raft_node_wait wait = raft_waits_find(server);
     if (wait.kind != waits->published.kind || wait.peer != waits->published.peer) {
         char text[RAFT_ADVICE_TEXT];
@@ -178,6 +187,7 @@ void raft_waits_turn(struct raft_server *server)
         raft_waits_advise(server, &wait, text);
         write_note(server, text);
     }
+
     if (is_due) {
         waits->check_at = server->now + CHECK_US;
         check_wait(server, &wait);

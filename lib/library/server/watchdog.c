@@ -34,11 +34,13 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
 {
     watchdog->bound_ms =
         patience->callback_ms_max != 0 ? patience->callback_ms_max : DEFAULT_BOUND_MS;
+
     watchdog->clock = patience->clock;
     if (watchdog->clock.now_ns == NULL) {
         watchdog->clock.now_ns =
             watchdog->bound_ms >= COARSE_BOUND_MS ? read_coarse_clock : read_clock;
     }
+
     watchdog->errors = errors;
 }
 
@@ -56,6 +58,7 @@ void raft_watchdog_end(const void *context, uint64_t begin, const char *name)
     if (ms <= watchdog->bound_ms) {
         return;
     }
+
     char text[RAFT_ERROR_TEXT];
     (void)snprintf(text, sizeof text, "%.80s kept the loop for %llu ms, %llu are allowed", name,
                    (unsigned long long)ms, (unsigned long long)watchdog->bound_ms);

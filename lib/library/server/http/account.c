@@ -40,6 +40,7 @@ static void to_ipv6(const union raft_socket_address *address, struct in6_addr *i
         *port = address->v6.sin6_port;
         return;
     }
+
     *ipv6 = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
     memcpy(&ipv6->s6_addr[12], &address->v4.sin_addr, sizeof address->v4.sin_addr);
     *port = address->v4.sin_port;
@@ -76,17 +77,21 @@ static bool query_kernel(int diag, const struct connection *connection,
                    .id = {.idiag_sport = connection->client_port,
                           .idiag_dport = connection->server_port,
                           .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}}};
+
     copy_address(request.wanted.id.idiag_src, &connection->client);
     copy_address(request.wanted.id.idiag_dst, &connection->server);
     if (sendto(diag, &request, sizeof request, 0, (const struct sockaddr *)&kernel,
                sizeof kernel) != (ssize_t)sizeof request) {
         return false;
     }
+
     union {
         struct nlmsghdr header;
         char bytes[1024];
     } reply;
     ssize_t bytes = 0;
+
+    /* An answer to an earlier query may still be there. */
     do {
         bytes = recv(diag, &reply, sizeof reply, 0);
     } while (bytes >= (ssize_t)sizeof reply.header && reply.header.nlmsg_seq != seq);
@@ -94,6 +99,7 @@ static bool query_kernel(int diag, const struct connection *connection,
         reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
         return false;
     }
+
     memcpy(answer, NLMSG_DATA(&reply.header), sizeof *answer);
     return true;
 }
@@ -115,17 +121,20 @@ static void format_endpoint(char text[48], const struct in6_addr *address, in_po
 }
 
 /* A line has number, client, server, state, queues, timer, retries, uid, timeout and inode
- * (proc_net_tcp.rst of the kernel). */
+ * (proc_net_tcp.rst of the kernel), such as "3: 0100007F:C350 0100007F:238C 01 00000000:00000000
+ * 00:00000000 00000000 1000 0 4711 ..". */
 static bool search_table(const char *path, const struct connection *connection, uid_t *uid)
 {
     bool is_v6 = strcmp(path, "/proc/net/tcp6") == 0;
     if (!is_v6 && !IN6_IS_ADDR_V4MAPPED(&connection->client)) {
         return false;
     }
+
     FILE *file = fopen(path, "re");
     if (file == NULL) {
         return false;
     }
+
     char client[48];
     char server[48];
     char line[512];
@@ -133,6 +142,7 @@ static bool search_table(const char *path, const struct connection *connection, 
     bool is_open = false;
     format_endpoint(client, &connection->client, connection->client_port, is_v6);
     format_endpoint(server, &connection->server, connection->server_port, is_v6);
+
     for (int i = 0; !is_found && i < LINES_MAX && fgets(line, sizeof line, file) != NULL; i++) {
         char local[48];
         char remote[48];
@@ -144,6 +154,7 @@ static bool search_table(const char *path, const struct connection *connection, 
         *uid = (uid_t)strtoul(user, NULL, 10);
         is_open = *uid != 0 || strcmp(inode, "0") != 0; /* A closed socket shows 0 for both. */
     }
+
     (void)fclose(file);
     return is_found && is_open;
 }
@@ -160,16 +171,19 @@ int raft_account_open(int listener)
     if (diag < 0 || getsockname(listener, &address.any, &bytes) != 0) {
         return diag;
     }
+
     struct connection connection = {.server_port = 0};
     struct inet_diag_msg answer;
     to_ipv6(&address, &connection.client, &connection.client_port);
     if (IN6_IS_ADDR_V4MAPPED(&connection.client)) {
         connection.server = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
     }
+
     if (!query_kernel(diag, &connection, &answer)) {
         (void)close(diag); /* nothing was written */
         return -1;
     }
+
     return diag;
 }
 
@@ -183,13 +197,16 @@ bool raft_account_find(int diag, int fd, uid_t *uid)
         getsockname(fd, &server.any, &server_bytes) != 0) {
         return false; /* The connection is closed already. */
     }
+
     struct connection connection;
     to_ipv6(&client, &connection.client, &connection.client_port);
     to_ipv6(&server, &connection.server, &connection.server_port);
+
     if (diag < 0) {
         return search_table("/proc/net/tcp", &connection, uid) ||
                search_table("/proc/net/tcp6", &connection, uid);
     }
+
     struct inet_diag_msg answer;
     /* If the client's socket is gone, the kernel may report a listener on its port instead. */
     if (!query_kernel(diag, &connection, &answer) ||
@@ -197,6 +214,7 @@ bool raft_account_find(int diag, int fd, uid_t *uid)
         answer.id.idiag_dport != connection.server_port) {
         return false;
     }
+
     *uid = answer.idiag_uid;
     return answer.idiag_uid != 0 || answer.idiag_inode != 0; /* both 0: it is closed */
 }
@@ -207,6 +225,7 @@ static unsigned long read_number(const char *path, int column, unsigned long oth
     char line[128];
     (void)raft_file_read(path, line, sizeof line); /* After an error it is empty. */
     line[strcspn(line, "\n")] = '\0';
+
     char *at = line;
     char *end = line;
     unsigned long number = otherwise;

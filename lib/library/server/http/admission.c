@@ -29,9 +29,11 @@ enum raft_admission_verdict raft_admission_judge(const struct raft_admission *ad
         admission->open_bytes < MAX(admission->window_bytes, WINDOW_BYTES_MIN)) {
         return RAFT_ADMISSION_TAKE;
     }
+
     if (admission->is_saturated || waited_ms >= most_of_target(admission)) {
         return RAFT_ADMISSION_REFUSE;
     }
+
     return RAFT_ADMISSION_WAIT;
 }
 
@@ -44,11 +46,13 @@ struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint
             admission->window_bytes = 0;
         }
     }
+
     admission->open_count++;
     admission->open_bytes += bytes;
     if (bytes <= SMALL_BYTES) {
         admission->small_bytes += bytes;
     }
+
     return (struct raft_admitted){.admission = admission,
                                   .bytes = bytes,
                                   .open_bytes = admission->open_bytes,
@@ -64,6 +68,7 @@ void raft_admission_end(struct raft_admitted *update, bool was_committed, uint64
     if (update->bytes <= SMALL_BYTES) {
         admission->small_bytes -= update->bytes;
     }
+
     admission->ended_ms = now_ms;
     if (was_committed) {
         measure(admission, update->open_bytes, now_ms - update->began_ms);

@@ -65,6 +65,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     http->server = server;
     http->diag = -1; /* the socket that asks the kernel for the user of a client */
     TAILQ_INIT(&http->waiting);
+
     http->options = server->options.http;
     struct raft_http_options *options = &http->options;
     if (options->peers_count > 0) {
@@ -73,6 +74,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     options->peers = http->peers;
     options->token = http->token = copy_token(options->token);
     options->app = http->app = options->app != NULL ? raft_strdup(options->app) : NULL;
+
     if (options->answer_ms == 0) {
         options->answer_ms = choose_answer_ms(&server->options);
     }
@@ -85,6 +87,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     if (options->take_ms == 0) {
         options->take_ms = TAKE_MS;
     }
+
     server->admission.target_ms = options->answer_ms;
     return http;
 }
@@ -97,12 +100,14 @@ static void limit_connections(struct raft_http *http)
     if (max == 0) {
         max = CONNECTIONS_MAX;
     }
+
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
         limit.rlim_cur < max + (rlim_t)DESCRIPTORS_RESERVED) {
         max = limit.rlim_cur > DESCRIPTORS_RESERVED
                   ? (uint32_t)limit.rlim_cur - DESCRIPTORS_RESERVED
                   : 0;
     }
+
     http->options.connections_max = max > CONNECTIONS_MIN ? max : CONNECTIONS_MIN;
 }
 
@@ -112,11 +117,13 @@ static void begin_listening(struct raft_http *http, int fd)
     limit_connections(http);
     http->diag = raft_account_open(fd);
     http->has_shared_user = raft_account_is_shared(geteuid());
+
     http->fd = fd;
     http->listener = event_new(base, fd, EV_READ | EV_PERSIST, raft_http_connections_accept, http);
     http->sweep = event_new(base, -1, EV_PERSIST, raft_http_connections_sweep, http);
     http->expire = event_new(base, -1, 0, raft_http_call_expire, http);
     ASSERT(http->listener != NULL && http->sweep != NULL && http->expire != NULL);
+
     int failed = event_add(http->listener, NULL);
     ASSERT(failed == 0);
 }
@@ -128,12 +135,14 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
     if (endpoint->port == 0) {
         return RAFT_OK;
     }
+
     raft_resolver_prepare_bind(endpoint);
     if (raft_endpoint_parse(endpoint, &address) != RAFT_OK) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "http: \"%s\" is not a numeric address (127.0.0.1 is one)",
                               endpoint->host);
     }
+
     bool is_loopback = raft_endpoint_is_loopback(&address);
     if (!is_loopback && http->options.token == NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
@@ -141,6 +150,7 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
                               "clients would have to know: give one, or listen on 127.0.0.1",
                               endpoint->host);
     }
+
     int fd = raft_family_listen(&address, BACKLOG);
     if (fd < 0) {
         int code = errno;
@@ -150,12 +160,14 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
                               "http: cannot listen on %s port %u: %s", endpoint->host,
                               endpoint->port, strerror(code));
     }
+
     if (!is_loopback) {
         raft_errors_say(http->server->errors, RAFT_LINE_NOTICE,
                         "HTTP on %s port %u, which is not loopback: every request must bring "
                         "the token, and nothing is encrypted",
                         endpoint->host, endpoint->port);
     }
+
     begin_listening(http, fd);
     return RAFT_OK;
 }
@@ -168,11 +180,13 @@ void raft_http_free(struct raft_http **http)
         while (!LIST_EMPTY(&ended->connections)) {
             raft_http_connection_close(LIST_FIRST(&ended->connections));
         }
+
         event_free(ended->listener);
         event_free(ended->sweep);
         event_free(ended->expire);
         (void)close(ended->fd); /* nothing was written */
     }
+
     raft_file_close(&ended->diag);
     free(ended->token);
     free(ended->app);
@@ -208,6 +222,7 @@ static void print_url(const struct raft_http_call *call, const char *host, uint1
         raft_endpoint_write(&address, &local);
         host = local.host;
     }
+
     bool is_v6 = strchr(host, ':') != NULL;
     (void)snprintf(text, bytes, is_v6 ? "http://[%s]:%u" : "http://%s:%u", host, port);
 }
@@ -221,12 +236,14 @@ bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t
     raft_node_status(http->server->node, &status);
     bool is_leader_known = (status.unknown & RAFT_KNOWN_LEADER) == 0;
     raft_id id = is_leader_known ? status.core.leader : 0;
+
     const struct raft_member_place endpoints =
         raft_discovery_endpoints(http->server->discovery, id);
     if (endpoints.http.port != 0) {
         print_url(call, endpoints.http.host, endpoints.http.port, text, bytes);
         return true;
     }
+
     for (uint32_t i = 0; id != 0 && i < http->options.peers_count; i++) {
         const struct raft_endpoint *peer = &http->peers[i];
         if (peer->id == id && peer->port != 0) {
@@ -234,6 +251,7 @@ bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t
             return true;
         }
     }
+
     struct raft_shm_service service;
     for (uint32_t slot = 0; id != 0 && slot < RAFT_NODES_MAX; slot++) {
         if (raft_shm_service_read(http->server->options.shm, slot, &service) && service.id == id &&
@@ -242,5 +260,6 @@ bool raft_http_find_leader(const struct raft_http_call *call, char *text, size_t
             return true;
         }
     }
+
     return false;
 }

@@ -23,6 +23,7 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
     struct raft_json *json = NULL;
     struct raft_input_fault fault;
     char message[256] = "it is empty";
+
     if (!raft_input_decode(&text, &fault)) {
         (void)snprintf(message, sizeof message, "line %u: %s", fault.line, fault.text);
     } else if (text.bytes > 0) {
@@ -30,9 +31,11 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
         error = raft_json_read(text, wants_integers, &json, &mistake);
         raft_json_explain(&mistake, message, sizeof message);
     }
+
     if (error == RAFT_OK) {
         return json;
     }
+
     char reason[320];
     size_t used = (size_t)snprintf(reason, sizeof reason, "%s: ",
                                    error == RAFT_TOO_LARGE ? "a number in the body is too large"
@@ -40,6 +43,7 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
     /* The message may quote the body, and a header must not contain a line end. */
     raft_text_escape((struct raft_span){message, strlen(message)}, reason + used,
                      sizeof reason - used);
+
     raft_http_refuse(call, 400, reason);
     return NULL;
 }
@@ -94,6 +98,7 @@ static const char *phrase_of(int code)
                 {501, "Not Implemented"},
                 {503, "Service Unavailable"},
                 {505, "HTTP Version Not Supported"}};
+
     size_t i = 0;
     while (rows[i].code != code) {
         i++;
@@ -112,15 +117,18 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
 {
     char date[32];
     (void)evutil_date_rfc1123(date, sizeof date, NULL); /* it fits */
+
     /* no-store: a GET can remove a message from the queue, and a cache would repeat it. */
     int bytes = evbuffer_add_printf(
         connection->out, "HTTP/1.%d %d %s\r\nDate: %s\r\nCache-Control: no-store\r\n",
         connection->reader.is_http_1_0 ? 0 : 1, code, phrase_of(code), date);
     ASSERT(bytes > 0);
+
     if (type != NULL) {
         bytes = evbuffer_add_printf(connection->out, "Content-Type: %s\r\n", type);
         ASSERT(bytes > 0);
     }
+
     connection->http->answers[code / 100]++; /* for the metrics */
 }
 
@@ -132,6 +140,7 @@ static void end_head(const struct raft_http_connection *connection, bool is_last
     if (is_last) {
         ending = "Connection: close\r\n\r\n";
     }
+
     int failed = evbuffer_add(connection->out, ending, strlen(ending));
     ASSERT(failed == 0);
 }
@@ -150,11 +159,13 @@ static void write_head(struct raft_http_call *call, int code, const char *type, 
     struct raft_http_connection *connection = call->connection;
     const struct raft_http_reader *reader = &connection->reader;
     bool is_last = call->is_last || reader->is_closing || (reader->is_http_1_0 && !reader->is_kept);
+
     begin_head(connection, code, type);
     int failed = evbuffer_add(connection->out, call->headers.data, call->headers.bytes);
     failed |= evbuffer_add(connection->out, framing, strlen(framing));
     ASSERT(failed == 0);
     end_head(connection, is_last);
+
     connection->is_ending = is_last;
     raft_http_connection_enter(connection, RAFT_HTTP_ANSWERING);
 }
@@ -178,14 +189,17 @@ static void print_json(struct raft_http_call *call, struct raft_json *json)
 static void print_error(struct raft_http_call *call, const char *reason, const char *cause)
 {
     char leader[96];
+
     if (raft_http_find_leader(call, leader, sizeof leader)) {
         raft_http_header(call, "X-Raft-Leader", leader);
     }
     raft_http_header(call, "X-Raft-Reason", reason);
+
     if (call->route != NULL && call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_http_print(call, "{\"success\": false}"); /* as the queue's REST contract demands */
         return;
     }
+
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "error", reason);
     if (cause != NULL) {
@@ -194,6 +208,7 @@ static void print_error(struct raft_http_call *call, const char *reason, const c
     if (call->refusal != NULL) {
         raft_json_add_string(json, "refusal", call->refusal);
     }
+
     print_json(call, json);
 }
 
@@ -205,6 +220,7 @@ void raft_http_answer(struct raft_http_call *call, int code, const char *type)
     if (code == 200) {
         code = raft_http_evaluate_conditions(&call->connection->reader);
     }
+
     if (code == 304 || code == 412) {
         int failed = evbuffer_drain(call->out, evbuffer_get_length(call->out));
         ASSERT(failed == 0);
@@ -214,10 +230,12 @@ void raft_http_answer(struct raft_http_call *call, int code, const char *type)
         print_error(call, "If-Match can only be *: no answer has an ETag", NULL);
         type = "application/json";
     }
+
     if (code != 204 && code != 304) {
         (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n",
                        evbuffer_get_length(call->out));
     }
+
     write_head(call, code, type, length);
     add_body(call->connection, call->out);
     end_answer(call);
@@ -248,6 +266,7 @@ static void add_piece(struct raft_http_call *call)
     struct raft_http_connection *connection = call->connection;
     size_t bytes = evbuffer_get_length(call->out);
     bool is_chunk = !connection->reader.is_http_1_0 && bytes > 0;
+
     int printed = is_chunk ? evbuffer_add_printf(connection->out, "%zx\r\n", bytes) : 1;
     int failed = evbuffer_add_buffer(connection->out, call->out);
     if (is_chunk) {
@@ -261,14 +280,17 @@ void raft_http_answer_more(struct raft_http_call *call)
     struct raft_http_connection *connection = call->connection;
     bool has_more = call->write_piece(call, call->context);
     add_piece(call);
+
     if (has_more) {
         raft_http_connection_send(connection);
         return;
     }
+
     if (!connection->reader.is_http_1_0) {
         int failed = evbuffer_add(connection->out, "0\r\n\r\n", 5); /* the last chunk */
         ASSERT(failed == 0);
     }
+
     end_answer(call);
 }
 
@@ -278,19 +300,23 @@ void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
 {
     struct raft_http_connection *connection = call->connection;
     call->context = context;
+
     bool has_more = write_piece(call, context);
     if (!has_more || raft_http_evaluate_conditions(&connection->reader) != 200) {
         raft_http_answer(call, 200, type); /* It replaces 200 if a condition fails. */
         return;
     }
+
     call->write_piece = write_piece;
     call->is_last |= connection->reader.is_http_1_0;
     write_head(call, 200, type,
                connection->reader.is_http_1_0 ? "" : "Transfer-Encoding: chunked\r\n");
+
     if (is_head(&connection->reader)) {
         end_answer(call);
         return;
     }
+
     add_piece(call);
     raft_http_connection_send(connection);
 }
@@ -307,6 +333,7 @@ void raft_http_answer_malformed(struct raft_http_connection *connection)
                     ? evbuffer_add_printf(body, "{\"error\":\"%s\"}\n", refusal->reason)
                     : evbuffer_add_printf(body, "{\"success\": false}");
     ASSERT(bytes > 0);
+
     http->requests++;
     begin_head(connection, refusal->code, "application/json");
     bytes = evbuffer_add_printf(connection->out, "X-Raft-Reason: %s\r\nContent-Length: %d\r\n",
@@ -316,9 +343,11 @@ void raft_http_answer_malformed(struct raft_http_connection *connection)
         bytes = evbuffer_add_printf(connection->out, "Retry-After: %s\r\n", RAFT_HTTP_RETRY_AFTER);
         ASSERT(bytes > 0);
     }
+
     end_head(connection, true);
     add_body(connection, body);
     evbuffer_free(body);
+
     raft_http_connection_enter(connection, RAFT_HTTP_CLOSING);
     raft_http_connection_send(connection);
 }

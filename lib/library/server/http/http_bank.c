@@ -35,6 +35,7 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
         result = (struct raft_bank_result){.status = RAFT_BANK_BAD};
     }
     ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
+
     struct raft_bank_command ran;
     raft_bank_text(raft_bank_decode(call->ran, &ran) ? &ran : call->context, &result, text);
     /* These two sentences name the operation, which may not be that of this request. */
@@ -43,12 +44,14 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     } else if (call->is_ran_unknown && result.status == RAFT_BANK_NOT_POSITIVE) {
         (void)snprintf(text, sizeof text, "Amount must be positive");
     }
+
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "balance", result.balance);
     raft_json_add_string(json, result.status == RAFT_BANK_OK ? "text" : "error", text);
     if (result.status != RAFT_BANK_OK) {
         raft_http_header(call, "X-Raft-Reason", text);
     }
+
     raft_http_answer_json(call, http_codes[result.status], json);
 }
 
@@ -58,9 +61,11 @@ static void send_to_app(struct raft_http_call *call, enum raft_bank_op op, int64
     const struct raft_bank_command command = {.op = op, .amount = amount};
     uint8_t bytes[RAFT_BANK_COMMAND_BYTES_MAX];
     struct raft_span encoded = {bytes, raft_bank_encode(&command, bytes, sizeof bytes)};
+
     call->context = raft_malloc(sizeof command);
     ASSERT(encoded.bytes > 0);
     memcpy(call->context, &command, sizeof command);
+
     if (op == RAFT_BANK_QUERY) {
         raft_http_query(call, encoded, answer);
     } else {
@@ -80,9 +85,11 @@ static void update(struct raft_http_call *call)
     if (body == NULL) { /* The call has got its error answer. */
         return;
     }
+
     enum raft_json_kind kind = raft_json_kind(raft_json_get(body, "amount"));
     int64_t amount = raft_json_integer(body, "amount", 0);
     raft_json_free(&body);
+
     if (kind == RAFT_JSON_INTEGER) {
         send_to_app(call, (enum raft_bank_op)call->route->op, amount);
     } else if (kind == RAFT_JSON_STRING) {

@@ -30,6 +30,7 @@ static bool read_client_id(const char *text, uint8_t client[16])
     if (strlen(text) != CLIENT_DIGITS || strspn(text, "0123456789abcdefABCDEF") != CLIENT_DIGITS) {
         return false;
     }
+
     for (size_t i = 0; i < CLIENT_DIGITS / 2; i++) {
         const char digits[3] = {text[2 * i], text[2 * i + 1], '\0'};
         client[i] = (uint8_t)strtoul(digits, NULL, 16);
@@ -57,9 +58,11 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
         !find_single_header(reader, "X-Raft-Known", &known)) {
         return false;
     }
+
     if (client == NULL && seq == NULL) {
         return true;
     }
+
     return client != NULL && seq != NULL && read_client_id(client, name->client) &&
            read_number(seq, &name->seq) && name->seq != 0 &&
            (known == NULL || read_number(known, &name->known));
@@ -76,14 +79,17 @@ static void find_command_that_ran(struct raft_http_call *call, raft_index index)
     if (call->is_read || call->name.seq == 0 || node->kind != &raft_native_kind) {
         return;
     }
+
     call->ran = raft_native_find_command(node, call->name.client, index);
     call->is_ran_unknown = call->ran.data == NULL;
+
     struct raft_span own = call->command;
     if (call != call->http->delivered) { /* It was proposed, and its entry has just been applied. */
         struct raft_node_status status;
         raft_node_status(node, &status);
         own = raft_native_find_command(node, call->name.client, status.applied);
     }
+
     if (call->is_ran_unknown || own.data == NULL) {
         raft_http_header(call, "X-Raft-Warning",
                          "not compared: an earlier request with this X-Raft-Seq ran instead");
@@ -113,6 +119,7 @@ static bool admit(struct raft_http_call *call)
     if (raft_gate_is_closed(server->gate)) {
         return true;
     }
+
     uint64_t bytes = COMMAND_HEAD_BYTES + strlen(call->target) + call->body.bytes;
     uint64_t waited_ms = raft_clock_ms() - call->connection->since;
     switch (raft_admission_judge(&server->admission, bytes, waited_ms)) {
@@ -127,6 +134,7 @@ static bool admit(struct raft_http_call *call)
         raft_http_refuse(call, 503, "busy: not done, because earlier writes are not committed yet");
         break;
     }
+
     return false;
 }
 
@@ -136,6 +144,7 @@ void raft_http_retry_update(struct raft_http_call *call, bool can_read)
     (void)can_read;
     call->probed = NULL;
     call->is_read = false;
+
     if (admit(call)) {
         free(call->context);
         call->context = NULL;
@@ -158,18 +167,22 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
         raft_http_refuse(call, 400, "X-Raft-Client, X-Raft-Seq or X-Raft-Known is malformed");
         return;
     }
+
     if (!call->is_read && !admit(call)) {
         return;
     }
+
     call->on_result = on_result;
     call->command = command;
     raft_http_begin_waiting(call);
+
     raft_server_turn_begin(server);
     call->input = raft_http_input();
     /* If the gate passes the command to the node, the call may be freed at once. */
     if (!raft_gate_give(server->gate, &call->input)) {
         raft_http_hold(call);
     }
+
     raft_server_turn_end(server);
 }
 
@@ -197,39 +210,48 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
 {
     struct raft_http_call *call = context;
     call->is_pending = false;
+
     if (call->admitted.admission != NULL) {
         /* An outcome during the delivery is that of an earlier request. */
         bool was_committed = status == RAFT_REPLY_OK && call != call->http->delivered;
         raft_admission_end(&call->admitted, was_committed, raft_clock_ms());
     }
+
     if (call->connection == NULL) { /* It was answered at its deadline, or the client has left. */
         raft_http_call_free(call);
         return;
     }
+
     raft_http_end_waiting(call);
     if (call->probed != NULL && status != RAFT_REPLY_BUSY) {
         call->probed(call, status == RAFT_REPLY_OK);
         return;
     }
+
     if (status == RAFT_REPLY_BUSY && !call->is_read) {
         raft_http_note_overload(call->http);
     }
+
     if (status == RAFT_REPLY_DISK_FULL && call->removal != NULL) {
         raft_http_removal_refused(call);
         return;
     }
+
     if (status != RAFT_REPLY_OK) {
         raft_http_refuse_status(call, status);
         return;
     }
+
     if (call->removal != NULL) {
         raft_http_removal_wake(call->http);
     }
+
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)index);
     if (index != 0) {
         raft_http_header(call, "X-Raft-Index", text);
     }
+
     find_command_that_ran(call, index);
     call->on_result(call, result);
 }
@@ -246,6 +268,7 @@ bool raft_http_is_redirected(const struct raft_http_call *call)
     const char *target = call->target;
     size_t bytes = strcspn(target, "#");
     size_t at = strcspn(target, "?#");
+
     while (at < bytes) {
         const char *parameter = target + at + 1;
         size_t parameter_bytes = strcspn(parameter, "&#");
@@ -254,6 +277,7 @@ bool raft_http_is_redirected(const struct raft_http_call *call)
         }
         at += 1 + parameter_bytes;
     }
+
     return false;
 }
 
@@ -266,6 +290,7 @@ static void add_path(struct raft_http_text *to, const struct raft_http_call *cal
                                 "-._~!$&'()*+,;=:@/";
     const char *rest = call->rest;
     bool is_only_dots = call->rest_bytes > 0 && strspn(rest, ".") == call->rest_bytes;
+
     raft_http_text_add(to, call->route->path, strlen(call->route->path));
     for (size_t i = 0; i < call->rest_bytes; i++) {
         bool is_beside_dot = rest[i + 1] == '.' || (i > 0 && rest[i - 1] == '.');
@@ -291,12 +316,14 @@ static bool try_redirect(struct raft_http_call *call)
         !raft_http_find_leader(call, leader, sizeof leader)) {
         return false;
     }
+
     struct raft_http_text location = {.data = NULL};
     raft_http_text_add(&location, leader, strlen(leader));
     add_path(&location, call);
     raft_http_text_add(&location, query, query_bytes);
     raft_http_text_add(&location, query_bytes == 0 ? "?" : "&", 1);
     raft_http_text_add(&location, redirect_mark, sizeof redirect_mark - 1);
+
     raft_http_header(call, "Location", location.data);
     free(location.data);
     raft_http_refuse(call, 307, "not the leader");
@@ -336,6 +363,7 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
                                 "the X-Raft-Known of this answer"},
     };
     ASSERT(status != RAFT_REPLY_OK && (size_t)status < sizeof table / sizeof table[0]);
+
     add_advice(call, status);
     bool is_follower = status == RAFT_REPLY_NOT_LEADER;
     if (call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {

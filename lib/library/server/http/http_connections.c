@@ -53,18 +53,22 @@ static void open_connection(struct raft_http *http, int fd)
     int one = 1;
     connection->http = http;
     connection->fd = fd;
+
     connection->readable = event_new(base, fd, EV_READ | EV_PERSIST, note_input, connection);
     connection->writable = event_new(base, fd, EV_WRITE, handle_writable, connection);
     connection->out = evbuffer_new();
     ASSERT(connection->readable != NULL && connection->writable != NULL && connection->out != NULL);
     int failed = event_add(connection->readable, NULL);
     ASSERT(failed == 0);
+
     connection->since = raft_clock_ms();
     LIST_INSERT_HEAD(&http->connections, connection, link);
     http->connections_count++;
+
     /* Answers are written at once or in large pieces, so delaying small packets gains nothing. If
      * this call fails, answers are only slower. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+
     raft_http_guard_identify(connection);
     begin_sweeping(http);
 }
@@ -104,8 +108,10 @@ void raft_http_connection_close(struct raft_http_connection *connection)
     if (connection->call != NULL) {
         raft_http_call_end(connection->call);
     }
+
     LIST_REMOVE(connection, link);
     http->connections_count--;
+
     end_request(connection);
     free(connection->later.data);
     event_free(connection->readable);
@@ -113,6 +119,7 @@ void raft_http_connection_close(struct raft_http_connection *connection)
     evbuffer_free(connection->out);
     (void)close(connection->fd); /* The answers are sent, or the client has left. */
     free(connection);
+
     raft_http_resume_listening(http);
 }
 
@@ -128,6 +135,7 @@ static bool close_oldest(struct raft_http *http)
             oldest = connection;
         }
     }
+
     if (oldest != NULL) {
         raft_http_connection_close(oldest);
     }
@@ -148,11 +156,13 @@ static void limit_large_requests(struct raft_http_connection *connection)
     if (connection->is_large || reader->body.bytes + reader->left <= LARGE_BYTES) {
         return;
     }
+
     if (connection->http->large_count == LARGE_MAX) {
         raft_http_note_overload(connection->http);
         raft_http_reader_refuse(reader, 503, "busy: too many large requests, repeat it later");
         return;
     }
+
     connection->is_large = true;
     connection->http->large_count++;
 }
@@ -163,6 +173,7 @@ static void read_request(struct raft_http_connection *connection, const char *da
     struct raft_http_reader *reader = &connection->reader;
     size_t taken = raft_http_reader_take(reader, data, bytes);
     limit_large_requests(connection);
+
     if (reader->part == RAFT_HTTP_WHOLE) {
         if (taken < bytes) {
             raft_http_text_add(&connection->later, data + taken, bytes - taken);
@@ -187,16 +198,19 @@ static void note_input(evutil_socket_t fd, short what, void *context)
     struct raft_http_connection *connection = context;
     struct raft_http *http = connection->http;
     (void)what;
+
     if (connection->phase == RAFT_HTTP_WAITING || connection->phase == RAFT_HTTP_ANSWERING) {
         int failed = event_del(connection->readable);
         ASSERT(failed == 0);
         connection->is_paused = true;
         return;
     }
+
     ssize_t bytes = recv(fd, http->input, sizeof http->input, 0);
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
+
     bool owes_refusal =
         connection->phase == RAFT_HTTP_CLOSING && evbuffer_get_length(connection->out) > 0;
     if (bytes == 0 && owes_refusal) { /* It is closed when the refusal has been sent. */
@@ -227,11 +241,13 @@ static bool write_out(struct raft_http_connection *connection)
         for (int i = 0; i < count; i++) {
             parts[i] = (struct iovec){extents[i].iov_base, extents[i].iov_len};
         }
+
         const struct msghdr message = {.msg_iov = parts, .msg_iovlen = (size_t)count};
         ssize_t sent = sendmsg(connection->fd, &message, MSG_NOSIGNAL);
         if (sent < 0 && errno != EINTR) {
             return errno == EAGAIN;
         }
+
         int failed = evbuffer_drain(out, sent > 0 ? (size_t)sent : 0);
         ASSERT(failed == 0);
     }
@@ -247,9 +263,11 @@ static void begin_idle(struct raft_http_connection *connection)
 void raft_http_connection_send(struct raft_http_connection *connection)
 {
     connection->has_left = !write_out(connection);
+
     bool is_answered = connection->phase == RAFT_HTTP_ANSWERING && connection->call == NULL;
     bool has_more_work = connection->has_left || connection->is_ending || connection->is_paused ||
                          connection->later.bytes > 0;
+
     if (!connection->has_left && evbuffer_get_length(connection->out) > 0) {
         int failed = event_add(connection->writable, NULL);
         ASSERT(failed == 0);
@@ -266,11 +284,13 @@ static void begin_next(struct raft_http_connection *connection)
     struct raft_http_text later = connection->later;
     connection->later = (struct raft_http_text){.data = NULL};
     begin_idle(connection);
+
     if (connection->is_paused) {
         int failed = event_add(connection->readable, NULL);
         ASSERT(failed == 0);
         connection->is_paused = false;
     }
+
     if (later.bytes > 0) {
         connection->phase = RAFT_HTTP_READING;
         read_request(connection, later.data, later.bytes);
@@ -335,6 +355,7 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
     struct raft_http *http = context;
     (void)fd;
     (void)what;
+
     uint64_t now = raft_clock_ms();
     struct raft_http_connection *connection = LIST_FIRST(&http->connections);
     while (connection != NULL) {
@@ -344,7 +365,9 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
         }
         connection = next;
     }
+
     raft_http_resume_listening(http);
+
     if (LIST_EMPTY(&http->connections) && !http->is_paused) {
         (void)event_del(http->sweep); /* If that fails, it finds nothing to do. */
         http->is_sweeping = false;

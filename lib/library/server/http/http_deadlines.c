@@ -27,6 +27,7 @@ static void arm_timer(struct raft_http *http)
         (void)event_del(http->expire); /* If that fails, the timer finds nothing to do. */
         return;
     }
+
     uint64_t now = raft_clock_ms();
     uint64_t ms = first->deadline > now ? first->deadline - now : 0;
     const struct timeval delay = {.tv_sec = (time_t)(ms / 1000),
@@ -42,9 +43,11 @@ static void set_deadline(struct raft_http_call *call, uint32_t ms)
     struct raft_http_call *earlier = TAILQ_LAST(&http->waiting, raft_http_calls);
     call->deadline = raft_clock_ms() + ms;
     call->waits_since = raft_shm_now(http->server->options.shm);
+
     while (earlier != NULL && earlier->deadline > call->deadline) {
         earlier = TAILQ_PREV(earlier, raft_http_calls, link);
     }
+
     if (earlier != NULL) {
         TAILQ_INSERT_AFTER(&http->waiting, earlier, call, link);
     } else {
@@ -72,6 +75,7 @@ void raft_http_end_waiting(struct raft_http_call *call)
     if (call->deadline == 0) { /* It does not wait. */
         return;
     }
+
     bool was_first = TAILQ_FIRST(&http->waiting) == call;
     TAILQ_REMOVE(&http->waiting, call, link);
     call->deadline = 0;
@@ -89,12 +93,14 @@ static bool has_majority(const struct raft_status *leader, uint32_t flag, raft_t
     if ((raft_config_flags(&leader->config, leader->id) & flag) != 0 && !leader->disk_full) {
         working++;
     }
+
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         const struct raft_peer_status *peer = &leader->peers[i];
         if ((peer->flags & flag) != 0 && peer->heard > since && !peer->full) {
             working++;
         }
     }
+
     return voters == 0 || working > voters / 2;
 }
 
@@ -108,6 +114,7 @@ static bool extend_deadline(struct raft_http_call *call)
     if (status.unknown != 0 || status.core.role != RAFT_ROLE_LEADER) {
         return false;
     }
+
     if (status.applied != http->applied) {
         http->applied = status.applied;
         http->applied_since = raft_clock_ms();
@@ -116,6 +123,7 @@ static bool extend_deadline(struct raft_http_call *call)
     if (stalled_ms >= (uint64_t)STALL_LIMITS * http->options.answer_ms) {
         return false;
     }
+
     uint32_t half_ms = MAX(http->options.answer_ms / 2, 1);
     raft_time now = raft_shm_now(http->server->options.shm);
     raft_time since = now - MIN(now - call->waits_since, half_ms * UINT64_C(1000));
@@ -123,6 +131,7 @@ static bool extend_deadline(struct raft_http_call *call)
         !has_majority(&status.core, RAFT_MEMBER_OLD_VOTER, since)) {
         return false;
     }
+
     set_deadline(call, half_ms);
     return true;
 }
@@ -139,13 +148,16 @@ static void end_waits(struct raft_http *http, uint64_t until, const char *reason
             call->probed(call, false);
             continue;
         }
+
         if (until != UINT64_MAX && extend_deadline(call)) {
             continue;
         }
+
         bool has_no_effect = call->is_read || call->is_held;
         (void)snprintf(text, sizeof text, "%s%s", has_no_effect ? "" : "outcome unknown: ", reason);
         raft_http_refuse(call, 503, text);
     }
+
     arm_timer(http);
 }
 
@@ -171,6 +183,7 @@ void raft_http_freeze(struct raft_http *http, bool is_frozen)
         }
         http->frozen_since = 0;
     }
+
     if (http->listener != NULL) {
         arm_timer(http);
     }

@@ -41,6 +41,7 @@ static bool check_cluster(struct raft_http_call *call)
     if (wanted == NULL || call->http->cluster == 0 || strcasecmp(wanted, own) == 0) {
         return true;
     }
+
     raft_http_refuse(call, 421, "this node belongs to another cluster than X-Raft-Cluster names");
     return false;
 }
@@ -57,6 +58,7 @@ static void refuse_user(struct raft_http_call *call)
 {
     enum raft_http_error_style style =
         call->route != NULL ? call->route->error_style : raft_http_default_error_style(call->http);
+
     char reason[320];
     char client[48] = "a client whose user is not known";
     char own[32] = "root";
@@ -66,13 +68,16 @@ static void refuse_user(struct raft_http_call *call)
     if (geteuid() != 0) {
         (void)snprintf(own, sizeof own, "user %u and root", geteuid());
     }
+
     (void)snprintf(
         reason, sizeof reason,
         "this node serves only %s, not %s: use that account, or have the cluster started "
         "with an http_token or with up --http-open (man raftctl-rest)",
         own, client);
+
     raft_http_header(call, "X-Raft-Reason", reason);
     call->is_last = true; /* Closes the connection, to make room for other clients. */
+
     struct raft_json *json = raft_json_object();
     if (style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_json_add_bool(json, "success", false);
@@ -105,5 +110,6 @@ bool raft_http_guard(struct raft_http_call *call)
     } else {
         return check_cluster(call);
     }
+
     return false;
 }

@@ -32,14 +32,18 @@ void raft_http_hold(struct raft_http_call *call)
 {
     struct raft_http *http = call->http;
     struct raft_span command = call->command;
+
+    /* Commands of clients that have left may take the room. */
     if (!has_room(http, command.bytes)) {
         raft_http_prune(http);
     }
+
     if (!has_room(http, command.bytes)) {
         raft_gate_drop(http->server->gate, &call->input);
         raft_http_refuse(call, 503, "the node is frozen and too many requests wait: raftctl thaw");
         return;
     }
+
     void *copy = raft_malloc(command.bytes + 1); /* never 0 bytes */
     raft_bytes_put_span(copy, command);
     call->command = (struct raft_span){copy, command.bytes};
@@ -68,6 +72,7 @@ static void *end_holding(struct raft_http_call *call)
     if (!call->is_held) {
         return NULL;
     }
+
     call->is_held = false;
     call->http->held_count--;
     call->http->held_bytes -= call->command.bytes;
@@ -82,12 +87,14 @@ static void deliver(struct raft_gate_input *input)
     struct raft_node *node = http->server->node;
     const struct raft_span command = call->command;
     void *copy = end_holding(call);
+
     call->is_pending = true;
     http->delivered = call;
     if (!call->is_read) {
         call->admitted =
             raft_admission_begin(&http->server->admission, command.bytes, raft_clock_ms());
     }
+
     if (call->is_read) {
         raft_node_query(node, command, raft_http_outcome, call);
     } else if (call->name.seq != 0) {
@@ -95,6 +102,7 @@ static void deliver(struct raft_gate_input *input)
     } else {
         raft_node_submit(node, command, raft_http_outcome, call);
     }
+
     http->delivered = NULL;
     free(copy);
 }
@@ -120,10 +128,10 @@ struct raft_gate_input raft_http_input(void)
 
 /* -- what waits ---------------------------------------------------------------------------------*/
 
-/* poll() alone cannot tell: it also reports a
- * client that has only shut down its sending side. But raft_account_find() finds the socket of a
- * client on this machine as long as it is open. If it found it earlier (has_user), its failure is
- * proof enough. Otherwise poll() must report the end too. */
+/* poll() alone cannot tell: it also reports a client that has only shut down its sending side. But
+ * raft_account_find() finds the socket of a client on this machine as long as it is open. If it
+ * found it earlier (has_user), its failure is proof enough. Otherwise poll() must report the end
+ * too. */
 bool raft_http_has_left(const struct raft_http_call *call)
 {
     const struct raft_http_connection *connection = call->connection;
@@ -154,6 +162,7 @@ struct raft_json *raft_http_render_held(const struct raft_http *http)
         if (!call->is_held) {
             continue;
         }
+
         char path[PATH_TEXT];
         struct raft_json *row = raft_json_add_object(list, NULL);
         raft_text_escape((struct raft_span){call->target, strlen(call->target)}, path, sizeof path);
@@ -161,5 +170,6 @@ struct raft_json *raft_http_render_held(const struct raft_http *http)
         raft_json_add_string(row, "path", path);
         raft_json_add_count(row, "bytes", call->body.bytes);
     }
+
     return list;
 }

@@ -27,11 +27,13 @@ static bool decode_or_refuse(struct raft_http_call *call, struct raft_span bytes
     if (!raft_kv_result(bytes, result)) {
         result->status = RAFT_KV_BAD;
     }
+
     if (result->status == RAFT_KV_NOT_FOUND) {
         raft_http_refuse(call, 404, "there is no such key");
     } else if (result->status != RAFT_KV_OK) {
         raft_http_refuse(call, 400, "the app does not know this command");
     }
+
     return result->status == RAFT_KV_OK;
 }
 
@@ -60,12 +62,14 @@ static void run(struct raft_http_call *call)
         raft_http_refuse(call, 413, "a value has at most 1 MiB");
         return;
     }
+
     /* call->rest is the path after /kv/. */
     const struct raft_kv_command command = {
         .op = op, .key = {call->rest, call->rest_bytes}, .value = value};
     size_t room = COMMAND_HEAD_BYTES_MAX + command.key.bytes + value.bytes;
     uint8_t *bytes = raft_malloc(room); /* A buffer of the maximum size is slower. */
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, room)};
+
     if (encoded.bytes == 0) {
         raft_http_refuse(call, 400, "a key has 1 to 512 bytes");
     } else if (op == RAFT_KV_GET) {
@@ -75,5 +79,6 @@ static void run(struct raft_http_call *call)
     } else {
         raft_http_submit(call, encoded, answer_update);
     }
+
     free(bytes);
 }

@@ -70,23 +70,27 @@ static void add_warning(struct raft_json *answer, const struct raft_json *body,
 {
     static const char *const outer[] = {"members", "force", "index", "committed", "joint", NULL};
     static const char *const inner[] = {"id", "as", "endpoint", "http", NULL};
+
     const struct raft_json *members = raft_json_get(body, "members");
     const char *key = find_unknown_key(body, outer);
     char text[256] = "";
     for (size_t i = 0; key == NULL && i < raft_json_count(members); i++) {
         key = find_unknown_key(raft_json_at(members, i), inner);
     }
+
     if (key != NULL) {
         (void)snprintf(text, sizeof text,
                        "the key %.64s is ignored: expected members and force, and in a member id, "
                        "as, endpoint and http",
                        key);
     }
+
     if (repeated != NULL) {
         raft_text_append(text, sizeof text,
                          "%s%s is named more than once: check the result with GET /members",
                          key != NULL ? "; " : "", repeated);
     }
+
     if (text[0] != '\0') {
         raft_json_add_string(answer, "warning", text);
     }
@@ -100,21 +104,25 @@ static void try_change(struct raft_http_call *call, bool unused)
     struct raft_server *server = call->http->server;
     uint32_t waited_ms = (uint32_t)(raft_clock_ms() - *(const uint64_t *)call->context);
     (void)unused;
+
     struct raft_json *body = raft_http_body(call, true);
     if (body == NULL) {
         return;
     }
+
     enum raft_json_kind force = raft_json_kind(raft_json_get(body, "force"));
     if (force != RAFT_JSON_NONE && force != RAFT_JSON_BOOL) {
         raft_json_free(&body);
         raft_http_refuse(call, 400, "change: force: expected true or false");
         return;
     }
+
     /* With 0, the leader does not check when it has heard from the voters. */
     uint32_t heard_within_ms = raft_json_bool(body, "force", false) ? 0 : waited_ms + 1;
     raft_server_turn_begin(server);
     struct raft_json *answer = raft_server_answer_change(server, body, heard_within_ms);
     raft_server_turn_end(server);
+
     const char *refusal = raft_json_string(answer, "refusal", "");
     bool is_too_early = is_refusal(refusal, RAFT_REFUSAL_NOT_HEARD_YET) ||
                         is_refusal(refusal, RAFT_REFUSAL_NOT_READY);
@@ -133,6 +141,7 @@ static void try_change(struct raft_http_call *call, bool unused)
         add_warning(done, body, raft_json_string(answer, "repeated", NULL));
         raft_http_answer_json(call, 200, done);
     }
+
     raft_json_free(&answer);
     raft_json_free(&body);
 }
@@ -143,6 +152,7 @@ static void change_members(struct raft_http_call *call)
         raft_http_refuse(call, 409, "raftctl runs this cluster: use raftctl member");
         return;
     }
+
     uint64_t *began_ms = raft_malloc(sizeof *began_ms);
     *began_ms = raft_clock_ms();
     call->context = began_ms;
@@ -156,10 +166,12 @@ static void change_leader(struct raft_http_call *call)
         raft_http_refuse(call, 409, "raftctl runs this cluster: use raftctl transfer");
         return;
     }
+
     struct raft_json *body = raft_http_body(call, true);
     if (body == NULL) {
         return;
     }
+
     int64_t to = raft_json_integer(body, "id", -1);
     raft_id chosen = 0;
     raft_json_free(&body);
@@ -167,9 +179,11 @@ static void change_leader(struct raft_http_call *call)
         raft_http_refuse(call, 400, "id: expected a node's number, or 0 for any follower");
         return;
     }
+
     raft_server_turn_begin(server);
     enum raft_refusal refusal = raft_node_transfer(server->node, (raft_id)to, &chosen);
     raft_server_turn_end(server);
+
     struct raft_node_status status;
     raft_node_status(server->node, &status);
     if (refusal == RAFT_REFUSAL_NOT_LEADER) {

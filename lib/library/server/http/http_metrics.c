@@ -46,6 +46,7 @@ static void print_gauges(struct raft_http_call *call, const struct raft_node_sta
         {RAFT_KNOWN_STORE, "raft_disk_full", "1 while there is no room on the disk.",
          core->disk_full},
     };
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if ((status->unknown & rows[i].field) == 0) {
             print_metric(call, rows[i].name, "gauge", rows[i].help, rows[i].value);
@@ -102,6 +103,7 @@ static void print_differences(struct raft_http_call *call, const struct raft_nod
 {
     struct raft_node_difference list[RAFT_NODES_MAX] = {{.node = 0}};
     (void)raft_server_differences(call->http->server, list);
+
     print_peer_flags(call, status, list, false);
     print_peer_flags(call, status, list, true);
     print_metric(call, "raft_state_differs", "gauge",
@@ -123,12 +125,14 @@ static void print_messages(struct raft_http_call *call)
                  counters.bytes_sent);
     print_metric(call, "raft_bytes_received_total", "counter", "Bytes of datagrams received.",
                  counters.bytes_received);
+
     print_help_and_type(call, "raft_messages_dropped_total", "counter",
                         "Datagrams dropped, by reason.");
     for (uint32_t i = 0; i < RAFT_DROP_COUNT; i++) {
         raft_http_print(call, "raft_messages_dropped_total{reason=\"%s\"} %" PRIu64 "\n",
                         raft_drop_name((enum raft_drop)i), counters.dropped[i]);
     }
+
     print_help_and_type(call, "raft_messages_shaped_total", "counter",
                         "Datagrams that a bad link delayed, duplicated, reordered or corrupted.");
     for (uint32_t i = 0; i < RAFT_SHAPE_COUNT; i++) {
@@ -147,6 +151,7 @@ static void print_http(struct raft_http_call *call)
     print_metric(call, "raft_http_writes_refused_total", "counter",
                  "HTTP writes that were refused because the node was overloaded.",
                  http->overload_refusals);
+
     print_help_and_type(call, "raft_http_answers_total", "counter",
                         "HTTP answers, by class of their code.");
     /* The index is the first digit of the code; 1xx is not counted. */
@@ -161,12 +166,15 @@ void raft_http_metrics(struct raft_http_call *call)
     struct raft_node_status status;
     raft_node_status(call->http->server->node, &status);
     uint32_t known = ~status.unknown;
+
     if (known & RAFT_KNOWN_ROLE) {
         print_role(call, &status);
     }
+
     print_help_and_type(call, "raft_node_info", "gauge", "1, with the name of this node.");
     raft_http_print(call, "raft_node_info{node=\"n%u\"} 1\n", status.core.id);
     print_gauges(call, &status);
+
     if (known & RAFT_KNOWN_STORE) {
         print_metric(call, "raft_boots_total", "counter", "Starts of this node on its data.",
                      status.boots);
@@ -177,7 +185,9 @@ void raft_http_metrics(struct raft_http_call *call)
     if (known & RAFT_KNOWN_INVARIANTS) { /* Only our own Raft compares states. */
         print_differences(call, &status);
     }
+
     print_messages(call);
     print_http(call);
+
     raft_http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8");
 }

@@ -53,6 +53,7 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     if (server->keys.differ && leader == 0) {
         return "messages with another key are dropped";
     }
+
     const char *name_trouble = leader == 0 ? raft_discovery_cause(server->discovery) : NULL;
     if (name_trouble != NULL) {
         if (!raft_node_wait_is_for_vote(wait.kind) && wait.kind != RAFT_WAIT_REPAIRS) {
@@ -62,17 +63,21 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
         raft_text_append(text, RAFT_ADVICE_TEXT, ". Also, %s", name_trouble);
         return text;
     }
+
     bool has_own_difference =
         raft_server_differences(server, list) > 0 && list[0].node == server->options.node.core.id;
+
     /* A difference that needs an operator matters more than a wait. */
     bool is_outranked = has_own_difference && !list[0].heals && wait.kind != RAFT_WAIT_REPAIRS;
     if (wait.kind != RAFT_WAIT_NOTHING && !is_outranked) {
         raft_waits_advise(server, &wait, text);
         return text;
     }
+
     if (!has_own_difference) {
         return NULL;
     }
+
     if (list[0].lost != 0 && server->options.node.founds_late) {
         return "its data was lost: keep the other nodes running until it has caught up";
     }
@@ -113,11 +118,13 @@ static void answer_status(struct raft_http_call *call)
     struct raft_node_status status;
     struct raft_shm_cause cause;
     char wait_text[RAFT_ADVICE_TEXT];
+
     const char *cause_text = find_cause(server, &cause);
     raft_node_status(server->node, &status);
     uint32_t known = ~status.unknown;
     raft_id leader_id = known & RAFT_KNOWN_LEADER ? status.core.leader : 0;
     bool has_leader_http = raft_http_find_leader(call, leader_http, sizeof leader_http);
+
     raft_json_add_string(json, "role",
                          known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : NULL);
     raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);
@@ -134,13 +141,16 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_known(json, "first", known & RAFT_KNOWN_FIRST, (int64_t)status.first);
     raft_json_add_known(json, "last", known & RAFT_KNOWN_LOG, (int64_t)status.core.last);
     raft_json_add_known(json, "durable", known & RAFT_KNOWN_STORE, (int64_t)status.core.durable);
+
     add_members(json, &status.core.config);
     add_differences(call, json);
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     add_founding(json, raft_node_founding(server->node));
+
     raft_json_add_string(json, "cause",
                          cause_text != NULL ? cause_text
                                             : find_warning(server, status.core.leader, wait_text));
+
     raft_http_answer_json(call, 200, json);
 }
 
@@ -159,6 +169,7 @@ static void find_health(const struct raft_server *server, struct health *health)
     raft_node_status(server->node, &status);
     const char *warning = find_warning(server, status.core.leader, health->wait_text);
     const char *text = find_cause(server, &health->cause);
+
     const char *reason = NULL;
     bool is_unknown = (status.unknown & RAFT_KNOWN_LEADER) != 0;
     if (status.core.leader == 0 || is_unknown) {
@@ -171,6 +182,7 @@ static void find_health(const struct raft_server *server, struct health *health)
     } else if (!raft_shm_cause_is_mild(&health->cause)) {
         reason = text;
     }
+
     /* Two kinds of wait are about another node. While there is a leader, this one still serves. */
     enum raft_wait_kind kind = raft_node_wait(server->node).kind;
     bool is_wait_warning = warning == health->wait_text;
@@ -183,6 +195,7 @@ static void find_health(const struct raft_server *server, struct health *health)
     } else if (reason == NULL) {
         reason = warning;
     }
+
     health->reason = reason;
     health->text = text;
 }
@@ -193,15 +206,18 @@ static void finish_health(struct raft_http_call *call, bool can_read)
     const struct raft_server *server = call->http->server;
     struct health health;
     find_health(server, &health);
+
     if (health.reason == NULL && !can_read) {
         health.reason = raft_node_is_behind(server->node)
                             ? "this node has not applied all committed entries"
                             : "no leader with a majority has answered this node in time";
     }
+
     if (health.reason != NULL) {
         raft_http_refuse_for(call, 503, health.reason, health.text);
         return;
     }
+
     struct raft_json *json = raft_json_object();
     raft_json_add_bool(json, "healthy", true);
     if (health.text != NULL) {

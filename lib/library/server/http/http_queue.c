@@ -60,8 +60,10 @@ static void answer_command(struct raft_http_call *call, struct raft_span result)
     if (!check_status(call, result)) {
         return;
     }
+
     struct raft_queue_command ran;
     int op = raft_queue_decode(call->ran, &ran) ? (int)ran.op : (int)call->route->op;
+
     raft_http_print(call, "{\"success\": true");
     if (op == RAFT_QUEUE_GET || result.bytes > 1) { /* Only a message follows the status. */
         raft_http_print(call, ", \"message\": ");
@@ -80,6 +82,7 @@ static void submit_command(struct raft_http_call *call, enum raft_queue_op op,
     size_t room = COMMAND_HEAD_BYTES_MAX + topic.bytes + message.bytes;
     uint8_t *bytes = raft_malloc(room); /* A buffer of the maximum size would be slower. */
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, room)};
+
     if (message.bytes > RAFT_QUEUE_MESSAGE_BYTES_MAX) {
         raft_http_refuse(call, 413, "a message has at most 1 MiB");
     } else if (encoded.bytes == 0 && op == RAFT_QUEUE_CREATE) {
@@ -92,6 +95,7 @@ static void submit_command(struct raft_http_call *call, enum raft_queue_op op,
     } else {
         raft_http_submit(call, encoded, answer_command);
     }
+
     free(bytes);
 }
 
@@ -103,6 +107,7 @@ static void submit_body(struct raft_http_call *call)
     if (body == NULL) {
         return;
     }
+
     const char *topic = raft_json_string(body, "topic", NULL);
     const char *message = op == RAFT_QUEUE_PUT ? raft_json_string(body, "message", NULL) : "";
     if (topic == NULL || message == NULL) {
@@ -114,6 +119,7 @@ static void submit_body(struct raft_http_call *call)
         submit_command(call, op, (struct raft_span){topic, strlen(topic)},
                        (struct raft_span){message, strlen(message)});
     }
+
     raft_json_free(&body);
 }
 
@@ -125,6 +131,7 @@ static void get_message(struct raft_http_call *call)
         raft_http_refuse(call, 501, "this condition is not supported for an update");
         return;
     }
+
     submit_command(call, RAFT_QUEUE_GET, (struct raft_span){call->rest, call->rest_bytes},
                    (struct raft_span){0});
 }
@@ -145,9 +152,11 @@ static struct raft_queue_page read_next_page(const struct raft_http_call *call, 
     const struct raft_queue_command command = {.op = list->op, .from = list->from};
     const struct raft_app *app = call->http->server->options.app;
     struct raft_queue_page page;
+
     uint8_t bytes[COMMAND_HEAD_BYTES_MAX];
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, sizeof bytes)};
     ASSERT(encoded.bytes > 0);
+
     struct raft_span result = {list->page, app->ops->query(app, encoded, list->page)};
     bool is_open = raft_queue_page_open(result, &page);
     ASSERT(is_open);
@@ -163,6 +172,7 @@ static bool write_page(struct raft_http_call *call, void *context)
     bool is_view = list->op == RAFT_QUEUE_VIEW;
     struct raft_queue_page page = read_next_page(call, list);
     bool has_more = page.next.topic != 0 || page.next.message != 0; /* both 0: the last page */
+
     struct raft_queue_record record;
     while (raft_queue_page_next(&page, &record)) {
         bool begins_queue = is_view && record.is_topic;
@@ -175,6 +185,7 @@ static bool write_page(struct raft_http_call *call, void *context)
         write_json_string(call, record.bytes);
         raft_http_print(call, "%s", begins_queue ? ": [" : "");
     }
+
     if (!has_more) {
         raft_http_print(call, "%s%s", list->queues_count > 0 ? "]" : "", is_view ? "}}" : "]}");
     }
@@ -208,6 +219,7 @@ static void list_topics(struct raft_http_call *call)
                                                               : RAFT_REPLY_NO_LEADER);
         return;
     }
+
     uint8_t bytes[COMMAND_HEAD_BYTES_MAX];
     struct raft_span encoded = {bytes, raft_queue_encode(&command, bytes, sizeof bytes)};
     ASSERT(encoded.bytes > 0);

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "server/http/http.h"
 
-/* The commit of another call's removal ends a pause at once. Any other cause is found so late. */
+/* Between two attempts. The commit of another call's removal ends this pause earlier. */
 enum { RETRY_MS = 50 };
 
 struct raft_http_removal {

@@ -35,6 +35,7 @@ static size_t read_character(const char *path, char *character)
     if (path[0] != '%' || !isxdigit((unsigned char)path[1]) || !isxdigit((unsigned char)path[2])) {
         return 1;
     }
+
     const char digits[] = {path[1], path[2], '\0'};
     *character = (char)strtoul(digits, NULL, 16);
     return 3; /* the % and two digits */
@@ -52,6 +53,7 @@ static const char *skip_prefix(const char *path, const char *prefix)
         }
         path += bytes;
     }
+
     return path;
 }
 
@@ -65,6 +67,7 @@ static bool matches_path(const struct raft_http_route *route, const struct raft_
     if (rest == NULL || (route->app != NULL && (app == NULL || strcmp(app, route->app) != 0))) {
         return false;
     }
+
     return *rest == '\0' || route->path[strlen(route->path) - 1] == '/';
 }
 
@@ -76,6 +79,7 @@ static void refuse_method(struct raft_http_call *call, unsigned allowed)
             raft_text_append(list, sizeof list, "%s%s", list[0] != 0 ? ", " : "", methods[i].name);
         }
     }
+
     raft_http_header(call, "Allow", list);
     raft_http_refuse(call, 405, "this path does not know the method");
 }
@@ -87,6 +91,7 @@ static void decode_rest(struct raft_http_call *call, const char *path)
     if (call->route->path[strlen(call->route->path) - 1] != '/') {
         return;
     }
+
     call->rest = raft_malloc(strlen(at) + 1);
     while (*at != '\0') {
         at += read_character(at, &call->rest[call->rest_bytes++]);
@@ -110,6 +115,7 @@ static bool check_update_headers(struct raft_http_call *call)
         {"If-Match", NULL, 501, "If-Match is not supported for an update"},
         {"If-None-Match", NULL, 501, "If-None-Match is not supported for an update"},
     };
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *value = raft_http_find_header(&call->connection->reader, rows[i].name, NULL);
         bool is_harmless =
@@ -119,6 +125,7 @@ static bool check_update_headers(struct raft_http_call *call)
             return false;
         }
     }
+
     return true;
 }
 
@@ -131,6 +138,7 @@ static void route_call(struct raft_http_call *call)
             method = methods[i].method;
         }
     }
+
     char *path = strndup(call->target, strcspn(call->target, "?#"));
     ASSERT(path != NULL);
     unsigned allowed = 0; /* the methods of the routes that match the path */
@@ -143,14 +151,17 @@ static void route_call(struct raft_http_call *call)
             }
         }
     }
+
     if ((allowed & method) != 0) {
         decode_rest(call, path);
     }
     free(path);
+
     /* Checks access only now, so that a refusal has the error format of the route. */
     if (!raft_http_guard(call)) {
         return;
     }
+
     if ((allowed & method) != 0) {
         if ((method & RAFT_HTTP_GET_OR_HEAD) != 0 || check_update_headers(call)) {
             call->route->handle(call);
@@ -170,6 +181,7 @@ enum raft_http_error_style raft_http_default_error_style(const struct raft_http 
             return route_tables[i]->error_style;
         }
     }
+
     return RAFT_HTTP_STYLE_ERROR;
 }
 
@@ -185,8 +197,10 @@ void raft_http_call_begin(struct raft_http_connection *connection)
     call->method = reader->method;
     call->target = reader->target;
     call->body = (struct raft_span){reader->body.data, reader->body.bytes};
+
     call->out = evbuffer_new();
     ASSERT(call->out != NULL);
+
     connection->call = call;
     call->http->requests++;
     raft_http_connection_enter(connection, RAFT_HTTP_WAITING);
@@ -197,6 +211,7 @@ void raft_http_call_end(struct raft_http_call *call)
 {
     raft_http_end_waiting(call);
     raft_http_unhold(call);
+
     call->connection->call = NULL;
     call->connection = NULL;
     if (!call->is_pending) { /* Otherwise the node's callback frees it. */
