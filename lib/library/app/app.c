@@ -84,10 +84,12 @@ enum raft_error raft_app_check(const struct raft_app *app, char *message, size_t
     };
 #undef X
     enum { OPS_COUNT = sizeof ops / sizeof ops[0], DISK_OPS = 2 }; /* recall and stored */
+
     uint32_t version = app->ops != NULL ? app->ops->version : RAFT_APP_VERSION;
     bool is_known = version >= VERSION_MIN && version <= RAFT_APP_VERSION;
     bool is_on_disk =
         is_known && version >= VERSION_APPLIED && app->ops != NULL && app->ops->applied != NULL;
+
     /* raft_port_check() demands this version. So it refuses one that is not known. */
     const struct raft_port port = {"app", is_known ? version : RAFT_APP_VERSION,
                                    is_on_disk ? OPS_COUNT : OPS_COUNT - DISK_OPS, ops};

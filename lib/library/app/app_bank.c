@@ -13,16 +13,22 @@ static enum raft_bank_status run_command(int64_t *balance, const struct raft_ban
     if (command->op == RAFT_BANK_QUERY) {
         return RAFT_BANK_OK;
     }
+
     if (command->amount <= 0) {
         return RAFT_BANK_NOT_POSITIVE;
     }
+
     bool is_credit = command->op == RAFT_BANK_CREDIT;
+
+    /* Compares with a difference, because the sum could overflow. */
     if (is_credit && command->amount > INT64_MAX - *balance) {
         return RAFT_BANK_TOO_LARGE;
     }
+
     if (!is_credit && command->amount > *balance) {
         return RAFT_BANK_OVERDRAWN;
     }
+
     *balance += is_credit ? command->amount : -command->amount;
     return RAFT_BANK_OK;
 }

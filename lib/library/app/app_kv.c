@@ -41,10 +41,12 @@ static size_t run_cas(struct raft_kv_map *map, const struct raft_kv_command *com
     if (!raft_kv_map_get(map, command->key, &value)) {
         return write_result(result, RAFT_KV_NOT_FOUND, nothing);
     }
+
     if (value.bytes != command->expected.bytes ||
         (value.bytes > 0 && memcmp(value.data, command->expected.data, value.bytes) != 0)) {
         return write_result(result, RAFT_KV_MISMATCH, value);
     }
+
     raft_kv_map_put(map, command->key, command->value);
     return write_result(result, RAFT_KV_OK, nothing);
 }
@@ -55,6 +57,7 @@ static size_t apply(void *map, struct raft_span command, uint8_t *result)
     if (!raft_kv_decode(command, &decoded)) {
         return write_result(result, RAFT_KV_BAD, nothing);
     }
+
     switch (decoded.op) {
     case RAFT_KV_PUT:
         raft_kv_map_put(map, decoded.key, decoded.value);
@@ -125,6 +128,7 @@ static void write_pair(struct raft_kv_visitor *visitor, struct raft_span key,
     struct pair_writer *writer = (struct pair_writer *)visitor;
     uint8_t lengths[LENGTHS_BYTES];
     (void)raft_bytes_put(raft_bytes_put(lengths, key.bytes, 2), value.bytes, 4);
+
     raft_app_put_span(writer->sink, (struct raft_span){lengths, sizeof lengths});
     raft_app_put_span(writer->sink, key);
     raft_app_put_span(writer->sink, value);
@@ -156,6 +160,7 @@ static void read_pair(void *map, struct raft_reader *reader)
     uint64_t value_bytes = raft_reader_number(reader, 4);
     raft_reader_require(reader, key_bytes >= 1 && key_bytes <= RAFT_KV_KEY_BYTES_MAX);
     raft_reader_require(reader, value_bytes <= RAFT_KV_VALUE_BYTES_MAX);
+
     struct raft_span key = raft_reader_span(reader, key_bytes);
     struct raft_span value = raft_reader_span(reader, value_bytes);
     if (!reader->bad) {

@@ -53,15 +53,18 @@ static size_t run_change(struct queue *queue, const struct raft_queue_command *c
 {
     struct raft_queue_topic *topic = raft_queue_topics_find(&queue->topics, command->topic);
     size_t bytes = 0;
+
     if (command->op == RAFT_QUEUE_CREATE) {
         if (topic == NULL) {
             raft_queue_topics_add(&queue->topics, command->topic, 0);
         }
         return write_status(result, topic == NULL ? RAFT_QUEUE_OK : RAFT_QUEUE_EXISTS);
     }
+
     if (topic == NULL) {
         return write_status(result, RAFT_QUEUE_NO_TOPIC);
     }
+
     freeze_if_needed(queue, topic);
     if (command->op == RAFT_QUEUE_PUT) {
         raft_queue_topics_put(&queue->topics, topic, command->message);
@@ -78,6 +81,7 @@ static size_t apply(void *state, struct raft_span command, uint8_t *result)
     if (!raft_queue_decode(command, &decoded)) {
         return write_status(result, RAFT_QUEUE_BAD);
     }
+
     return is_read(&decoded) ? raft_queue_page_write(&queue->topics, &decoded, result)
                              : run_change(queue, &decoded, result);
 }
@@ -99,6 +103,7 @@ static bool removes_message(const void *state, struct raft_span command)
     if (!raft_queue_decode(command, &decoded) || decoded.op != RAFT_QUEUE_GET) {
         return false;
     }
+
     const struct raft_queue_topic *topic = raft_queue_topics_find(&queue->topics, decoded.topic);
     return topic != NULL && topic->messages.count > 0;
 }
@@ -135,6 +140,7 @@ static uint64_t begin_snapshot(void *state)
     while (queue->next_topic < queue->topics_end) { /* ends an unfinished snapshot */
         finish_topic(queue);
     }
+
     queue->next_topic = 0;
     queue->topics_end = queue->topics.count;
     return queue->topics_end;
@@ -149,6 +155,7 @@ static bool write_topics(void *state, size_t bytes_max, struct raft_app_sink *si
         struct raft_queue_topic *topic = queue->topics.all[queue->next_topic];
         freeze_if_needed(queue, topic);
         struct raft_fifo_frozen *frozen = topic->messages.frozen;
+
         if (!queue->is_name_written) {
             raft_app_put_number(sink, topic->name_bytes, 2);
             raft_app_put_number(sink, frozen->taken, 8);
@@ -157,11 +164,13 @@ static bool write_topics(void *state, size_t bytes_max, struct raft_app_sink *si
             bytes += TOPIC_HEAD_BYTES + topic->name_bytes;
             queue->is_name_written = true;
         }
+
         while (bytes < bytes_max && raft_fifo_read(frozen, &message)) {
             raft_app_put_number(sink, message.bytes, MESSAGE_HEAD_BYTES);
             raft_app_put_span(sink, message);
             bytes += MESSAGE_HEAD_BYTES + message.bytes;
         }
+
         if (frozen->left == 0) {
             finish_topic(queue);
         }
@@ -175,10 +184,12 @@ static void read_topic(struct queue *queue, struct raft_reader *reader)
     uint64_t taken = raft_reader_number(reader, 8);
     queue->messages_left = raft_reader_number(reader, 8);
     struct raft_span name = raft_reader_span(reader, name_bytes);
+
     raft_reader_require(reader, name_bytes >= 1 && name_bytes <= RAFT_QUEUE_TOPIC_BYTES_MAX);
     raft_reader_require(reader, taken <= TAKEN_MAX);
     raft_reader_require(reader,
                         !reader->bad && raft_queue_topics_find(&queue->topics, name) == NULL);
+
     if (!reader->bad) {
         raft_queue_topics_add(&queue->topics, name, taken);
     }
@@ -193,9 +204,11 @@ static void read_record(void *state, struct raft_reader *reader)
         read_topic(queue, reader);
         return;
     }
+
     uint64_t bytes = raft_reader_number(reader, MESSAGE_HEAD_BYTES);
     raft_reader_require(reader, bytes <= RAFT_QUEUE_MESSAGE_BYTES_MAX);
     struct raft_span message = raft_reader_span(reader, bytes);
+
     if (!reader->bad) {
         raft_queue_topics_put(topics, topics->all[topics->count - 1], message);
         queue->messages_left--;

@@ -16,6 +16,7 @@ size_t raft_bank_encode(const struct raft_bank_command *command, void *buffer, s
     if (total > bytes) {
         return 0;
     }
+
     uint8_t *at = raft_bytes_put(buffer, command->op, 1);
     if (command->op != RAFT_BANK_QUERY) {
         (void)raft_bytes_put(at, (uint64_t)command->amount, 8);
@@ -30,6 +31,7 @@ bool raft_bank_decode(struct raft_span bytes, struct raft_bank_command *command)
     *command = (struct raft_bank_command){
         .op = (enum raft_bank_op)raft_reader_number(&reader, 1),
     };
+
     bool is_change = command->op == RAFT_BANK_CREDIT || command->op == RAFT_BANK_DEBIT;
     raft_reader_require(&reader, command->op == RAFT_BANK_QUERY || is_change);
     if (command->op != RAFT_BANK_QUERY) {
@@ -44,6 +46,7 @@ bool raft_bank_result(struct raft_span bytes, struct raft_bank_result *result)
     raft_reader_init(&reader, bytes);
     result->status = (enum raft_bank_status)raft_reader_number(&reader, 1);
     result->balance = (int64_t)raft_reader_number(&reader, 8);
+
     bool is_known_status = result->status <= RAFT_BANK_BAD; /* the last one */
     raft_reader_require(&reader, is_known_status && result->balance >= 0);
     return raft_reader_finish(&reader);
@@ -57,6 +60,7 @@ void raft_bank_text(const struct raft_bank_command *command, const struct raft_b
         [RAFT_BANK_TOO_LARGE] = "Credit amount is more than an account can hold",
         [RAFT_BANK_BAD] = "Invalid command",
     };
+
     bool credits = command->op == RAFT_BANK_CREDIT;
     if (result->status == RAFT_BANK_NOT_POSITIVE) {
         (void)snprintf(text, RAFT_BANK_TEXT_BYTES, "%s amount must be positive",
@@ -80,6 +84,7 @@ bool raft_bank_describe(struct raft_span command, struct raft_app_words *words)
     if (!raft_bank_decode(command, &decoded)) {
         return false;
     }
+
     static const char *const verbs[] = {
         [RAFT_BANK_QUERY] = "query", [RAFT_BANK_CREDIT] = "credit", [RAFT_BANK_DEBIT] = "debit"};
     *words = (struct raft_app_words){.verb = verbs[decoded.op]};

@@ -118,6 +118,7 @@ static bool take_snapshot(const struct raft_app *app, uint64_t *cursor, size_t b
         raft_app_put_number(sink, state->frozen.last_index, 8);
         raft_app_put_number(sink, state->number, 8);
     }
+
     ++*cursor;
     return self->kind->write != NULL && self->kind->write(state->content, bytes_max, sink);
 }
@@ -129,7 +130,10 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     if (*cursor == 0) {
         start_loading(self, image);
     }
+
     free_discarded(self, bytes_max);
+
+    /* Reads whole records, until bytes_max of the image are used. */
     size_t left_after = reader->left > bytes_max ? reader->left - bytes_max : 0;
     while (!reader->bad && reader->left > left_after) {
         self->kind->read(self->loading->content, reader);
@@ -143,13 +147,17 @@ static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct builtin *self = (struct builtin *)app;
     uint64_t cursor = 0;
+
     bool is_same_image = self->image.data == image.data && self->image.bytes == image.bytes;
     bool is_loaded = self->loading != NULL && is_same_image && self->reader.left == 0;
     if (!is_loaded) {
         (void)load(app, image, &cursor, SIZE_MAX); /* It reads all. */
     }
+
     struct app_state *loaded = self->loading;
     bool is_valid = !self->reader.bad && self->kind->is_whole(loaded->content, loaded->number);
+
+    /* An invalid image leaves the present state as it is. */
     if (is_valid) {
         self->loading = self->state;
         self->state = loaded;
@@ -192,11 +200,14 @@ static void start_loading(struct builtin *self, struct raft_span image)
 {
     struct raft_reader *reader = &self->reader;
     discard(self, &self->loading);
+
     self->image = image;
     raft_reader_init(reader, image);
     uint64_t applied = raft_reader_number(reader, 8);
     raft_index last_index = raft_reader_number(reader, 8);
     uint64_t number = raft_reader_number(reader, 8);
+
+    /* A kind without records has only the header. */
     raft_reader_require(reader, self->kind->read != NULL || reader->left == 0);
     self->loading = make_state(self->kind, number, reader->left);
     self->loading->progress = (struct progress){applied, last_index};

@@ -41,6 +41,7 @@ size_t raft_fifo_shrink(struct raft_fifo *fifo)
     if (fifo->frozen != NULL && fifo->frozen->kept > 0) {
         return free_reader_block(fifo->frozen);
     }
+
     struct raft_fifo_block *block = fifo->first;
     if (block == NULL) {
         free(fifo->frozen);
@@ -48,6 +49,7 @@ size_t raft_fifo_shrink(struct raft_fifo *fifo)
         *fifo = (struct raft_fifo){.taken = fifo->taken};
         return 0;
     }
+
     size_t bytes = sizeof *block + block->room;
     fifo->first = block->next;
     free(block);
@@ -61,6 +63,7 @@ void raft_fifo_put(struct raft_fifo *fifo, struct raft_span message)
     if (fifo->last == NULL || fifo->last->room - fifo->last->end < bytes) {
         add_block(fifo, bytes);
     }
+
     struct raft_fifo_block *block = fifo->last;
     uint8_t *at = raft_bytes_put(block->bytes + block->end, message.bytes, LENGTH_BYTES);
     (void)raft_bytes_put_span(at, message);
@@ -86,9 +89,11 @@ void raft_fifo_drop(struct raft_fifo *fifo)
     block->count--;
     fifo->count--;
     fifo->taken++;
+
     if (block->count > 0) {
         return;
     }
+
     fifo->first = block->next;
     fifo->index.begin++;
     if (fifo->first == NULL) {
@@ -96,6 +101,7 @@ void raft_fifo_drop(struct raft_fifo *fifo)
         free(fifo->index.all);
         fifo->index = (struct raft_fifo_index){.all = NULL};
     }
+
     struct raft_fifo_frozen *frozen = fifo->frozen;
     /* The reader needs the blocks from its present one to that of its last message. */
     bool is_needed_by_reader = frozen != NULL && frozen->left > 0 &&
@@ -127,6 +133,7 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
     if (frozen->left == 0) {
         return false;
     }
+
     if (frozen->at == frozen->block->end) {
         if (frozen->kept > 0) {
             (void)free_reader_block(frozen);
@@ -135,6 +142,7 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
         }
         frozen->at = 0; /* Not `begin`: the queue may have dropped messages since the freeze. */
     }
+
     *message = read_message(frozen->block, frozen->at);
     frozen->at += LENGTH_BYTES + (uint32_t)message->bytes;
     frozen->left--;
@@ -146,6 +154,7 @@ void raft_fifo_thaw(struct raft_fifo *fifo)
     while (fifo->frozen != NULL && fifo->frozen->kept > 0) {
         (void)free_reader_block(fifo->frozen);
     }
+
     free(fifo->frozen);
     fifo->frozen = NULL;
 }
@@ -172,8 +181,10 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message)
     if (walk->block == NULL) {
         return false;
     }
+
     *message = read_message(walk->block, walk->at);
     walk->at += LENGTH_BYTES + (uint32_t)message->bytes;
+
     if (walk->at == walk->block->end) {
         walk->block = walk->block->next;
         walk->at = walk->block != NULL ? walk->block->begin : 0;
@@ -186,8 +197,10 @@ static void add_block(struct raft_fifo *fifo, uint32_t bytes)
 {
     uint32_t room = fifo->last != NULL ? fifo->last->room * 2 : ROOM_MIN;
     room = MAX(MIN(room, ROOM_MAX), bytes);
+
     struct raft_fifo_block *block = raft_malloc(sizeof *block + room);
     *block = (struct raft_fifo_block){.room = room, .number = fifo->taken + fifo->count + 1};
+
     if (fifo->last != NULL) {
         fifo->last->next = block;
     } else {

@@ -17,6 +17,7 @@ size_t raft_kv_encode(const struct raft_kv_command *command, void *buffer, size_
     if (!is_well_formed(command) || total > bytes) {
         return 0;
     }
+
     uint8_t *at = raft_bytes_put(buffer, command->op, 1);
     at = raft_bytes_put(at, command->key.bytes, 2);
     at = raft_bytes_put(at, command->expected.bytes, 4);
@@ -35,6 +36,7 @@ bool raft_kv_decode(struct raft_span bytes, struct raft_kv_command *command)
     uint64_t key_bytes = raft_reader_number(&reader, 2);
     uint64_t expected_bytes = raft_reader_number(&reader, 4);
     uint64_t value_bytes = raft_reader_number(&reader, 4);
+
     command->key = raft_reader_span(&reader, key_bytes);
     command->expected = raft_reader_span(&reader, expected_bytes);
     command->value = raft_reader_span(&reader, value_bytes);
@@ -59,10 +61,12 @@ bool raft_kv_describe(struct raft_span command, struct raft_app_words *words)
         [RAFT_KV_DEL] = "del",
         [RAFT_KV_CAS] = "cas",
     };
+
     struct raft_kv_command decoded;
     if (!raft_kv_decode(command, &decoded)) {
         return false;
     }
+
     *words = (struct raft_app_words){.verb = verbs[decoded.op], .count = 1};
     words->arguments[0] = decoded.key;
     if (decoded.op == RAFT_KV_CAS) {
@@ -82,6 +86,7 @@ static bool is_well_formed(const struct raft_kv_command *command)
         command->value.bytes > RAFT_KV_VALUE_BYTES_MAX) {
         return false;
     }
+
     switch (command->op) {
     case RAFT_KV_PUT:
         return command->expected.bytes == 0;

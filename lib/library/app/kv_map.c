@@ -72,6 +72,7 @@ bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
             free(pair);
         }
     }
+
     for (int i = 0; i < RAFT_KV_PARTS && map->buckets_count == 0; i++) {
         free(map->parts[i]);
         map->parts[i] = NULL;
@@ -94,14 +95,19 @@ void raft_kv_map_put(struct raft_kv_map *map, struct raft_span key, struct raft_
     uint64_t hash = hash_key(key);
     /* Copies first: the value may point into the old pair. */
     struct raft_kv_pair *pair = make_pair(hash, key, value);
+
     (void)remove_pair(map, find_link(map, hash, key)); /* There may be none. */
+
+    /* The table grows by one bucket at a time, so no put moves all pairs. */
     if (map->count >= map->buckets_count) {
         add_bucket(map);
     }
+
     struct raft_kv_pair **bucket = find_bucket(map, find_bucket_number(map, hash));
     pair->is_new = is_unvisited(map, hash);
     pair->next = *bucket;
     *bucket = pair;
+
     map->count++;
     map->bytes += key.bytes + value.bytes;
     map->sum += pair->pair_hash;
@@ -118,6 +124,7 @@ void raft_kv_map_freeze(struct raft_kv_map *map)
     while (map->is_frozen) { /* ends an unfinished snapshot */
         (void)raft_kv_map_visit(map, map->visited, &unused);
     }
+
     map->is_frozen = true;
     map->visited = 0;
 }
@@ -129,11 +136,13 @@ uint64_t raft_kv_map_visit(struct raft_kv_map *map, uint64_t slot, struct raft_k
     uint64_t hash = reverse_bits(slot << SLOT_BITS);
     size_t number = find_bucket_number(map, hash);
     struct raft_kv_pair **bucket = find_bucket(map, number);
+
     struct raft_kv_pair *pair = find_next_in_order(*bucket, NULL);
     for (; pair != NULL && visitor->visit != NULL; pair = find_next_in_order(*bucket, pair)) {
         visitor->visit(visitor, (struct raft_span){pair->data, pair->key_bytes},
                        (struct raft_span){pair->data + pair->key_bytes, pair->value_bytes});
     }
+
     slot += RAFT_KV_SLOTS >> count_bits(map, number);
     if (map->is_frozen) {
         end_visit(bucket);
@@ -155,6 +164,7 @@ static struct raft_kv_pair **find_bucket(const struct raft_kv_map *map, size_t n
     if (number < BUCKETS_AT_FIRST) {
         return &map->parts[0][number];
     }
+
     unsigned log = floor_log2(number);
     return &map->parts[log - floor_log2(BUCKETS_AT_FIRST) + 1][number - ((size_t)1 << log)];
 }
@@ -192,6 +202,7 @@ static void add_bucket(struct raft_kv_map *map)
     if (number == (size_t)1 << log) {
         add_part(map, number);
     }
+
     struct raft_kv_pair **from = find_bucket(map, number - ((size_t)1 << log));
     struct raft_kv_pair **to = find_bucket(map, number);
     map->buckets_count++;
@@ -233,13 +244,17 @@ static bool remove_pair(struct raft_kv_map *map, struct raft_kv_pair **link)
     if (pair == NULL) {
         return false;
     }
+
     map->count--;
     map->bytes -= pair->key_bytes + pair->value_bytes;
     map->sum -= pair->pair_hash;
+
+    /* A snapshot that has not reached this pair yet still needs it. */
     if (!pair->is_new && is_unvisited(map, pair->hash)) {
         pair->is_gone = true;
         return true;
     }
+
     *link = pair->next;
     free(pair);
     return true;
@@ -314,6 +329,7 @@ static int compare_pairs(const struct raft_kv_pair *one, const struct raft_kv_pa
     if (a != b) {
         return a < b ? -1 : 1;
     }
+
     size_t bytes = one->key_bytes < other->key_bytes ? one->key_bytes : other->key_bytes;
     int order = memcmp(one->data, other->data, bytes);
     return order != 0 ? order : one->key_bytes - other->key_bytes;

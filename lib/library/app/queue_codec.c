@@ -42,12 +42,14 @@ size_t raft_queue_encode(const struct raft_queue_command *command, void *buffer,
     if (!is_well_formed(command) || total > bytes) {
         return 0;
     }
+
     uint8_t *at = raft_bytes_put(buffer, command->op, 1);
     if (reads) {
         at = raft_bytes_put(at, command->from.topic, 8);
         (void)raft_bytes_put(at, command->from.message, 8);
         return total;
     }
+
     at = raft_bytes_put(at, command->topic.bytes, 2);
     at = raft_bytes_put(at, command->message.bytes, 4);
     at = raft_bytes_put_span(at, command->topic);
@@ -62,6 +64,7 @@ bool raft_queue_decode(struct raft_span bytes, struct raft_queue_command *comman
     *command = (struct raft_queue_command){
         .op = (enum raft_queue_op)raft_reader_number(&reader, 1),
     };
+
     if (command->op == RAFT_QUEUE_TOPICS || command->op == RAFT_QUEUE_VIEW) {
         command->from.topic = raft_reader_number(&reader, 8);
         command->from.message = raft_reader_number(&reader, 8);
@@ -84,6 +87,7 @@ size_t raft_queue_page_write(const struct raft_queue_topics *topics,
         .end = begin + PAGE_BYTES,
         .next = command->from,
     };
+
     bool fits = true;
     while (fits && page.next.topic < topics->count) {
         fits = put_topic(&page, topics->all[page.next.topic], command->op == RAFT_QUEUE_VIEW);
@@ -91,6 +95,7 @@ size_t raft_queue_page_write(const struct raft_queue_topics *topics,
     if (fits) { /* There is no next page. */
         page.next = (struct raft_queue_place){0, 0};
     }
+
     uint8_t *at = raft_bytes_put(begin, RAFT_QUEUE_OK, 1);
     at = raft_bytes_put(at, page.next.topic, 8);
     (void)raft_bytes_put(at, page.next.message, 8);
@@ -111,6 +116,7 @@ bool raft_queue_page_next(struct raft_queue_page *page, struct raft_queue_record
     if (page->records.left == 0) {
         return false;
     }
+
     uint64_t kind = raft_reader_number(&page->records, 1);
     raft_reader_require(&page->records, kind == RECORD_TOPIC || kind == RECORD_MESSAGE);
     record->is_topic = kind == RECORD_TOPIC;
@@ -125,6 +131,7 @@ bool raft_queue_describe(struct raft_span command, struct raft_app_words *words)
     if (!raft_queue_decode(command, &decoded)) {
         return false;
     }
+
     *words = (struct raft_app_words){.verb = verbs[decoded.op - RAFT_QUEUE_CREATE]};
     if (decoded.topic.bytes > 0) {
         words->arguments[words->count++] = decoded.topic;
@@ -163,9 +170,11 @@ static bool put_topic(struct page *page, const struct raft_queue_topic *topic, b
     if (is_at_name && !put_record(page, RECORD_TOPIC, raft_queue_topic_span(topic))) {
         return false;
     }
+
     if (page->next.message <= topic->messages.taken) { /* Skips the removed messages. */
         page->next.message = topic->messages.taken + 1;
     }
+
     raft_fifo_seek(&topic->messages, page->next.message, &walk);
     while (with_messages && raft_fifo_next(&walk, &message)) {
         if (!put_record(page, RECORD_MESSAGE, message)) {
@@ -173,6 +182,7 @@ static bool put_topic(struct page *page, const struct raft_queue_topic *topic, b
         }
         page->next.message++;
     }
+
     page->next = (struct raft_queue_place){.topic = page->next.topic + 1};
     return true;
 }
@@ -185,6 +195,7 @@ static bool put_record(struct page *page, uint8_t kind, struct raft_span bytes)
                       RECORD_HEAD_BYTES + bytes.bytes > (size_t)(page->end - page->at))) {
         return false;
     }
+
     page->at = raft_bytes_put(page->at, kind, 1);
     page->at = raft_bytes_put(page->at, bytes.bytes, 4);
     page->at = raft_bytes_put_span(page->at, bytes);

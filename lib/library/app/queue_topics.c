@@ -26,9 +26,11 @@ bool raft_queue_topics_shrink(struct raft_queue_topics *topics, size_t bytes)
         }
         freed += block_bytes;
     }
+
     if (freed >= bytes || raft_kv_map_shrink(&topics->names, bytes - freed)) {
         return true;
     }
+
     free(topics->all);
     return false;
 }
@@ -49,8 +51,10 @@ void raft_queue_topics_add(struct raft_queue_topics *topics, struct raft_span na
     if (topics->count == 0) {
         raft_kv_map_init(&topics->names);
     }
+
     topics->all =
         raft_array_reserve(topics->all, &topics->room, topics->count + 1, sizeof topics->all[0]);
+
     struct raft_queue_topic *topic = raft_malloc(sizeof *topic + name.bytes);
     ASSERT(name.bytes > 0 && raft_queue_topics_find(topics, name) == NULL);
     *topic = (struct raft_queue_topic){
@@ -60,6 +64,7 @@ void raft_queue_topics_add(struct raft_queue_topics *topics, struct raft_span na
         .name_bytes = name.bytes,
     };
     memcpy(topic->name, name.data, name.bytes);
+
     raft_kv_map_put(&topics->names, name, (struct raft_span){&topic, sizeof(void *)});
     topics->all[topics->count++] = topic;
     topics->bytes += name.bytes;
@@ -83,8 +88,10 @@ bool raft_queue_topics_take(struct raft_queue_topics *topics, struct raft_queue_
     if (!raft_fifo_peek(&topic->messages, &oldest)) {
         return false;
     }
+
     memcpy(message, oldest.data, oldest.bytes);
     *bytes = oldest.bytes;
+
     topic->sum -= hash_message(topic->messages.taken + 1, oldest);
     raft_fifo_drop(&topic->messages);
     topics->messages--;
