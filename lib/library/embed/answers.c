@@ -34,6 +34,7 @@ int raftctl_fd(struct raftctl_node *node)
     if (node == NULL) {
         return -1;
     }
+
     struct raft_embed_answers *answers = &node->answers;
     raft_lock(&answers->lock);
     if (answers->fd < 0) {
@@ -55,24 +56,29 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
 {
     const uint64_t one = 1;
     struct raft_embed_answers *answers = &request->node->answers;
+
     raft_lock(&answers->lock);
     bool is_queued = answers->fd >= 0;
     if (is_queued) {
         struct raft_embed_answer *answer = raft_malloc(sizeof *answer + result.bytes);
         *answer =
             (struct raft_embed_answer){.request = *request, .error = error, .bytes = result.bytes};
+
+        /* The thread does not know of this refusal yet, so its later commands must not run. */
         uint32_t bit = 1U << request->thread_slot;
         if (request->is_command && is_refusal(error) && (answers->blocked & bit) == 0) {
             answer->blocks_thread = true;
             answers->blocked |= bit;
             raft_mailbox_block_thread(request->node->server, request->thread_slot);
         }
+
         raft_bytes_put_span(answer->result, result);
         *answers->last = answer;
         answers->last = &answer->next;
         ssize_t written = write(answers->fd, &one, sizeof one);
         ASSERT(written == (ssize_t)sizeof one || errno == EAGAIN); /* EAGAIN: already readable */
     }
+
     raft_unlock(&answers->lock);
     if (!is_queued) {
         request->done(request->context, error, result.data, result.bytes);
@@ -100,6 +106,7 @@ void raftctl_dispatch(struct raftctl_node *node)
     if (node == NULL) {
         return;
     }
+
     struct raft_embed_answers *answers = &node->answers;
     struct raft_embed_answer *answer;
     size_t count = 0;
@@ -108,12 +115,14 @@ void raftctl_dispatch(struct raftctl_node *node)
     for (answer = answers->first; answer != NULL; answer = answer->next) {
         count++;
     }
+
     answers->blocked = 0; /* A refusal that is queued from here on blocks its thread anew. */
     answers->dispatches++;
     if (answers->fd >= 0) {
         (void)!read(answers->fd, &ignored, sizeof ignored); /* resets the eventfd */
     }
     raft_unlock(&answers->lock);
+
     for (; count > 0 && (answer = pop_answer(answers)) != NULL; count--) {
         const struct raft_embed_request *request = &answer->request;
         if (answer->blocks_thread) {
@@ -122,6 +131,7 @@ void raftctl_dispatch(struct raftctl_node *node)
         request->done(request->context, answer->error, answer->result, answer->bytes);
         free(answer);
     }
+
     raft_lock(&answers->lock);
     bool is_last = --answers->dispatches == 0 && answers->is_closed;
     raft_unlock(&answers->lock);

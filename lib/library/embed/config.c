@@ -95,14 +95,17 @@ enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char 
         if (strcmp(fields[i].name, field) != 0) {
             continue;
         }
+
         if (fields[i].kind == NUMBER) {
             return set_number((uint32_t *)target, value) ? RAFTCTL_OK : RAFTCTL_INVALID;
         }
+
         if (fields[i].kind == TEXT) {
             free(owned->texts[i]);
             owned->texts[i] = value != NULL ? raft_strdup(value) : NULL;
             value = owned->texts[i];
         }
+
         /* A text and a POINTER are both stored as the pointer itself. */
         memcpy(target, &value, sizeof value);
         return RAFTCTL_OK;

@@ -54,6 +54,7 @@ static void warn_of_large_result(struct machine *machine)
     if (machine->has_warned) {
         return;
     }
+
     machine->has_warned = true;
     if (machine->config.log != NULL) {
         machine->config.log(machine->config.context, RAFT_LINE_NOTICE, text);
@@ -69,10 +70,12 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
         to->bytes += bytes;
         return RAFTCTL_OK;
     }
+
     if (bytes > RAFT_APP_RESULT_BYTES_MAX - to->bytes) {
         warn_of_large_result(to->machine);
         return RAFTCTL_NO_ROOM;
     }
+
     if (bytes > 0) {
         memcpy(to->buffer + to->bytes, data, bytes);
     }
@@ -137,23 +140,30 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
     struct machine *machine = ((const struct machine *)app)->self;
     const struct raftctl_config *config = &machine->config;
     struct raftctl_output output = {.sink = sink};
+
+    /* The digest comes first, so that a node that restores the image can continue it. */
     if (machine->is_first_piece) {
         machine->is_first_piece = false;
         raft_app_put_number(sink, machine->snapshot_digest, DIGEST_BYTES);
     }
+
     if (config->snapshot_piece == NULL) {
         config->snapshot(config->context, &output);
         return false;
     }
+
     const uint64_t first = *cursor;
     const uint64_t end_ns = read_clock() + SLICE_NS;
     for (size_t calls = 0; output.bytes + calls * CALL_COST_BYTES < bytes_max; calls++) {
+        /* The program makes no progress (IDLE_CALLS). */
         if (calls == IDLE_CALLS && output.bytes == 0 && *cursor == first) {
             break;
         }
+
         if (config->snapshot_piece(config->context, cursor, &output) == 0) {
             return false;
         }
+
         if (read_clock() >= end_ns) {
             break;
         }
@@ -170,9 +180,11 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
     if (config->load_piece == NULL) {
         return false;
     }
+
     bool has_state = image.bytes > DIGEST_BYTES;
     const char *state = has_state ? (const char *)image.data + DIGEST_BYTES : "";
     size_t bytes = has_state ? image.bytes - DIGEST_BYTES : 0;
+
     size_t work = 0;
     const uint64_t end_ns = read_clock() + SLICE_NS;
     do {
@@ -197,6 +209,7 @@ static bool restore(struct raft_app *app, struct raft_span image)
                                 image.bytes - DIGEST_BYTES) != 0) {
         return false;
     }
+
     machine->digest = raft_bytes_get(data, DIGEST_BYTES);
     return true;
 }

@@ -37,6 +37,7 @@ void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status
                                          .term = record.term,
                                          .committed = record.commit,
                                          .applied = record.applied};
+
     memset(status, 0, status->size); /* The program's struct may be of another version. */
     memcpy(status, &known, KNOWN_BYTES(&known));
 }
@@ -53,11 +54,13 @@ uint64_t raftctl_status_number(struct raftctl_node *node, const char *field)
                 {"term", status.term},
                 {"committed", status.committed},
                 {"applied", status.applied}};
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcmp(rows[i].name, field) == 0) {
             return rows[i].value;
         }
     }
+
     static atomic_flag has_warned = ATOMIC_FLAG_INIT; /* The program may poll. */
     if (!atomic_flag_test_and_set(&has_warned)) {
         (void)fprintf(stderr,
@@ -75,6 +78,7 @@ size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
     if (bytes > 0) {
         text[0] = '\0';
     }
+
     for (uint32_t i = 0; i < record.config.count; i++) {
         char address[80];
         raft_id id = record.config.members[i].id;
@@ -175,6 +179,7 @@ static bool poll_address(struct change *change, const struct raft_node *node,
     if (owner == 0) {
         return true;
     }
+
     bool is_alive = owner == status->id;
     uint32_t count = raft_node_peers(node, peers);
     for (uint32_t i = 0; i < count; i++) {
@@ -184,9 +189,11 @@ static bool poll_address(struct change *change, const struct raft_node *node,
             change->has_heard = true;
         }
     }
+
     if (!is_alive && raft_clock_ms() - change->began_ms >= change->election_ms) {
         return true;
     }
+
     change->error = is_alive ? RAFTCTL_INVALID : RAFTCTL_BUSY;
     change->needs_step = !is_alive;
     return false;
@@ -200,20 +207,24 @@ static void request_change(struct change *change, struct raft_node *node,
     const struct raft_member_places places = {.list = member, .count = 1};
     const bool adds = member->endpoint.port != 0;
     struct raft_config target = status->config;
+
     /* Only replies since the call began show that a voter is up. With 0 the change is forced. */
     const struct raft_change_request request = {
         .target = &target,
         .places = adds ? &places : NULL,
         .heard_within_ms = (uint32_t)(raft_clock_ms() - change->began_ms) + 1};
+
     uint32_t flags = raft_config_flags(&target, member->id);
     /* A new member joins as a learner. A present one keeps its flags. */
     if (flags == 0) {
         flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;
     }
+
     if (status->role != RAFT_ROLE_LEADER) { /* Its list of members may be old. */
         change->error = RAFTCTL_NO_LEADER;
         return;
     }
+
     if (adds && is_in_config(node, status, member)) {
         /* A former leader may have removed this member, in an entry that can still be committed.
          * The empty change is only a probe: it gets NOT_READY until this leader commits in its
@@ -224,17 +235,21 @@ static void request_change(struct change *change, struct raft_node *node,
         change->error = RAFTCTL_BUSY; /* in case the time runs out */
         return;
     }
+
     if (adds && !poll_address(change, node, status)) {
         return;
     }
+
     if (!raft_config_set(&target, member->id, adds ? flags : 0)) {
         change->error = RAFTCTL_INVALID;
         return;
     }
+
     enum raft_refusal refusal = raft_node_request_change(node, &request, &change->index);
     change->term = status->term;
     change->is_in_log = refusal == RAFT_REFUSAL_NONE;
     change->needs_step = refusal == RAFT_REFUSAL_NOT_HEARD_YET || refusal == RAFT_REFUSAL_NOT_READY;
+
     /* The last voter can be removed later, when a joining node has caught up. */
     bool is_too_early = refusal == RAFT_REFUSAL_NO_VOTER && target.count > 0;
     change->error = is_too_early ? RAFTCTL_BUSY : translate_refusal(refusal);
@@ -267,6 +282,7 @@ static void step_change(void *context, struct raft_node *node)
             change->error = change->needs_step ? RAFTCTL_UNKNOWN : RAFTCTL_OK;
         }
     }
+
     raft_lock(&change->lock);
     change->has_stepped = true;
     raft_wake(&change->stepped);
@@ -283,10 +299,12 @@ static void await_step(struct raft_server *server, struct change *change)
         change->error = change->is_in_log ? RAFTCTL_UNKNOWN : raft_embed_translate(error);
         return;
     }
+
     raft_lock(&change->lock);
     while (!change->has_stepped) {
         raft_wait(&change->stepped, &change->lock);
     }
+
     const struct timespec until = raft_clock_after(POLL_MS);
     while (change->needs_step &&
            pthread_cond_timedwait(&change->stepped, &change->lock, &until) == 0) {
@@ -301,6 +319,7 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
     if (node == NULL) {
         return RAFTCTL_INVALID;
     }
+
     /* raftctl_close clears node->server, and waits for this call. */
     struct raft_server *server = node->server;
     struct change change = {.lock = PTHREAD_MUTEX_INITIALIZER,
@@ -308,20 +327,24 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
                             .began_ms = raft_clock_ms(),
                             .server = server,
                             .election_ms = node->config.election_ms};
+
     if (change.election_ms == 0) {
         change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
     }
     uint64_t limit_ms = (uint64_t)ELECTIONS * change.election_ms;
     limit_ms = MAX(limit_ms, WAIT_MS_MIN);
+
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         return RAFTCTL_INVALID; /* The node's own thread would wait for itself. */
     }
+
     raft_clock_condition(&change.stepped);
     raft_server_acquire(server);
     do {
         await_step(server, &change);
     } while (change.needs_step && raft_clock_ms() - change.began_ms < limit_ms);
     raft_server_release(server);
+
     int failed = pthread_cond_destroy(&change.stepped);
     ASSERT(failed == 0);
     return change.error;

@@ -79,15 +79,18 @@ static enum raftctl_error call_with_retries(struct raft_server *server, raft_emb
         enum raftctl_error outcome =
             error == RAFT_OK ? translate_status(reply.status) : raft_embed_translate(error);
         *bytes = outcome == RAFTCTL_OK ? reply.result.bytes : 0;
+
         uint64_t now = raft_clock_ms();
         if (error != RAFT_OK || reply.status != RAFT_REPLY_NO_LEADER || now >= end) {
             return outcome;
         }
+
         error = raft_server_wait_leader(server, (uint32_t)(end - now), NULL, NULL);
         now = raft_clock_ms();
         if (error != RAFT_OK || now >= end) {
             return error == RAFT_CLOSED ? RAFTCTL_CLOSED : RAFTCTL_NO_LEADER;
         }
+
         wait->timeout_ms = (uint32_t)(end - now);
     }
 }
@@ -100,6 +103,7 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
     if (bytes == NULL) {
         bytes = &none;
     }
+
     struct raft_server_wait wait = {timeout_ms, result, *bytes};
     raft_server_acquire(server);
     enum raftctl_error outcome = call_with_retries(server, send, command, &wait, bytes);
@@ -147,6 +151,7 @@ static enum raftctl_error send_async(struct raftctl_node *node, send_function se
     if (node == NULL) {
         return RAFTCTL_INVALID;
     }
+
     if (done != NULL) {
         request = raft_malloc(sizeof *request);
         *request = (struct raft_embed_request){.node = node,
@@ -155,6 +160,7 @@ static enum raftctl_error send_async(struct raftctl_node *node, send_function se
                                                .is_command = send_to_server == raft_server_submit,
                                                .thread_slot = raft_mailbox_thread_slot()};
     }
+
     enum raft_error error = send_to_server(node->server, command,
                                            request != NULL ? pass_reply_to_caller : NULL, request);
     if (error != RAFT_OK) {

@@ -43,6 +43,7 @@ static bool read_members(const struct raftctl_config *config, struct member_list
 {
     char *rest = NULL;
     member_list->text = raft_strdup(config->members != NULL ? config->members : "");
+
     for (char *word = strtok_r(member_list->text, " \n", &rest); word != NULL;
          word = strtok_r(NULL, " \n", &rest)) {
         char *address = strchr(word, '=');
@@ -53,6 +54,7 @@ static bool read_members(const struct raftctl_config *config, struct member_list
         if (address == NULL || !raft_text_number(word, &id) || id == 0 || id > UINT32_MAX) {
             return fail(why, why_bytes, "members: expected ID=ADDRESS:PORT, not '%s'", word);
         }
+
         const struct raft_server_place place = {.id = (raft_id)id, .endpoint = address};
         if (id == config->id && member_list->self.id == 0) {
             member_list->self = place;
@@ -60,6 +62,7 @@ static bool read_members(const struct raftctl_config *config, struct member_list
             member_list->others[member_list->others_count++] = place;
         }
     }
+
     return member_list->self.id != 0 ||
            fail(why, why_bytes, "%s",
                 "members: expected this node too, as ID=ADDRESS:PORT with its id");
@@ -95,12 +98,14 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
     options->fast_failover = config->fast_failover != 0;
     options->key_file = config->key_file;
     options->http.token = config->http_token;
+
     if (config->election_ms != 0) {
         options->election_timeout = (raft_time)config->election_ms * 1000;
     }
     if (config->heartbeat_ms != 0) {
         options->heartbeat_interval = (raft_time)config->heartbeat_ms * 1000;
     }
+
     options->transport = (enum raft_transport)find_word(transports, config->transport);
     options->founding = (enum raft_founding)find_word(foundings, config->founding);
     if (options->founding == RAFT_FOUNDING_COUNT) {
@@ -115,6 +120,7 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
     if (options->transport == RAFT_TRANSPORT_COUNT) {
         return fail(why, why_bytes, "transport: expected udp or tcp, not '%s'", config->transport);
     }
+
     return config->http == NULL ||
            raft_endpoint_read_name(config->http, &options->http.endpoint) == RAFT_OK ||
            fail(why, why_bytes,
@@ -145,13 +151,16 @@ static bool start_node(struct raftctl_node *node, const struct member_list *memb
     if (!fill_options(&node->config, member_list, &options, why, why_bytes)) {
         return false;
     }
+
     if (node->config.log != NULL) {
         options.lines = (struct raft_server_lines){.write = write_line, .context = node};
     }
+
     options.app = raft_embed_machine(&node->config);
     if (raft_server_open_named(&options, &names, &node->server, why, why_bytes) != RAFT_OK) {
         return false;
     }
+
     enum raft_error outcome = raft_server_start(node->server, why, why_bytes);
     if (outcome == RAFT_CORRUPT && why_bytes > 0) {
         raft_text_append(why, why_bytes, " (directory %s)", options.working_dir);
@@ -159,6 +168,7 @@ static bool start_node(struct raftctl_node *node, const struct member_list *memb
     if (outcome != RAFT_OK) {
         return false;
     }
+
     int error = raft_start_thread(&node->thread, run_node_thread, node->server);
     return error == 0 || fail(why, why_bytes, "cannot start a thread: %s", strerror(error));
 }
@@ -177,12 +187,14 @@ struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why
     struct member_list *member_list = raft_calloc(1, sizeof *member_list);
     node->answers = (struct raft_embed_answers){
         .lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node->answers.first};
+
     raft_forks_watch();
     bool is_open = raft_embed_take(config, &node->config, why, why_bytes) &&
                    read_members(&node->config, member_list, why, why_bytes) &&
                    start_node(node, member_list, why, why_bytes);
     free(member_list->text);
     free(member_list);
+
     if (!is_open) {
         free_node(&node);
     }
@@ -194,11 +206,14 @@ void raftctl_close(struct raftctl_node *node)
     if (node == NULL) {
         return;
     }
+
+    /* The node's own thread cannot wait for its end. */
     if (pthread_equal(node->thread, pthread_self()) != 0) {
         (void)fprintf(stderr, "raftctl_close: called by a function that the node has called: "
                               "nothing was closed\n");
         return;
     }
+
     raft_server_quit(node->server);
     int failed = pthread_join(node->thread, NULL);
     ASSERT(failed == 0);
