@@ -7,7 +7,8 @@
  * 3. Up to the end: all nodes are healed, and must settle.
  * Parts 2 and 3 each have the phases WORK (half of the part), REST (a quarter) and SETTLE (the
  * rest, or less if the nodes settle early). The "swarm" is the settings and faults drawn for this
- * trial. A part may end later if a node has an extended election timer when it is healed.
+ * trial. A part may end later if a node has an extended election timer when it is healed, or if it
+ * is too short for several elections.
  */
 #include "sim/play.h"
 
@@ -20,6 +21,8 @@
 
 /* Election timeouts until a leader with a hanging disk has been replaced. */
 enum { HANG_TIMEOUTS = 20 };
+/* Election timeouts that healed nodes get at least: a few split votes in a row are no fault. */
+enum { SETTLE_TIMEOUTS_MIN = 16 };
 enum { SETTLE_POLLS = 64 }; /* how often check_settled() runs in the time play->half */
 
 enum phase {
@@ -257,7 +260,10 @@ static void heal(struct raft_sim_play *play, uint64_t set, raft_time end)
 
     raft_sim_clients_rest(play->sim, false);
     raft_sim_heal(play->sim, set);
-    play->grace = find_extended_timer(play->sim, set);
+
+    raft_time earliest_end =
+        raft_sim_now(play->sim) + SETTLE_TIMEOUTS_MIN * play->sim->options.election_timeout;
+    play->grace = MAX(end, earliest_end) - end + find_extended_timer(play->sim, set);
 }
 
 /* If the healed nodes have not settled and time is left, plans another check and returns false.
