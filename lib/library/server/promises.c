@@ -37,6 +37,42 @@ static bool is_only_voter(const struct raft_status *status)
            (raft_config_flags(&status->config, status->id) & voter) != 0;
 }
 
+/* An only voter begins an election at its start, so its term and vote are not the loaded ones. */
+static bool has_begun_election(const struct raft_node_status *status)
+{
+    return status->core.substate == RAFT_SUBSTATE_VOTING && status->unknown == 0;
+}
+
+static raft_term find_loaded_term(const struct raft_node_status *status)
+{
+    return has_begun_election(status) ? status->core.term - 1 : status->core.term;
+}
+
+static bool keeps_promises(const struct raft_node_status *status,
+                           const struct raft_shm_node *promised)
+{
+    /* A third-party server is only polled, so its stored state is not known. */
+    if ((status->unknown & RAFT_SHM_POLLED) != 0) {
+        return true;
+    }
+
+    /* In a later term the node may have voted again, and a leader may have cut its log. */
+    raft_term term = find_loaded_term(status);
+    if (term != promised->promised_term) {
+        return term > promised->promised_term;
+    }
+
+    /* A node that forgets its vote could elect a second leader in this term. */
+    if (promised->promised_vote != 0 && status->core.vote != promised->promised_vote &&
+        !has_begun_election(status)) {
+        return false;
+    }
+
+    /* Entries that the disk has lost will come from the leader. */
+    return status->core.last >= promised->promised_index ||
+           status->core.lost.index >= promised->promised_index;
+}
+
 enum raft_error raft_server_publish_check(struct raft_server_publisher *publisher, char *message,
                                           size_t message_bytes)
 {
@@ -59,19 +95,7 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
         promised->promised_index = 0;
     }
 
-    /* An only voter has begun an election at its start. Its log has the term before that one. */
-    bool has_new_term = status.core.substate == RAFT_SUBSTATE_VOTING && status.unknown == 0;
-    raft_term term = status.core.term - (has_new_term ? 1 : 0);
-    bool is_same_term = term == promised->promised_term;
-    bool is_vote_kept =
-        has_new_term || promised->promised_vote == 0 || status.core.vote == promised->promised_vote;
-    /* Entries that the disk has lost will come from the leader. */
-    bool is_log_kept = status.core.last >= promised->promised_index ||
-                       status.core.lost.index >= promised->promised_index;
-    bool is_probed = (status.unknown & RAFT_SHM_POLLED) != 0; /* a third-party server */
-
-    if (term > promised->promised_term || is_probed ||
-        (is_same_term && is_vote_kept && is_log_kept)) {
+    if (keeps_promises(&status, promised)) {
         return RAFT_OK;
     }
 
@@ -79,7 +103,8 @@ enum raft_error raft_server_publish_check(struct raft_server_publisher *publishe
                    "n%u has forgotten what it promised (term %llu, entry %llu; it finds term %llu, "
                    "entry %llu): its data was lost or replaced",
                    promised->id, (unsigned long long)promised->promised_term,
-                   (unsigned long long)promised->promised_index, (unsigned long long)term,
+                   (unsigned long long)promised->promised_index,
+                   (unsigned long long)find_loaded_term(&status),
                    (unsigned long long)status.core.last);
     return RAFT_CORRUPT;
 }
