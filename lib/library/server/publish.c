@@ -47,6 +47,7 @@ static void log_event(const struct raft_server_publisher *publisher,
     if (event->type == RAFT_SHM_EVENT_SUBSTATE || event->type == RAFT_SHM_EVENT_COMMAND) {
         return;
     }
+
     raft_shm_event_text(event, text, sizeof text);
     if (publisher->lines.write != NULL) {
         publisher->lines.write(publisher->lines.context, RAFT_LINE_EVENT, event->node, text);
@@ -62,11 +63,13 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
 {
     struct raft_shm_event own_event = *event;
     own_event.node = publisher->record.id;
+
     if (publisher->record.unknown == 0) { /* Our own Raft: its log may have grown in this turn. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
         raft_publish_log_range(&publisher->record, &status);
     }
+
     raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
     publisher->is_dirty = true;
     log_event(publisher, &own_event);
@@ -115,6 +118,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
         raft_time ago = raft_shm_now(publisher->shm) - publisher->elected;
         event.data.elected_ago_us = ago <= UINT32_MAX ? (uint32_t)ago : 0;
     }
+
     publisher->elected = 0;
     publisher->record.role = to;
     if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
@@ -140,11 +144,13 @@ static void note_substate(void *context, enum raft_substate substate)
         substate, (enum raft_role)publisher->record.role, publisher->record.term);
     event.substate.omitted = *skipped;
     publisher->record.substate = substate;
+
     if (!try_use_quota(publisher, substate)) {
         (*skipped)++;
         publisher->is_dirty = true;
         return;
     }
+
     *skipped = 0;
     (void)raft_server_publish_event(publisher, &event);
 }
@@ -158,6 +164,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
     if (leader != 0) {
         publisher->has_led = leader == publisher->record.id;
     }
+
     publisher->record.leader = leader;
     if (publisher->record.role == RAFT_ROLE_FOLLOWER &&
         (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
@@ -191,8 +198,10 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     struct raft_server_publisher *publisher = context;
     struct raft_shm_node *record = &publisher->record;
     bool is_behind_promise = term == record->promised_term && acked < record->promised_index;
+
     /* A program's log is known only from messages. Refreshes the record now if it lags behind. */
     publisher->is_dirty |= record->unknown != 0 && acked > record->last;
+
     record->promised_term = term;
     record->promised_vote = vote;
     if (!is_behind_promise) {
@@ -223,6 +232,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         code == RAFT_TRACE_MALFORMED_DROPPED) {
         return; /* These happen with every message or commit. */
     }
+
     note_votes(publisher, code, a);
     const struct raft_publish_trace trace = {.code = code,
                                              .peer = peer,
@@ -232,12 +242,14 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                                              .has_led = publisher->has_led,
                                              .is_commanded = publisher->is_commanded};
     struct raft_shm_event event = raft_publish_trace(&trace, publisher->node);
+
     bool has_timer_fired = publisher->record.election_deadline <= trace.now;
     if (code == RAFT_TRACE_TIMEOUT && has_timer_fired) { /* It may also come from `campaign`. */
         raft_shm_add_next_timer(publisher->shm, publisher->slot, &event);
     } else if (code == RAFT_TRACE_TERM_SEEN) {
         add_contact(publisher, &event);
     }
+
     (void)raft_server_publish_event(publisher, &event);
 }
 
@@ -275,8 +287,11 @@ void raft_server_publish_init(struct raft_server_publisher *publisher, struct ra
                    .pid = (uint32_t)getpid(),
                    .unknown = RAFT_KNOWN_ALL},
     };
+
     struct raft_shm_node former;
     raft_shm_disk_clear(shm, slot);
+
+    /* The promises of a former process stay, for the check at the start (promises.c). */
     if (raft_shm_node_read(shm, slot, &former) && former.id == options->core.id) {
         publisher->record.promised_term = former.promised_term;
         publisher->record.promised_vote = former.promised_vote;
@@ -310,12 +325,14 @@ static void report_other_version(struct raft_server_publisher *publisher,
             return;
         }
     }
+
     if (count == RAFT_VERSIONS_REPORTED_MAX || has_corrupting_link(publisher, sender->id, now)) {
         return;
     }
     publisher->versions_reported[count].sender = sender->id;
     publisher->versions_reported[count].version = other->version;
     publisher->versions_reported_count++;
+
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     char name[12] = "a client";
     char endpoint[54]; /* fits all numeric hosts; the whole sentence fits event.text */
@@ -331,6 +348,7 @@ static void report_other_version(struct raft_server_publisher *publisher,
                        "%s at %s has wire version %u, not %d: dropped", name, endpoint,
                        (uint8_t)other->version, RAFT_WIRE_VERSION);
     }
+
     (void)raft_server_publish_event(publisher, &event);
 }
 
@@ -413,11 +431,13 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
         publisher->cause_seen = now;
         return;
     }
+
     bool may_return =
         publisher->cause != RAFT_SHM_CAUSE_SILENT && now - publisher->cause_seen < CAUSE_OVER_US;
     if (!has_cause && (publisher->cause == RAFT_SHM_CAUSE_NONE || may_return)) {
         return;
     }
+
     event.cause.kind = has_cause ? cause.kind : 0;
     raft_shm_event_set_text(&event, has_cause ? cause.text : end_texts[publisher->cause]);
     publisher->cause = has_cause ? cause.kind : RAFT_SHM_CAUSE_NONE;
@@ -433,6 +453,7 @@ static void report_role_known(struct raft_server_publisher *publisher)
     bool is_probed = (record->unknown & RAFT_SHM_POLLED) != 0;
     bool becomes_known = is_known && publisher->has_lost_role;
     bool becomes_unknown = !is_known && !publisher->has_lost_role && is_probed;
+
     if (becomes_known || becomes_unknown) {
         raft_term term = (record->unknown & RAFT_SHM_LOOSE_TERM) == 0 ? record->term : 0;
         uint64_t news = is_known ? RAFT_SHM_ROLE_BASE + record->role : RAFT_SHM_ROLE_UNKNOWN;
@@ -460,11 +481,13 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     struct raft_shm_node *record = &publisher->record;
     struct raft_node_status status;
     struct raft_comms_counters counters;
+
     raft_node_status(publisher->node, &status);
     raft_comms_counters(publisher->comms, &counters);
     bool has_new_drops =
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
+
     update_send_error(publisher, &counters, now);
     raft_publish_status(record, &status, &counters);
     record->substate = raft_server_substate(publisher, &status.core);
@@ -473,9 +496,11 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     if (publisher->node->kind->timeout != NULL) {
         record->election_timeout = publisher->node->kind->timeout(publisher->node);
     }
+
     if (has_new_drops && counters.other_version.version != 0) {
         report_other_version(publisher, &counters.other_version, now);
     }
+
     report_role_known(publisher);
     report_stall(publisher, &status, now);
     report_dropped_snapshot(publisher, &status);
