@@ -14,12 +14,14 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "control/server.h"
 #include "faults/disks.h"
 #include "server/internal.h"
 #include "shm/event_text.h"
 
 enum { LOG_ENTRIES_DEFAULT = 20, LOG_ENTRIES_MAX = 1000, LOG_READ_BYTES = RAFT_RECORD_BYTES_MAX };
+enum { RETRY_MS = 1000 };
 
 /* The unanswered request of one client. Each group of fields is headed by its verbs. */
 struct pending {
@@ -40,6 +42,7 @@ struct raft_server_control {
     struct raft_server *server;
     struct raft_control_server *clients; /* NULL: no socket */
     char *path;
+    uint64_t retry_ms;   /* raft_clock_ms() of the next attempt to make the socket; 0 = none */
     uint64_t last_token; /* a token matches a read of the log with its result */
     struct pending pending[RAFT_CONTROL_CLIENTS_MAX];
 };
@@ -60,18 +63,34 @@ static void serve_clients(void *context)
     raft_control_server_run(control->clients);
 }
 
-enum raft_error raft_server_control_open(struct raft_server_control *control, const char *path,
-                                         char *message, size_t message_bytes)
+static enum raft_error open_socket(struct raft_server_control *control, const char *path,
+                                   char *message, size_t message_bytes)
 {
     enum raft_error error = raft_control_server_open(path, start_request, control,
                                                      &control->clients, message, message_bytes);
+    control->retry_ms = error == RAFT_OK ? 0 : raft_clock_ms() + RETRY_MS;
     if (error != RAFT_OK) {
         return error;
     }
 
-    control->path = raft_strdup(path);
     raft_server_loop_watch(control->server->loop, raft_control_server_fd(control->clients),
                            RAFT_SERVER_LATER, serve_clients, control);
+    return RAFT_OK;
+}
+
+enum raft_error raft_server_control_open(struct raft_server_control *control, const char *path,
+                                         char *message, size_t message_bytes)
+{
+    /* A full XFS makes no new file, not even a socket. Clients can delete data without one. */
+    enum raft_error error = open_socket(control, path, message, message_bytes);
+    if (error == RAFT_FULL) {
+        raft_errors_say(control->server->errors, RAFT_LINE_NOTICE,
+                        "warning: %s. It runs without this socket until there is room", message);
+    } else if (error != RAFT_OK) {
+        return error;
+    }
+
+    control->path = raft_strdup(path);
     return RAFT_OK;
 }
 
@@ -339,6 +358,11 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
 
 void raft_server_control_turn(struct raft_server_control *control)
 {
+    if (control->retry_ms != 0 && raft_clock_ms() >= control->retry_ms) {
+        char unused[1];
+        (void)open_socket(control, control->path, unused, sizeof unused); /* or again later */
+    }
+
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct pending *pending = &control->pending[i];
         if (pending->step_answer != NULL) {
