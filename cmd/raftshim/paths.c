@@ -167,6 +167,7 @@ long hide_path(const char *path)
      * faults. It is then tried again with `has_no_limits`, which shows the real /proc and /sys. */
     static const char *const at_start[] = {"/sys/devices/system/cpu", "/mountinfo", "/proc/mounts",
                                            "/proc/filesystems",       "/proc/stat", NULL};
+
     bool is_optional = contains_any(path, optional) ||
                        (!is_life && (contains_any(path, at_start) || is_large_runtime()));
     return deny(ENOENT, path, is_optional);
@@ -352,24 +353,29 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
         bool is_read = number == SYS_readlink || number == SYS_readlinkat;
         return is_read ? copy_to_buffer(program_path, strlen(program_path), a + 1) : NOT_OURS;
     }
+
     long fixed = use == OPENS ? open_fake_file(path) : NOT_OURS;
     if (fixed != NOT_OURS) {
         return fixed;
     }
+
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
         if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
             bool is_allowed = channel->has_no_limits && !is_write(a, use) && i < KERNEL_PATHS;
             return is_allowed ? NOT_OURS : hide_path(path);
         }
     }
+
     if (use == OPENS && (strcmp(path, "/dev/urandom") == 0 || strcmp(path, "/dev/random") == 0)) {
         return add_random(REAL(open, path, O_RDONLY));
     }
+
     for (int fd = 0; use == OPENS && fd < 3; fd++) {
         if (strcmp(path, streams[fd]) == 0) {
             return duplicate(fd, REAL(dup, fd));
         }
     }
+
     return confine_path(number, a, use, at, buffer);
 }
 
