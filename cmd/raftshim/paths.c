@@ -301,43 +301,96 @@ static bool is_write(const union shim_word *a, enum path_use use)
            (flags_of(a, use) & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0;
 }
 
+/* A path in a system call. */
+struct shim_path {
+    long number; /* of the call */
+    enum path_use use;
+    int at;            /* the folder to which it is relative */
+    int follow_flags;  /* O_NOFOLLOW if the call does not follow a link in its last part, else 0 */
+    const char *given; /* by the program */
+    const char *real;  /* the same, with the real path of the node's folder */
+};
+
+/* The template stops before it first uses the folder. Each life goes on from here. */
+static void stop_template(void)
+{
+    if (!is_life) {
+        yield_to_driver(now);
+    }
+}
+
+/* A write must lead into the folder. Returns the result of the call, or NOT_OURS. */
+static long confine_write(const struct shim_path *path)
+{
+    char target[PATH_MAX];
+    follow_path(path->at, path->real, path->follow_flags, target);
+    if (!is_outside(target)) {
+        stop_template();
+        return NOT_OURS;
+    }
+
+    bool opens = path->use == OPENS || path->number == SYS_creat;
+    if (opens && strcmp(target, "/dev/null") == 0) {
+        return NOT_OURS;
+    }
+
+    /* Python works without its cache. */
+    if (contains(path->given, (long)strlen(path->given), "__pycache__")) {
+        return -EROFS;
+    }
+
+    /* It would change nothing. */
+    bool makes_folder = path->number == SYS_mkdir || path->number == SYS_mkdirat;
+    if (makes_folder && REAL(access, path->real, 0) == 0) {
+        return -EEXIST;
+    }
+
+    end_life(RAFT_VIRTUAL_FILES, 0, path->given);
+}
+
+/* Returns whether a read depends on the files in the folder. That is so if its path begins there.
+ */
+static bool reads_folder(const struct shim_path *path)
+{
+    /* An absolute path is inside only if the folder's fixed name was replaced in it. */
+    bool is_absolute = *path->given == '/';
+    if (is_absolute && path->real == path->given) {
+        return false;
+    }
+
+    /* A look at the folder itself, such as stat(), shows none of its files. */
+    bool is_folder = strcmp(path->given, ".") == 0 || strcmp(path->given, RAFT_VIRTUAL_FOLDER) == 0;
+    if (is_folder && path->use == READS) {
+        return false;
+    }
+
+    char start[PATH_MAX];
+    follow_path(path->at, is_absolute ? folder : ".", path->follow_flags, start);
+    return !is_outside(start);
+}
+
 /* Puts the folder's real path into the argument `a`, in place of its fixed name. Ends the life if
  * the call writes outside the folder, and stops the template if the call uses the folder. */
 static long confine_path(long number, union shim_word *a, enum path_use use, int at,
                          char buffer[PATH_MAX])
 {
-    char *path = a->p;
-    char real[PATH_MAX];
-    int flags = flags_of(a, use);
-    bool writes = is_write(a, use);
-    a->p = replace_folder(path, RAFT_VIRTUAL_FOLDER, folder, buffer);
-    /* A read matters only in the template, and only if it may be inside the folder. */
-    bool is_absolute_outside = *path == '/' && a->p != buffer; /* Nothing was replaced. */
-    if (!writes && (is_life || is_absolute_outside)) {
-        return NOT_OURS;
+    char *given = a->p;
+    a->p = replace_folder(given, RAFT_VIRTUAL_FOLDER, folder, buffer);
+
+    bool follows_link = (flags_of(a, use) & (O_NOFOLLOW | O_EXCL)) == 0;
+    const struct shim_path path = {.number = number,
+                                   .use = use,
+                                   .at = at,
+                                   .follow_flags = follows_link ? 0 : O_NOFOLLOW,
+                                   .given = given,
+                                   .real = a->p};
+    if (is_write(a, use)) {
+        return confine_write(&path);
     }
-    /* A write must lead into the folder. A read counts as inside if its path begins there. */
-    const char *checked = ".";
-    if (writes) {
-        checked = a->p;
-    } else if (*path == '/') {
-        checked = folder;
-    }
-    follow_path(at, checked, (flags & (O_NOFOLLOW | O_EXCL)) != 0 ? O_NOFOLLOW : 0, real);
-    bool is_inside = !is_outside(real);
-    bool opens_null = (use == OPENS || number == SYS_creat) && strcmp(real, "/dev/null") == 0;
-    if (writes && !is_inside && !opens_null) {
-        if (contains(path, (long)strlen(path), "__pycache__")) {
-            return -EROFS; /* Python works without its cache. */
-        }
-        if ((number == SYS_mkdir || number == SYS_mkdirat) && REAL(access, a->p, 0) == 0) {
-            return -EEXIST;
-        }
-        end_life(RAFT_VIRTUAL_FILES, 0, path);
-    }
-    bool is_folder = strcmp(path, ".") == 0 || strcmp(path, RAFT_VIRTUAL_FOLDER) == 0;
-    if (is_inside && !is_life && !(is_folder && use == READS)) {
-        yield_to_driver(now); /* The template stops here; each life goes on from here. */
+
+    /* A life may read anywhere. */
+    if (!is_life && reads_folder(&path)) {
+        stop_template();
     }
     return NOT_OURS;
 }

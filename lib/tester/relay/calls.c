@@ -369,20 +369,48 @@ static int64_t make_client_call(struct raft_relay_call *call)
     return call->made.number == SYS_connect ? connect_tcp(call, target) : make_send(call, true);
 }
 
+/* Returns whether the kernel will refuse the call because of its address. */
+static bool has_bad_address(const struct raft_relay_call *call, int family, bool has_address)
+{
+    if (has_address) {
+        return family == AF_INET && call->name.any.sa_family != AF_INET;
+    }
+
+    /* Of sendmmsg() only the first message was read, and later ones may have an address. */
+    return call->made.number != SYS_listen && call->made.number != SYS_sendmmsg;
+}
+
+/* Returns whether a connect or a send goes to one address of this machine. Resolves 0.0.0.0. */
+static bool find_local_target(struct raft_relay_call *call)
+{
+    if (raft_relay_is_any(&call->port)) {
+        resolve_any(call);
+    }
+
+    if (raft_relay_check_group(call)) {
+        return false;
+    }
+
+    return raft_relay_is_local(&call->port);
+}
+
 static int64_t make_socket_call(struct raft_relay_call *call)
 {
     long number = call->made.number;
     bool has_address = raft_relay_read_name(&call->name, &call->port);
     int protocol = raft_relay_get_option(call->fd, SOL_SOCKET, SO_PROTOCOL);
     int family = raft_relay_get_option(call->fd, SOL_SOCKET, SO_DOMAIN);
-    if (family == AF_UNIX && call->name.any.sa_family == AF_UNIX && number == SYS_bind) {
+
+    if (number == SYS_bind && family == AF_UNIX && call->name.any.sa_family == AF_UNIX) {
         return raft_relay_bind_unix(call);
     }
 
-    bool is_wrong_family = family == AF_INET && call->name.any.sa_family != AF_INET;
-    bool needs_address = number != SYS_listen && number != SYS_sendmmsg;
-    bool is_bad_address = has_address ? is_wrong_family : needs_address;
-    if (!raft_relay_check_kind(call, family, protocol) || is_bad_address) {
+    /* The relay carries only TCP and UDP. */
+    if (!raft_relay_check_kind(call, family, protocol)) {
+        return RAFT_SOCKETS_PASS;
+    }
+
+    if (has_bad_address(call, family, has_address)) {
         return RAFT_SOCKETS_PASS;
     }
 
@@ -390,16 +418,12 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     if (number == SYS_bind) {
         return make_bind(call);
     }
+
     if (number == SYS_listen) {
         return protocol == IPPROTO_UDP ? RAFT_SOCKETS_PASS : make_listen(call);
     }
 
-    if (has_address && raft_relay_is_any(&call->port)) {
-        resolve_any(call);
-    }
-    bool is_local =
-        has_address && !raft_relay_check_group(call) && raft_relay_is_local(&call->port);
-
+    bool is_local = has_address && find_local_target(call);
     if (number == SYS_connect) {
         return is_local ? make_connect(call) : RAFT_SOCKETS_PASS;
     }

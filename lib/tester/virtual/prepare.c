@@ -346,6 +346,60 @@ static bool unwrap_command(struct raft_virtual_program *program, const char *fol
     return is_found;
 }
 
+/* raftshim is at the given path, or else beside our own executable. */
+static void find_shim(struct raft_virtual_program *program, const char *given)
+{
+    if (given != NULL) {
+        raft_text_append(program->shim, PATH_MAX, "%s", given);
+        return;
+    }
+
+    char self[PATH_MAX] = "";
+    const char *slash = raft_process_program(self, sizeof self) ? strrchr(self, '/') : NULL;
+    int folder_bytes = slash != NULL ? (int)(slash - self) : 0;
+    raft_text_append(program->shim, PATH_MAX, "%.*s/raftshim", folder_bytes, self);
+}
+
+static bool set_working_folder(struct raft_virtual_program *program, const char *given,
+                               struct raft_virtual_end *end)
+{
+    /* With "/." realpath() fails for what is no folder. */
+    char folder[PATH_MAX];
+    (void)snprintf(folder, sizeof folder, "%s/.", given);
+    if (realpath(folder, program->working) == NULL) {
+        return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot use %s: %s", given,
+                                 strerror(errno));
+    }
+    return true;
+}
+
+/* Before a wrapper starts its child, it may write to a cache or miss its project's files. */
+static bool may_be_wrapper(enum raft_virtual_cause cause)
+{
+    return cause == RAFT_VIRTUAL_CHILDREN || cause == RAFT_VIRTUAL_NO_PROGRAM ||
+           cause == RAFT_VIRTUAL_FILES || cause == RAFT_VIRTUAL_EXITED ||
+           cause == RAFT_VIRTUAL_DENIED;
+}
+
+/* Chooses the folder in which the wrapper runs, and takes the program that it starts there. */
+static bool unwrap_in_folder(struct raft_virtual_program *program, struct raft_virtual_end *end)
+{
+    if (!raft_virtual_make_folder(&program->folder, false, end)) {
+        return false;
+    }
+
+    if (program->working[0] != 0) {
+        return unwrap_command(program, program->working, end);
+    }
+
+    if (unwrap_command(program, program->folder.path, end)) {
+        return true;
+    }
+
+    /* Tries the current folder last, because the program may make files before it reads. */
+    return end->cause == RAFT_VIRTUAL_NO_PROGRAM && unwrap_command(program, ".", end);
+}
+
 static bool prepare(struct raft_virtual_program *program,
                     const struct raft_virtual_options *options, struct raft_virtual_end *end)
 {
@@ -354,23 +408,15 @@ static bool prepare(struct raft_virtual_program *program,
         end, RAFT_VIRTUAL_MACHINE,
         "this machine cannot run programs in virtual time: its processor is not x86-64");
 #endif
-    char self[PATH_MAX] = "";
-    const char *slash = raft_process_program(self, sizeof self) ? strrchr(self, '/') : NULL;
-    /* raftshim is at the given path, or else beside our own executable. */
-    raft_text_append(program->shim, PATH_MAX, "%.*s%s",
-                     options->shim == NULL && slash != NULL ? (int)(slash - self) : 0, self,
-                     options->shim != NULL ? options->shim : "/raftshim");
+    find_shim(program, options->shim);
 
-    if (!set_command(program, options->argv,
-                     options->environment != NULL ? options->environment : environ, ".", end)) {
+    char *const *environment = options->environment != NULL ? options->environment : environ;
+    if (!set_command(program, options->argv, environment, ".", end)) {
         return false;
     }
 
-    char folder[PATH_MAX]; /* With "/." realpath() fails for what is no folder. */
-    (void)snprintf(folder, sizeof folder, "%s/.", options->folder != NULL ? options->folder : "");
-    if (options->folder != NULL && realpath(folder, program->working) == NULL) {
-        return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot use %s: %s", options->folder,
-                                 strerror(errno));
+    if (options->folder != NULL && !set_working_folder(program, options->folder, end)) {
+        return false;
     }
 
     find_executable(program);
@@ -378,24 +424,11 @@ static bool prepare(struct raft_virtual_program *program,
         return true;
     }
 
-    /* Before a wrapper starts its child, it may write to a cache or miss its project's files. */
-    bool may_be_wrapper = end->cause == RAFT_VIRTUAL_CHILDREN ||
-                          end->cause == RAFT_VIRTUAL_NO_PROGRAM ||
-                          end->cause == RAFT_VIRTUAL_FILES || end->cause == RAFT_VIRTUAL_EXITED ||
-                          end->cause == RAFT_VIRTUAL_DENIED;
-    if (!may_be_wrapper || !raft_virtual_make_folder(&program->folder, false, end)) {
+    if (!may_be_wrapper(end->cause) || !unwrap_in_folder(program, end)) {
         return false;
     }
 
-    /* Tries the current folder last, because the program may make files before it reads. */
-    bool is_given = options->folder != NULL;
-    bool is_found =
-        unwrap_command(program, is_given ? program->working : program->folder.path, end);
-    if (!is_found && !is_given && end->cause == RAFT_VIRTUAL_NO_PROGRAM) {
-        is_found = unwrap_command(program, ".", end);
-    }
-
-    return is_found && try_program(program, end);
+    return try_program(program, end);
 }
 
 struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_options *options,

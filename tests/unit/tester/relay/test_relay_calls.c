@@ -395,6 +395,23 @@ static void only_the_unix_socket_of_another_node_is_reported(void **state)
     assert_true(reports == 1 && reported == RAFT_RELAY_UNIX);
 }
 
+static void a_wrong_call_gets_the_error_of_the_kernel(void **state)
+{
+    (void)state;
+    begin(NULL);
+    client = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    listener = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const struct raft_relay_name ipv4 = raft_relay_make_name(client, &ports[1]);
+    const struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_addr = in6addr_loopback};
+
+    assert_int_equal(call(0, (long[7]){SYS_connect, client, ARG(&ipv6), sizeof ipv6}),
+                     -EAFNOSUPPORT);
+    assert_int_equal(call(0, (long[7]){SYS_connect, client, ARG(&ipv4.any), 4}), -EINVAL);
+    assert_int_equal(call(0, (long[7]){SYS_listen, client, 1}), -EOPNOTSUPP);
+    assert_int_equal(call(0, (long[7]){SYS_bind, listener, ARG(&ipv4.any), ipv4.bytes}), -EINVAL);
+    assert_int_equal(raft_relay_count_ports(relays[0]), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +422,7 @@ int main(void)
         cmocka_unit_test_teardown(each_way_to_send_a_datagram_is_cut, end),
         cmocka_unit_test_teardown(a_port_that_cannot_be_bound_keeps_its_owner, end),
         cmocka_unit_test_teardown(only_the_unix_socket_of_another_node_is_reported, end),
+        cmocka_unit_test_teardown(a_wrong_call_gets_the_error_of_the_kernel, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -231,6 +231,11 @@ static void a_wrapper_is_run_once(void **state)
     (void)state;
     begin(WORDS("sh", "-c", "cp \"$0\" built && ./built 'say wrapped'; rm built", probe));
     assert_string_equal(order("say fine"), "wrapped\nfine\n");
+    /* If a folder is given, the wrapper runs there. */
+    options.folder = bin;
+    begin(WORDS("sh", "-c", "exec ./virtual_probe"));
+    assert_string_equal(order("say fine"), "fine\n");
+    options.folder = NULL;
     /* This one works only in the current folder. */
     assert_int_equal(chdir(bin), 0);
     begin(WORDS("sh", "-c", "exec ./virtual_probe"));
