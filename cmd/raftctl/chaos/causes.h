@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHAOS_CAUSES_H
 #define RAFTCTL_CHAOS_CAUSES_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 enum { CHAOS_CAUSES_BYTES = 640 };
 

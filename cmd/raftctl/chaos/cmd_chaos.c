@@ -5,7 +5,7 @@
  *
  * run_chaos() prepares the run and plays the planned situations (planned/table.h), run_faults()
  * makes the faults of the plan (random/draw.h), and finish() undoes them and runs the last tests
- * (final/liveness.h). report.h has struct chaos.
+ * (final/liveness.h). run.h has struct chaos.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,9 +21,11 @@
 #include "chaos/planned/table.h"
 #include "chaos/random/apply.h"
 #include "chaos/random/disks.h"
+#include "chaos/report.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
 #include "chaos/user_faults.h"
+#include "chaos/verdict.h"
 
 enum { FOR_DEFAULT_MS = 60 * 1000, FOLLOW_MS = 2500 };
 

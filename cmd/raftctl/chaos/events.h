@@ -7,7 +7,7 @@
 #define RAFTCTL_CHAOS_EVENTS_H
 
 #include "archive/archive.h"
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Opens the events after this one. The caller closes the result with raft_archive_close(). */
 struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq);

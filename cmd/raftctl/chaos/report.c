@@ -8,6 +8,7 @@
 #include "chaos/events.h"
 #include "chaos/planned/table.h"
 #include "chaos/random/disks.h"
+#include "chaos/verdict.h"
 #include "inject/fault_make.h"
 #include "status/status_json.h"
 

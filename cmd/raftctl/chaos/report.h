@@ -1,114 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a run of `chaos`, and the report that is printed at its end. The nodes are raftctl's
- * own, a user's program, or a server such as etcd, which has a recipe (spec/recipe.h).
+ * The report at the end of a run of `chaos`.
  */
 #ifndef RAFTCTL_CHAOS_REPORT_H
 #define RAFTCTL_CHAOS_REPORT_H
 
-#include "chaos/clients/threads.h"
-#include "chaos/clients/write_only.h"
-#include "chaos/random/draw.h"
-#include "common/coverage.h"
-#include "inject/undo.h"
-#include "spec/recipe.h"
-#include "status/check_results.h"
-
-enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
-enum { CHAOS_FOREIGN_BYTES = 320 };
-
-enum { CHAOS_SITUATIONS = 10 };
-enum chaos_result { CHAOS_OPEN, CHAOS_OK, CHAOS_FAILED, CHAOS_NOT_TRIED };
-
-/* The result of a planned situation (planned/table.h). */
-struct chaos_row {
-    enum chaos_result result;
-    uint64_t ms;          /* that it took, if it is ok */
-    char text[400];       /* what was seen, or why it was not tried */
-    const char *commands; /* that play it by hand, each with a line end */
-};
-
-struct chaos {
-    struct call *call;
-    struct undo_baseline before;
-    struct raft_process guard; /* undoes the faults if this process dies */
-    struct script_child child; /* runs the commands that make the faults */
-    struct raft_view_checks checks;
-    struct chaos_clients *clients; /* NULL = the cluster needs none */
-    struct chaos_writes *writes;   /* NULL = no keys are written only once */
-    struct chaos_puts puts;
-    enum app_kind app;
-    bool has_digests; /* our own nodes: their stores are compared without reads */
-    struct {
-        uint64_t kept, lost, unread;
-        uint64_t doubted;          /* unread, and missing on each node that has answered */
-    } acked;                       /* the keys of `writes`, after they were read */
-    uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
-    raft_id behind;                /* a node that does not catch up; 0 = none */
-    bool has_surplus;              /* see struct chaos_bank */
-    struct raft_recipe *recipe;    /* of a server; NULL = the cluster has none */
-    bool lacks_missing;            /* its get did not recognize a key that does not exist */
-    struct client_request doubted; /* a get whose text leaves the verdict open; node 0 = none */
-    struct chaos_plan plan;
-    struct chaos_fault next;
-    uint64_t begin_ms;
-    uint64_t seed;
-    uint64_t faults;                 /* mask of those that may be drawn */
-    uint64_t made[RAFT_FAULT_KINDS]; /* faults so far */
-    uint64_t planned;                /* those of them that the situations have made */
-    uint64_t drawn;                  /* those of them that were drawn at random */
-    uint64_t broken_ms;              /* when a check failed */
-    uint64_t counted_ms;             /* when nodes[].sent was noted */
-    uint64_t judged_ms;              /* when the answers were last judged */
-    raft_term leader_term;           /* the term of the last leader that was seen */
-    raft_id leader;                  /* its id */
-    uint32_t leader_changes;         /* of these two, while faults were made */
-    uint32_t missing;                /* the last result of chaos_answers_missing() */
-    uint64_t readers; /* the leaders under which all keys were read; bit i is before.nodes.ids[i] */
-    bool asks_leader; /* see chaos_clients */
-    uint32_t failed_before; /* checks that had failed before the run */
-    bool lacks_links;       /* network faults do not work in this cluster */
-    bool is_unjudged;       /* the servers work, but no rule and no or few answers were checked */
-    bool has_few_answers;   /* nothing has failed, but the clients got too few */
-    uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
-    uint64_t run_seq;                        /* of the last event before the run */
-    uint64_t test_seq;                       /* of the last event before the latest test */
-    char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (user_faults.h); "" = none */
-    bool is_excused;                         /* that fault can explain a standstill */
-    uint64_t situations_before[RAFT_SITUATION_COUNT]; /* see chaos_record_begin() */
-    bool plays_only_situations;
-    bool has_seen_followers; /* all nodes but the leader, at the beginning of a situation */
-    bool has_rows;           /* the planned situations were played */
-    struct chaos_row rows[CHAOS_SITUATIONS];
-    bool is_healed;
-    bool was_frozen;         /* the cluster, at some time of the run */
-    bool lacks_files;        /* no node has written a file, so crashes are left out */
-    struct raft_json *wrong; /* the answers that are not linearizable; NULL = none */
-    struct {
-        uint64_t until_ms;                            /* when it runs again; 0 = it runs */
-        uint64_t sent;                                /* its messages at counted_ms */
-        bool is_killed;                               /* else it is paused */
-    } nodes[RAFT_NODES_MAX];                          /* in the order of before.nodes */
-    struct raft_shm_service services[RAFT_NODES_MAX]; /* before the run, by slot */
-};
-
-uint64_t chaos_count_faults(const struct chaos *chaos); /* that were made so far */
-
-/* Returns "healed cluster", or "cluster" if a member is halted or the test had a foreign fault. */
-const char *chaos_name_cluster(const struct chaos *chaos);
-
-/* Whether a node that follows the leader would be seen to do so. */
-bool chaos_shows_followers(const struct chaos *chaos);
-
-/* Returns true for servers of which no rule of Raft, no read and no write was checked. */
-bool chaos_is_safety_unknown(const struct chaos *chaos);
-
-/* Returns the exit code of the run. A run without a failure is no pass if a check is unknown, a
- * write may be lost, a signal has ended it, or a server has given too little to judge. */
-int chaos_judge_run(struct chaos *chaos, int code, int signal);
-
-/* Prints PASSED or INCONCLUSIVE, if the exit code means that. `report` is the JSON of the run. */
-void chaos_print_verdict(const struct chaos *chaos, int code, const struct raft_json *report);
+#include "chaos/run.h"
 
 /* Prints what the run has tried and found. code is its exit code. */
 void chaos_report(struct chaos *chaos, int code);

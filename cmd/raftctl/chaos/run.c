@@ -30,6 +30,30 @@ enum { LEAST_MS = 5000, LEAST_SERVER_MS = 30 * 1000, LEAST_TIMEOUTS = 10 };
 /* Clients wait for an answer for this time and two election timeouts. */
 enum { ANSWER_MS = 1000, HEALED_ANSWER_MS = 5000 };
 
+uint64_t chaos_count_faults(const struct chaos *chaos)
+{
+    uint64_t count = 0;
+    for (int kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
+        count += chaos->made[kind];
+    }
+    return count;
+}
+
+bool chaos_is_halted_member(const struct raft_view_node *node)
+{
+    return node->member != 0 &&
+           (node->process == RAFT_SHM_PROCESS_PAUSED || node->process == RAFT_SHM_PROCESS_DOWN);
+}
+
+const char *chaos_name_cluster(const struct chaos *chaos)
+{
+    bool has_fault = chaos->foreign[0] != 0;
+    for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
+        has_fault |= chaos_is_halted_member(&chaos->call->view->nodes[i]);
+    }
+    return has_fault ? "cluster" : "healed cluster";
+}
+
 uint64_t chaos_now_ms(const struct chaos *chaos)
 {
     return raft_clock_ms() - chaos->begin_ms;

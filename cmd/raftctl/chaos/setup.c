@@ -124,3 +124,13 @@ bool chaos_has_data(const struct raft_recipe *recipe)
 {
     return recipe->put.source != RAFT_RECIPE_NONE && recipe->get.source != RAFT_RECIPE_NONE;
 }
+
+bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
+            return recipe->probes[i].source == RAFT_RECIPE_FILE;
+        }
+    }
+    return false;
+}

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHAOS_SETUP_H
 #define RAFTCTL_CHAOS_SETUP_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Reads the recipe of the open cluster (spec/recipe.h), and removes from chaos->faults those that
  * do not apply. Ends the program if --faults names a fault that cannot be made. */
@@ -18,5 +18,9 @@ uint64_t chaos_choose_faults(struct chaos *chaos);
 bool chaos_has_files(const struct call *call, const struct raft_target *nodes);
 
 bool chaos_has_data(const struct raft_recipe *recipe); /* whether it has put and get */
+
+/* Returns whether the recipe reads the roles from a log file. A former leader then stays a leader
+ * for ever if the recipe misses the line in which it steps down. */
+bool chaos_has_roles_from_log(const struct raft_recipe *recipe);
 
 #endif

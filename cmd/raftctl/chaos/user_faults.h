@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_CHAOS_USER_FAULTS_H
 #define RAFTCTL_CHAOS_USER_FAULTS_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 #define CHAOS_FROZEN "n%u is frozen, so the cluster is not healed (raftctl thaw lets it go on)"
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides and words the verdict of a run of `chaos` in which no check has failed. */
+#include "chaos/verdict.h"
+
 #include <inttypes.h>
 #include <string.h>
 
 #include "chaos/planned/table.h"
 #include "chaos/random/disks.h"
-#include "chaos/report.h"
 #include "cluster/lab.h"
 #include "view/traffic.h"
 
@@ -78,15 +79,6 @@ bool chaos_is_safety_unknown(const struct chaos *chaos)
            chaos->acked.kept == 0;
 }
 
-uint64_t chaos_count_faults(const struct chaos *chaos)
-{
-    uint64_t count = 0;
-    for (int kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
-        count += chaos->made[kind];
-    }
-    return count;
-}
-
 static void warn_of_short_run(const struct chaos *chaos)
 {
     uint64_t all = chaos_count_faults(chaos);
@@ -111,21 +103,6 @@ static void warn_of_short_run(const struct chaos *chaos)
     }
 }
 
-static bool is_halted_member(const struct raft_view_node *node)
-{
-    return node->member != 0 &&
-           (node->process == RAFT_SHM_PROCESS_PAUSED || node->process == RAFT_SHM_PROCESS_DOWN);
-}
-
-const char *chaos_name_cluster(const struct chaos *chaos)
-{
-    bool has_fault = chaos->foreign[0] != 0;
-    for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
-        has_fault |= is_halted_member(&chaos->call->view->nodes[i]);
-    }
-    return has_fault ? "cluster" : "healed cluster";
-}
-
 bool chaos_shows_followers(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
@@ -141,7 +118,7 @@ static void warn_of_nodes(const struct chaos *chaos)
     const struct raft_view *view = chaos->call->view;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (is_halted_member(node)) {
+        if (chaos_is_halted_member(node)) {
             printf("  but n%u is %s\n", node->id, raft_shm_process_name(node->process));
         } else if (raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
                    node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC) {

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_CHAOS_CLIENTS_LOST_WRITES_H
 #define RAFTCTL_CHAOS_CLIENTS_LOST_WRITES_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 #define CHAOS_NO_LOSS "an acknowledged write is never lost"
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CHAOS_CLIENTS_RECIPE_TEST_H
 #define RAFTCTL_CHAOS_CLIENTS_RECIPE_TEST_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Ends the program if the answers do not fit together, or if none comes in time. Returns the exit
  * code of the checks. The time of the run begins afterwards. Call chaos_foreign_begin() first. */

@@ -142,16 +142,6 @@ static bool has_several_leaders(const struct chaos *chaos)
     return chaos->recipe != NULL && leaders > 1;
 }
 
-bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
-{
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
-            return recipe->probes[i].source == RAFT_RECIPE_FILE;
-        }
-    }
-    return false;
-}
-
 /* Returns the id of a frozen leader, or 0. view->leader becomes 0 soon after the leader freezes,
  * so this also looks at the roles. */
 static raft_id find_frozen_leader(const struct raft_view *view)

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHAOS_FINAL_LIVENESS_H
 #define RAFTCTL_CHAOS_FINAL_LIVENESS_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Checks that the healed cluster answers the clients or, without clients, has a working leader. */
 int chaos_demand_work(struct chaos *chaos);
@@ -14,9 +14,5 @@ int chaos_demand_work(struct chaos *chaos);
  * again each time, because reads show only the leader's data. It is no failure if a node does not
  * become leader. After an error or a signal, a fault may be left. */
 int chaos_try_leaders(struct chaos *chaos);
-
-/* Returns whether the recipe reads the roles from a log file. A former leader then stays a leader
- * for ever if the recipe misses the line in which it steps down. */
-bool chaos_has_roles_from_log(const struct raft_recipe *recipe);
 
 #endif

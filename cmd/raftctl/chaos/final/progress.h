@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CHAOS_FINAL_PROGRESS_H
 #define RAFTCTL_CHAOS_FINAL_PROGRESS_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Call it after chaos_demand_work() has got a write acknowledged. Returns EXIT_NOT_LIVE if a node
  * is seen to stand still behind the leader. Sets chaos->unproven. */

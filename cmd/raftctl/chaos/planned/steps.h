@@ -8,7 +8,7 @@
 #ifndef RAFTCTL_CHAOS_PLANNED_STEPS_H
 #define RAFTCTL_CHAOS_PLANNED_STEPS_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* A set of nodes is a mask: bit i is chaos->before.nodes.ids[i]. */
 struct chaos_stage {

@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_CHAOS_PLANNED_TABLE_H
 #define RAFTCTL_CHAOS_PLANNED_TABLE_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Plays them, and fills chaos->rows. None begins that would end after limit_ms of the run. Returns
  * the exit code of the checks, or EXIT_NOT_LIVE if a leader or follower was missing. */

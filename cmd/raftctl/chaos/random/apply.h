@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHAOS_RANDOM_APPLY_H
 #define RAFTCTL_CHAOS_RANDOM_APPLY_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 
 /* Starts or resumes the nodes whose fault has ended (until_ms; 0 = no fault). With is_all it does
  * not wait for this end. */

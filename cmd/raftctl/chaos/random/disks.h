@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHAOS_RANDOM_DISKS_H
 #define RAFTCTL_CHAOS_RANDOM_DISKS_H
 
-#include "chaos/report.h"
+#include "chaos/run.h"
 #include "sim/fault_list.h"
 
 /* Sets chaos->plan.disks. Ends the program if the list names a fault that cannot be made, or if

@@ -4,6 +4,7 @@
  */
 #include "chaos/report.h"
 #include "chaos/run.h"
+#include "chaos/verdict.h"
 #include "shm/cause.h"
 #include "unit/output_fixture.h"
 #include "unit/view_fixture.h"
