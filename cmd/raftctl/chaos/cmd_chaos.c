@@ -193,116 +193,191 @@ static int await_followers(struct chaos *chaos)
     return code;
 }
 
-/* Undoes the faults, tests the healed cluster and reports. If something could not be undone, the
- * guard process (inject/undo.h) tries again after this one ends. */
-static int finish(struct chaos *chaos, int code)
+/* How a run ends. */
+struct ending {
+    int code;
+    int signal;       /* that ends the run; 0 = none */
+    bool is_restored; /* no fault of the run is left */
+};
+
+/* Undoes the faults of the run. Returns an exit code. */
+static int restore(struct chaos *chaos, struct ending *ending)
 {
-    int signal = chaos->child.signal; /* the signal that ends the run; 0 = none */
-    chaos->child.signal = 0;          /* Shows whether another signal interrupts undo_faults(). */
-    chaos_tell_clients(chaos, chaos_answers_seal);
-    if (code == EXIT_NODE_DIED) {
-        (void)chaos_choose_faults(chaos); /* Updates lacks_files. */
-    }
-    if (code == EXIT_NODE_DIED && chaos->lacks_files && chaos->recipe == NULL &&
-        !chaos->has_digests) {
+    /* A further signal may interrupt the commands, and must be told from the first one. */
+    ending->signal = chaos->child.signal;
+    chaos->child.signal = 0;
+
+    int code = undo_faults(chaos->call, &chaos->child, &chaos->before);
+    ending->is_restored = code == EXIT_DONE && chaos->child.signal == 0;
+    return code;
+}
+
+static void warn_of_empty_restart(struct chaos *chaos)
+{
+    /* A node may have written its first file just before its death. This updates lacks_files. */
+    (void)chaos_choose_faults(chaos);
+
+    if (chaos->lacks_files && chaos->recipe == NULL && !chaos->has_digests) {
         say(chaos->call, "nodes that have died are started again. They have stored nothing in "
                          "their data folders, so a check may fail after that");
     }
-    int restore_code = undo_faults(chaos->call, &chaos->child, &chaos->before);
-    bool is_restored = restore_code == EXIT_DONE && chaos->child.signal == 0;
+}
+
+static void heal(struct chaos *chaos, struct ending *ending)
+{
+    chaos_tell_clients(chaos, chaos_answers_seal);
+    if (ending->code == EXIT_NODE_DIED) {
+        warn_of_empty_restart(chaos);
+    }
+
+    int code = restore(chaos, ending);
+    if (ending->code == EXIT_DONE) {
+        ending->code = code;
+    }
+
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         chaos->nodes[i].until_ms = 0;
     }
     chaos->is_healed = true;
-    if (code == EXIT_DONE) {
-        code = restore_code;
+}
+
+static bool needs_last_tests(const struct chaos *chaos, const struct ending *ending)
+{
+    return ending->code == EXIT_DONE && ending->signal == 0 && !chaos->plays_only_situations;
+}
+
+/* Built-in nodes without clients get only the first of the last tests. */
+static bool needs_data_tests(const struct chaos *chaos, const struct ending *ending)
+{
+    return needs_last_tests(chaos, ending) && (chaos->clients != NULL || chaos->recipe != NULL);
+}
+
+/* These tests make faults of their own, and leave them if they end early. */
+static void test_data(struct chaos *chaos, struct ending *ending)
+{
+    ending->code = chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos);
+
+    /* After a failed command, the guard undoes the faults. */
+    if (ending->code == EXIT_FALSE) {
+        ending->signal = chaos->child.signal;
+        ending->is_restored = false;
+        return;
     }
 
-    bool has_last_tests = !chaos->plays_only_situations;
-    if (code == EXIT_DONE && signal == 0 && has_last_tests) {
-        code = chaos_demand_work(chaos);
+    if (ending->code != EXIT_DONE || chaos->child.signal != 0) {
+        (void)restore(chaos, ending); /* The code of the test matters more. */
     }
-    if (signal == 0) {
-        signal = chaos->child.signal;
+}
+
+/* Undoes the faults, tests the healed cluster and reports. If something could not be undone, the
+ * guard process (inject/undo.h) tries again after this one ends. */
+static int finish(struct chaos *chaos, int code)
+{
+    struct ending ending = {.code = code};
+    heal(chaos, &ending);
+
+    if (needs_last_tests(chaos, &ending)) {
+        ending.code = chaos_demand_work(chaos);
     }
-    if (code == EXIT_DONE && signal == 0 && has_last_tests &&
-        (chaos->clients != NULL || chaos->recipe != NULL)) {
-        code = chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos);
-        signal = chaos->child.signal;
-        chaos->child.signal = 0;
-        /* If this test ends early, it may leave a fault. After a failed command (EXIT_FALSE), that
-         * is left to the guard. */
-        is_restored = code != EXIT_FALSE;
-        if (is_restored && (code != EXIT_DONE || signal != 0)) {
-            is_restored = undo_faults(chaos->call, &chaos->child, &chaos->before) == EXIT_DONE &&
-                          chaos->child.signal == 0;
-        }
+    if (ending.signal == 0) {
+        ending.signal = chaos->child.signal;
     }
 
-    if (code == EXIT_FALSE) { /* A start fails if the program dies. */
+    if (needs_data_tests(chaos, &ending)) {
+        test_data(chaos, &ending);
+    }
+
+    /* A start fails if the program dies. The death is then the better explanation. */
+    if (ending.code == EXIT_FALSE) {
         call_refresh(chaos->call);
         if (chaos_look_for_deaths(chaos) != EXIT_DONE) {
-            code = EXIT_NODE_DIED;
+            ending.code = EXIT_NODE_DIED;
         }
     }
-    if (is_restored) {
+
+    if (ending.is_restored) {
         undo_guard_end(&chaos->guard);
     }
-    if (code == EXIT_DONE && signal == 0 && has_last_tests &&
-        (chaos->clients != NULL || chaos->recipe != NULL) && chaos_shows_followers(chaos)) {
-        code = await_followers(chaos);
-        signal = chaos->child.signal;
+
+    if (needs_data_tests(chaos, &ending) && chaos_shows_followers(chaos)) {
+        ending.code = await_followers(chaos);
+        ending.signal = chaos->child.signal;
     }
-    code = chaos_judge_run(chaos, code, signal);
+
+    code = chaos_judge_run(chaos, ending.code, ending.signal);
     chaos_report(chaos, code);
     return code;
 }
 
-/* Lists the nodes that take part: those that run, and those that have died (a user's program, or a
- * node that waits for its restart), which are started first. Ends the program if the cluster is not
- * fit for a run. */
-static void record_state_before(struct chaos *chaos)
+/* Notes the state of a node's process, with which chaos_look_for_deaths() compares. */
+static void record_service(struct chaos *chaos, const struct raft_view_node *node)
 {
-    struct call *call = chaos->call;
-    struct raft_target *nodes = &chaos->before.nodes;
-    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_shm_service *former = &chaos->services[node->slot];
-        *former = node->service;
-        if (node->process == RAFT_SHM_PROCESS_DOWN && former->process != RAFT_SHM_PROCESS_DOWN) {
-            /* No supervisor has seen its end. The next one may restart it: that is expected. */
-            former->pid = 0;
-            if (former->desired_up != 0 && former->exit_asked == 0) {
-                former->restarts++;
-            }
-        }
-        bool has_died = node->process == RAFT_SHM_PROCESS_BACKOFF ||
-                        (node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
-                         node->service.exit_code == RAFT_SHM_EXIT_PROGRAM);
-        if (has_died && node->member == 0) { /* It was removed while it was down. */
-            continue;
-        }
-        if (has_died) {
-            say(call, "n%u has died before this run%s%s", node->id,
-                node->service.failure[0] != 0 ? ": " : "", node->service.failure);
-            chaos->nodes[nodes->count].until_ms = 1; /* so that chaos_revive_nodes() starts it */
-            chaos->nodes[nodes->count].is_killed = true;
-        }
-        if (node->process == RAFT_SHM_PROCESS_UP || has_died) {
-            chaos->plan.ids[nodes->count] = node->id;
-            nodes->ids[nodes->count++] = node->id;
+    struct raft_shm_service *former = &chaos->services[node->slot];
+    *former = node->service;
+
+    /* No supervisor has seen its end. The next one may restart it: that is expected. */
+    if (node->process == RAFT_SHM_PROCESS_DOWN && former->process != RAFT_SHM_PROCESS_DOWN) {
+        former->pid = 0;
+        if (former->desired_up != 0 && former->exit_asked == 0) {
+            former->restarts++;
         }
     }
-    chaos->plan.count = nodes->count;
-    chaos->before.fault = call->view->faults.next_id;
-    chaos->run_seq = call->view->seq;
+}
+
+/* Is it a user's program that has ended by itself, or a node that waits for its restart? */
+static bool has_died_before(const struct raft_view_node *node)
+{
+    if (node->process == RAFT_SHM_PROCESS_BACKOFF) {
+        return true;
+    }
+    return node->process == RAFT_SHM_PROCESS_DOWN && node->service.exit_asked == 0 &&
+           node->service.exit_code == RAFT_SHM_EXIT_PROGRAM;
+}
+
+/* A node takes part if it runs, or if it has died. It is then started first. */
+static void consider_node(struct chaos *chaos, const struct raft_view_node *node)
+{
+    struct raft_target *nodes = &chaos->before.nodes;
+
+    /* A node that is no member was removed while it was down. */
+    if (has_died_before(node) && node->member != 0) {
+        say(chaos->call, "n%u has died before this run%s%s", node->id,
+            node->service.failure[0] != 0 ? ": " : "", node->service.failure);
+        chaos->nodes[nodes->count].until_ms = 1; /* so that chaos_revive_nodes() starts it */
+        chaos->nodes[nodes->count].is_killed = true;
+    } else if (node->process != RAFT_SHM_PROCESS_UP) {
+        return;
+    }
+
+    chaos->plan.ids[nodes->count] = node->id;
+    nodes->ids[nodes->count++] = node->id;
+}
+
+static void record_state_before(struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        record_service(chaos, &view->nodes[i]);
+        consider_node(chaos, &view->nodes[i]);
+    }
+
+    chaos->plan.count = chaos->before.nodes.count;
+    chaos->before.fault = view->faults.next_id;
+    chaos->run_seq = view->seq;
     chaos_record_begin(chaos);
+}
+
+/* Ends the program if the cluster is not fit for a run. */
+static void refuse_unfit_cluster(const struct chaos *chaos)
+{
+    const struct call *call = chaos->call;
     if (call->view->frozen) {
         fatal(call, EXIT_REFUSED, "the cluster is frozen (raftctl thaw lets it go on)");
     }
-    if (nodes->count == 0) {
+    if (chaos->before.nodes.count == 0) {
         fatal(call, EXIT_FALSE, "no node is up (raftctl start all starts them)");
     }
+
     for (uint32_t i = 0; i < call->view->nodes_count && !call->view->has_quorum; i++) {
         if (raft_view_lacks_vote(&call->view->nodes[i])) {
             fatal(call, EXIT_NOT_LIVE,
@@ -422,6 +497,7 @@ static int run_chaos(struct call *call)
     chaos_disks_choose(&chaos, &list);
     uint32_t clients = choose_clients(&chaos);
     record_state_before(&chaos);
+    refuse_unfit_cluster(&chaos);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
     undo_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);

@@ -163,49 +163,46 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
     }
 }
 
-/* Reports what the clients have got, and which of their checks could not be made. */
-static void report_answers(const struct chaos *chaos, int code, struct raft_json *json)
+/* Shows the outcome of the last put and get at each node of a cluster that does not work. */
+static void report_last_requests(const struct chaos *chaos, struct raft_json *last)
 {
-    static const char *const verbs[] = {
-        [RAFT_HISTORY_GET] = "get", [RAFT_HISTORY_PUT] = "put", [RAFT_HISTORY_CAS] = "cas"};
-    struct chaos_clients *clients = chaos->clients;
-    struct raft_json *not_checked = raft_json_get(json, "not_checked");
-    struct raft_json *last = raft_json_add_object(json, "last_requests");
-    bool is_stuck = code == EXIT_NOT_LIVE && chaos->behind == 0;
-    pthread_mutex_lock(&clients->lock);
-    for (uint32_t i = 0; is_stuck && i < clients->nodes.count; i++) {
+    static const char *const verbs[] = {"put", "get"};
+    const struct chaos_clients *clients = chaos->clients;
+    for (uint32_t i = 0; i < clients->nodes.count; i++) {
         char node[16];
         char title[32];
         (void)snprintf(node, sizeof node, "n%u", clients->nodes.ids[i]);
         (void)snprintf(title, sizeof title, "%s, last", node);
+
         struct raft_json *outcomes = raft_json_add_object(last, node);
-        for (int j = 0; j < 2; j++) { /* put, then get */
+        for (int j = 0; j < 2; j++) {
             const char *text = clients->last_outcome[i][j];
-            report_fact(chaos, outcomes, title, j == 0 ? "put" : "get",
-                        text[0] != 0 ? text
-                                     : "none was completed at this node since the faults ended");
+            if (text[0] == 0) {
+                text = "none was completed at this node since the faults ended";
+            }
+            report_fact(chaos, outcomes, title, verbs[j], text);
         }
     }
-    if (is_stuck) {
-        report_unreadable_key(chaos, json);
+}
+
+static void report_unchecked_cas(const struct chaos *chaos, struct raft_json *not_checked)
+{
+    if (chaos->clients->answers.lacks_cas) {
+        report_detail(chaos, not_checked, "not checked:", "cas", "the recipe has none");
+        return;
     }
-    report_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
-                  chaos->answered, 4);
-    report_last_tests(chaos, code, json);
-    if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
-        report_final_leaders(chaos, json);
+
+    const char *said = chaos->clients->unclear[RAFT_HISTORY_CAS];
+    char text[CLIENT_SAID_BYTES + 32] = "no cas has succeeded";
+    if (said[0] != 0) {
+        append(text, sizeof text, "; %s", said);
     }
-    if (chaos->answered[RAFT_HISTORY_CAS] == 0 && chaos->app == APP_KV) {
-        const char *said = clients->unclear[RAFT_HISTORY_CAS];
-        char text[CLIENT_SAID_BYTES + 32] = "no cas has succeeded";
-        append(text, sizeof text, "%s%s", said[0] != 0 ? "; " : "", said);
-        report_detail(chaos, not_checked, "not checked:", "cas",
-                      clients->answers.lacks_cas ? "the recipe has none" : text);
-    }
-    if (clients->answers.has_stale_reads) {
-        report_detail(chaos, not_checked, "not checked:", "reads",
-                      "the recipe does not say reads: linearizable, so an old value is not found");
-    }
+    report_detail(chaos, not_checked, "not checked:", "cas", text);
+}
+
+static void report_unchecked_answers(const struct chaos *chaos, struct raft_json *not_checked)
+{
+    const char *undecided = chaos->clients->answers.undecided;
     char why[128] = "";
     if (chaos->has_surplus) {
         append(why, sizeof why, "the balance has grown by more than the credits of this run");
@@ -214,12 +211,47 @@ static void report_answers(const struct chaos *chaos, int code, struct raft_json
                "fewer than %d requests were answered, too few for a verdict; a longer --for sends "
                "more",
                CHAOS_ANSWERS_ENOUGH);
-    } else if (clients->answers.undecided != NULL) {
-        append(why, sizeof why, "a key had %s", clients->answers.undecided);
+    } else if (undecided != NULL) {
+        append(why, sizeof why, "a key had %s", undecided);
     }
+
     if (why[0] != 0) {
         report_fact(chaos, not_checked, "not checked:", "answers", why);
     }
+}
+
+/* Reports what the clients have got, and which of their checks could not be made. */
+static void report_answers(const struct chaos *chaos, int code, struct raft_json *json)
+{
+    static const char *const verbs[] = {
+        [RAFT_HISTORY_GET] = "get", [RAFT_HISTORY_PUT] = "put", [RAFT_HISTORY_CAS] = "cas"};
+    struct chaos_clients *clients = chaos->clients;
+    struct raft_json *not_checked = raft_json_get(json, "not_checked");
+    pthread_mutex_lock(&clients->lock);
+
+    /* If only one node is behind, the requests have worked. */
+    struct raft_json *last = raft_json_add_object(json, "last_requests");
+    if (code == EXIT_NOT_LIVE && chaos->behind == 0) {
+        report_last_requests(chaos, last);
+        report_unreadable_key(chaos, json);
+    }
+
+    report_counts(chaos, raft_json_add_object(json, "answered"), "requests answered", verbs,
+                  chaos->answered, 4);
+    report_last_tests(chaos, code, json);
+    if (code == EXIT_DONE && !clients->answers.has_stale_reads) {
+        report_final_leaders(chaos, json);
+    }
+
+    if (chaos->answered[RAFT_HISTORY_CAS] == 0 && chaos->app == APP_KV) {
+        report_unchecked_cas(chaos, not_checked);
+    }
+    if (clients->answers.has_stale_reads) {
+        report_detail(chaos, not_checked, "not checked:", "reads",
+                      "the recipe does not say reads: linearizable, so an old value is not found");
+    }
+    report_unchecked_answers(chaos, not_checked);
+
     pthread_mutex_unlock(&clients->lock);
 }
 

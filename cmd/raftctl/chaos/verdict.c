@@ -19,39 +19,67 @@ static bool may_hide_loss(const struct chaos *chaos)
     return chaos->lacks_missing && chaos->acked.unread > 0;
 }
 
-int chaos_judge_run(struct chaos *chaos, int code, int signal)
+/* The clients still run, so their results are copied under their lock. */
+static void copy_results_of_clients(struct chaos *chaos)
 {
-    enum raft_live_state worst = check_worst(&chaos->checks);
-    uint64_t *answered = chaos->answered;
-    if (chaos->clients != NULL) { /* They still run. */
-        pthread_mutex_lock(&chaos->clients->lock);
-        memcpy(answered, chaos->clients->answers.succeeded, sizeof chaos->answered);
-        chaos->has_surplus = chaos->clients->answers.bank.has_surplus;
-        if (!chaos->clients->answers.has_stale_reads || chaos->acked.unread > 0) {
-            chaos->doubted = chaos->clients->answers.doubted;
-        }
-        pthread_mutex_unlock(&chaos->clients->lock);
+    const struct chaos_answers *answers = &chaos->clients->answers;
+    pthread_mutex_lock(&chaos->clients->lock);
+    memcpy(chaos->answered, answers->succeeded, sizeof chaos->answered);
+    chaos->has_surplus = answers->bank.has_surplus;
+
+    /* Stale reads are not judged, so a strange text matters only if it may hide a lost write. */
+    if (!answers->has_stale_reads || chaos->acked.unread > 0) {
+        chaos->doubted = answers->doubted;
     }
-    bool may_have_loss =
-        (chaos->acked.doubted > 0 || may_hide_loss(chaos) || chaos->doubted.node != 0) &&
-        signal == 0;
-    bool is_in_doubt = worst == RAFT_LIVE_UNKNOWN || chaos->has_surplus || may_have_loss;
-    if (code == EXIT_DONE && is_in_doubt) {
-        code = EXIT_INCONCLUSIVE;
-    }
-    if (code == EXIT_DONE && signal != 0) {
-        code = EXIT_SIGNAL + signal;
-    }
-    if (chaos->plays_only_situations) {
-        bool has_tried = chaos_situations_count(chaos, CHAOS_OK) > 0;
-        return code == EXIT_DONE && !has_tried ? EXIT_INCONCLUSIVE : code;
-    }
+    pthread_mutex_unlock(&chaos->clients->lock);
+}
+
+static bool may_have_lost_write(const struct chaos *chaos)
+{
+    return chaos->acked.doubted > 0 || may_hide_loss(chaos) || chaos->doubted.node != 0;
+}
+
+/* A server whose messages are not read is judged only by its answers. */
+static int judge_count_of_answers(struct chaos *chaos)
+{
+    const uint64_t *answered = chaos->answered;
     uint64_t count =
         answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
-    bool lacks_answers = code == EXIT_DONE && count < CHAOS_ANSWERS_ENOUGH;
-    chaos->has_few_answers = lacks_answers && chaos->clients != NULL;
-    chaos->is_unjudged = lacks_answers && chaos->recipe != NULL && worst == RAFT_LIVE_UNCHECKED;
-    return chaos->is_unjudged ? EXIT_INCONCLUSIVE : code;
+    if (count >= CHAOS_ANSWERS_ENOUGH) {
+        return EXIT_DONE;
+    }
+
+    chaos->has_few_answers = chaos->clients != NULL;
+    chaos->is_unjudged =
+        chaos->recipe != NULL && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED;
+    return chaos->is_unjudged ? EXIT_INCONCLUSIVE : EXIT_DONE;
+}
+
+int chaos_judge_run(struct chaos *chaos, int code, int signal)
+{
+    if (chaos->clients != NULL) {
+        copy_results_of_clients(chaos);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN || chaos->has_surplus) {
+        return EXIT_INCONCLUSIVE;
+    }
+
+    /* A signal ends the reads early, so writes that are unread then mean nothing. */
+    if (signal != 0) {
+        return EXIT_SIGNAL + signal;
+    }
+    if (may_have_lost_write(chaos)) {
+        return EXIT_INCONCLUSIVE;
+    }
+
+    if (chaos->plays_only_situations) {
+        return chaos_situations_count(chaos, CHAOS_OK) > 0 ? EXIT_DONE : EXIT_INCONCLUSIVE;
+    }
+    return judge_count_of_answers(chaos);
 }
 
 /* Names all that was not checked in one line. */
@@ -151,61 +179,113 @@ static void print_partly_checked(const struct chaos *chaos)
     }
 }
 
-/* Prints the verdict of a run in which nothing failed, and its limits. The check RAFT_LIVE_SELF is
- * left out of the counts, because it is no rule of Raft. */
-static void print_passed(const struct chaos *chaos)
+/* The check RAFT_LIVE_SELF is left out, because it is no rule of Raft. */
+static uint32_t count_unchecked_rules(const struct chaos *chaos)
 {
-    uint32_t unchecked = 0;
+    uint32_t count = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const struct raft_live_result result = check_result(&chaos->checks, check);
         if (result.state == RAFT_LIVE_UNCHECKED && check != RAFT_LIVE_SELF) {
-            unchecked++;
+            count++;
         }
     }
-    bool has_clients = chaos->clients != NULL;
-    bool judges_reads = has_clients && !chaos->clients->answers.has_stale_reads;
-    bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
-    bool has_read_all =
-        chaos->app == APP_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0);
-    bool has_kept_data = has_clients && (may_kill || chaos_disks_has_cut(chaos)) && has_read_all;
-    bool is_only_alive = chaos_is_safety_unknown(chaos);
-    bool has_few_answers = chaos->has_few_answers;
-    const char *verdict = "PASSED: no check failed";
+    return count;
+}
+
+static bool judges_reads(const struct chaos *chaos)
+{
+    return chaos->clients != NULL && !chaos->clients->answers.has_stale_reads;
+}
+
+static const char *name_verdict(const struct chaos *chaos)
+{
     if (chaos->is_unjudged) {
-        verdict = "INCONCLUSIVE: safety was not judged. No node died by itself";
-    } else if (is_only_alive) {
-        verdict = "PASSED: only availability was checked. No node died by itself";
-    } else if (judges_reads && !has_few_answers && unchecked > 0) {
-        verdict = "PASSED: no wrong answer was found";
+        return "INCONCLUSIVE: safety was not judged. No node died by itself";
     }
-    const char *proven = "has a leader";
-    if (has_kept_data) {
-        proven = "accepts writes and still has its data";
-    } else if (has_clients) {
-        proven = "accepts writes";
+    if (chaos_is_safety_unknown(chaos)) {
+        return "PASSED: only availability was checked. No node died by itself";
     }
-    printf("%s, and the %s %s", verdict, chaos_name_cluster(chaos), proven);
-    printf("%s", has_clients && !judges_reads ? "; reads were not judged" : "");
+
+    /* If rules are unchecked, the answers are the stronger evidence. */
+    if (judges_reads(chaos) && !chaos->has_few_answers && count_unchecked_rules(chaos) > 0) {
+        return "PASSED: no wrong answer was found";
+    }
+    return "PASSED: no check failed";
+}
+
+/* Returns what the last tests have shown of the cluster. */
+static const char *name_proof(const struct chaos *chaos)
+{
+    if (chaos->clients == NULL) {
+        return "has a leader";
+    }
+
+    /* Only a restart shows that the data is stored. */
+    bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
+    if (!may_kill && !chaos_disks_has_cut(chaos)) {
+        return "accepts writes";
+    }
+
+    /* A bank has no keys to read back: its balance shows each lost credit. */
+    if (chaos->app == APP_BANK || (chaos->acked.kept > 0 && chaos->acked.unread == 0)) {
+        return "accepts writes and still has its data";
+    }
+    return "accepts writes";
+}
+
+/* Continues the line of the verdict. */
+static void print_limits(const struct chaos *chaos)
+{
+    if (chaos->clients != NULL && !judges_reads(chaos)) {
+        printf("; reads were not judged");
+    }
     if (chaos->acked.unread > 0) {
         printf("; %" PRIu64 " of the acknowledged writes could not be read", chaos->acked.unread);
     }
-    printf("%s", has_few_answers ? "; too few requests were answered" : "");
-    printf("%s", chaos->lacks_files ? "; no node was killed" : "");
-    printf("%s", chaos->foreign[0] != 0 ? "; it had a fault that this run has not made" : "");
-    printf("%s", chaos->lacks_links ? "; no link was cut" : "");
+    if (chaos->has_few_answers) {
+        printf("; too few requests were answered");
+    }
+
+    if (chaos->lacks_files) {
+        printf("; no node was killed");
+    }
+    if (chaos->foreign[0] != 0) {
+        printf("; it had a fault that this run has not made");
+    }
+    if (chaos->lacks_links) {
+        printf("; no link was cut");
+    }
+
     uint32_t left = chaos_situations_count(chaos, CHAOS_NOT_TRIED);
     if (left > 0) {
         printf("; not tried: %u of %d situations", left, CHAOS_SITUATIONS);
     }
-    printf(unchecked == 0 ? "\n" : "; not checked: %u of %d rules of Raft\n", unchecked,
-           RAFT_LIVE_COUNT - 1);
-    const struct raft_view *view = chaos->call->view;
-    if (is_only_alive && raft_view_reads_traffic(view) && raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
+
+    uint32_t unchecked = count_unchecked_rules(chaos);
+    if (unchecked > 0) {
+        printf("; not checked: %u of %d rules of Raft", unchecked, RAFT_LIVE_COUNT - 1);
+    }
+}
+
+static void print_how_to_judge_safety(const struct raft_view *view)
+{
+    if (raft_view_reads_traffic(view) && raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
         printf("  raftctl check says why the traffic does not show whether elections are safe\n");
-    } else if (is_only_alive) {
-        printf(
-            "  to judge safety, the recipe needs a probe that reads each node's role and term from "
-            "one answer or line, or put and get with reads: linearizable\n");
+        return;
+    }
+    printf("  to judge safety, the recipe needs a probe that reads each node's role and term from "
+           "one answer or line, or put and get with reads: linearizable\n");
+}
+
+/* Prints the verdict of a run in which nothing failed, and its limits. */
+static void print_passed(const struct chaos *chaos)
+{
+    printf("%s, and the %s %s", name_verdict(chaos), chaos_name_cluster(chaos), name_proof(chaos));
+    print_limits(chaos);
+    printf("\n");
+
+    if (chaos_is_safety_unknown(chaos)) {
+        print_how_to_judge_safety(chaos->call->view);
     }
 }
 

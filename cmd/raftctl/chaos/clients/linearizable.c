@@ -26,6 +26,7 @@
 enum {
     KEYS_AT_ONCE = 3,
     REQUESTS_PER_KEY_SET = 100 * KEYS_AT_ONCE, /* then the next keys are written */
+    DICE_OF_FAILING_CAS = 10,
     LINES_BYTES = 3000,
     REFUSED_MAX = 1000, /* a key with this many requests stores no more refused ones */
     STATES_MAX = 200000 /* limits the search for a valid order; the clients wait meanwhile */
@@ -74,43 +75,77 @@ static bool would_evict_due_key(const struct chaos_answers *answers)
     return is_due;
 }
 
-struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers, uint32_t client,
-                                                  raft_id node, uint64_t ms)
+/* Of ten requests, one reads any key with a value, and five read a due key. Returns NULL for the
+ * other ones, and if there is no such key. */
+static struct chaos_key *pick_key_to_read(struct chaos_answers *answers, uint64_t dice)
 {
+    if (dice == 0) {
+        return pick_old_key(answers, false);
+    }
+    return dice <= 5 ? pick_old_key(answers, true) : NULL;
+}
+
+static bool may_send_cas(const struct chaos_answers *answers, const struct chaos_key *key)
+{
+    if (key->value == 0 || answers->lacks_cas) {
+        return false;
+    }
+
+    /* A program need not have a cas. */
+    return answers->succeeded[RAFT_HISTORY_CAS] > 0 || answers->cas_failed < CHAOS_CAS_MAX;
+}
+
+/* Of ten requests for a current key, two are cas, four put and four get. */
+static enum raft_history_action choose_action(const struct chaos_answers *answers,
+                                              const struct chaos_key *key, uint64_t dice)
+{
+    /* Concurrent writes make a cas fail. So while only a cas is demanded, two puts become cas. */
+    bool needs_only_cas = answers->cas_after != 0 && answers->write_after == 0;
+    uint64_t cas_share = needs_only_cas ? 4 : 2;
+
+    if ((dice < cas_share || dice == DICE_OF_FAILING_CAS) && may_send_cas(answers, key)) {
+        return RAFT_HISTORY_CAS;
+    }
+    return dice < 6 ? RAFT_HISTORY_PUT : RAFT_HISTORY_GET;
+}
+
+static struct raft_history_operation choose_operation(struct chaos_answers *answers)
+{
+    /* After a cas has succeeded, the dice has an eleventh side: a cas that must fail. */
+    uint64_t sides = answers->succeeded[RAFT_HISTORY_CAS] > 0 ? 11 : 10;
+    uint64_t key_dice = raft_random_below(&answers->random, 10);
+    uint64_t action_dice = raft_random_below(&answers->random, sides);
+
     struct raft_history_operation operation = {
         .action = RAFT_HISTORY_GET, .call = ++answers->moment, .done = RAFT_HISTORY_NEVER};
-    /* key_dice 0 reads any key with a value, 1 to 5 a due key, if there is one. All other
-     * requests go to a current key: of ten, two are cas, four put and four get. After a cas has
-     * succeeded there is an eleventh: a cas that must fail. Concurrent writes make a cas fail,
-     * so while one is demanded and no put is, two of the puts become cas. */
-    uint64_t cas_share = answers->cas_after != 0 && answers->write_after == 0 ? 4 : 2;
-    bool has_cas = answers->succeeded[RAFT_HISTORY_CAS] > 0;
-    uint64_t key_dice = raft_random_below(&answers->random, 10);
-    uint64_t action_dice = raft_random_below(&answers->random, has_cas ? 11 : 10);
-    struct chaos_key *key = key_dice < 6 ? pick_old_key(answers, key_dice > 0) : NULL;
+    struct chaos_key *key = pick_key_to_read(answers, key_dice);
     if (key == NULL) {
         key = pick_current_key(answers);
-        bool may_cas = key->value != 0 && !answers->lacks_cas &&
-                       (has_cas || answers->cas_failed < CHAOS_CAS_MAX);
-        if ((action_dice < cas_share || action_dice == 10) && may_cas) {
-            operation.action = RAFT_HISTORY_CAS;
-        } else if (action_dice < 6) {
-            operation.action = RAFT_HISTORY_PUT;
-        } else {
-            operation.action = RAFT_HISTORY_GET;
-        }
+        operation.action = choose_action(answers, key, action_dice);
     }
+    operation.object = key->number;
+
+    /* Credits are counted from the first balance, so that must be read first. */
     if (answers->app == APP_BANK && !answers->bank.is_known) {
         operation.action = RAFT_HISTORY_GET;
     }
-    operation.object = key->number;
-    operation.argument =
-        operation.action != RAFT_HISTORY_GET ? operation.call : 0; /* a unique value */
-    if (operation.action == RAFT_HISTORY_CAS) {
-        operation.expected = action_dice == 10 ? CHAOS_NO_VALUE : key->value;
+
+    if (operation.action != RAFT_HISTORY_GET) {
+        operation.argument = operation.call; /* a unique value */
     }
+    if (operation.action == RAFT_HISTORY_CAS) {
+        operation.expected = action_dice == DICE_OF_FAILING_CAS ? CHAOS_NO_VALUE : key->value;
+    }
+    return operation;
+}
+
+struct raft_history_operation chaos_answers_begin(struct chaos_answers *answers, uint32_t client,
+                                                  raft_id node, uint64_t ms)
+{
+    const struct raft_history_operation operation = choose_operation(answers);
     answers->open[client] = (struct client_request){
         .facts = operation, .node = node, .app = answers->app, .begin_ms = ms};
+
     if (answers->app == APP_BANK) {
         answers->open[client].least_balance =
             chaos_bank_begin(&answers->bank, operation.argument != 0);
@@ -166,56 +201,86 @@ static bool had_expected_value(const struct chaos_answers *answers, const struct
     return is_confirmed;
 }
 
+/* Puts the outcome into the request, and counts it. Returns whether it was executed. */
+static bool read_outcome(struct chaos_answers *answers, struct client_request *request,
+                         const struct raft_client_answer *answer)
+{
+    struct raft_history_operation *operation = &request->facts;
+    request->doubts_errors = answers->trusts_refusals;
+    request->doubts_text = answers->lacks_status;
+    bool is_done = client_request_read(request, answer);
+    if (request->is_doubted) {
+        answers->doubted = *request;
+    }
+
+    if (is_done) {
+        operation->done = ++answers->moment;
+        operation->order = answers->app == APP_QUEUE ? answer->index : 0;
+        answers->succeeded[operation->action]++;
+        return true;
+    }
+
+    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
+    bool is_tried = answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN;
+    if (operation->action == RAFT_HISTORY_CAS && is_tried) {
+        answers->cas_failed++;
+    }
+    return false;
+}
+
+/* Adds a request that has ended to the history of its key. */
+static void record_request(struct chaos_answers *answers, struct chaos_key *key,
+                           struct client_request *request)
+{
+    const struct raft_history_operation *operation = &request->facts;
+    if (operation->status == RAFT_HISTORY_MISMATCH && !answers->trusts_refusals) {
+        request->is_wrongly_refused = had_expected_value(answers, key, operation);
+    }
+
+    /* The search leaves out refused requests, so a read that may be stale counts as refused. */
+    if (answers->has_stale_reads && operation->action == RAFT_HISTORY_GET) {
+        request->is_refused = true;
+    }
+
+    /* A refused write is still kept: if a read returns its value, describe_conflict() lists it. */
+    if (!request->is_refused || (operation->argument != 0 && key->count < REFUSED_MAX)) {
+        key->requests = raft_array_reserve(key->requests, &key->capacity, (size_t)key->count + 1,
+                                           sizeof *request);
+        key->requests[key->count++] = *request;
+    }
+    key->is_changed = true;
+
+    /* `recorded` chooses the current keys. It stands still while it could evict a due key. */
+    if (!request->is_refused && !would_evict_due_key(answers)) {
+        answers->recorded++;
+    }
+}
+
 bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
                        const struct raft_client_answer *answer, uint64_t ms)
 {
     struct client_request request = answers->open[client];
-    struct raft_history_operation *operation = &request.facts;
-    struct chaos_key *key = &answers->keys[operation->object % CHAOS_KEYS];
+    const struct raft_history_operation *operation = &request.facts;
     answers->open[client].facts.object = 0; /* The client has no open request any more. */
+
     request.end_ms = ms;
-    request.doubts_errors = answers->trusts_refusals;
-    request.doubts_text = answers->lacks_status;
-    bool is_done = client_request_read(&request, answer);
-    if (request.is_doubted) {
-        answers->doubted = request;
-    }
-    operation->done = is_done ? ++answers->moment : RAFT_HISTORY_NEVER;
-    if (is_done) {
-        answers->succeeded[operation->action]++;
-    }
-    /* A refusal such as "not leader" is no failed cas: the node has not tried it. */
-    bool is_tried = answer->outcome == RAFT_CLIENT_OK || answer->outcome == RAFT_CLIENT_UNKNOWN;
-    if (operation->action == RAFT_HISTORY_CAS && is_tried && !is_done) {
-        answers->cas_failed++;
-    }
+    bool is_done = read_outcome(answers, &request, answer);
+
     if (answers->app == APP_BANK && answers->bank.wrong[0] == 0) {
         chaos_bank_end(&answers->bank, operation->argument != 0, request.least_balance, answer);
         answers->wrong_ms = ms;
     }
-    operation->order = answers->app == APP_QUEUE && is_done ? answer->index : 0;
-    if (key->number != operation->object) { /* A newer key has replaced it. */
+
+    /* A newer key may have taken its place in the ring. */
+    struct chaos_key *key = &answers->keys[operation->object % CHAOS_KEYS];
+    if (key->number != operation->object) {
         return is_done;
     }
+
     if (is_done) {
         note_success(answers, key, operation);
     }
-    request.is_wrongly_refused = operation->status == RAFT_HISTORY_MISMATCH &&
-                                 !answers->trusts_refusals &&
-                                 had_expected_value(answers, key, operation);
-    /* The search leaves out refused requests, so a read that may be stale counts as refused. A
-     * refused write is still kept: if a read returns its value, describe_conflict() lists it. */
-    request.is_refused |= answers->has_stale_reads && operation->action == RAFT_HISTORY_GET;
-    if (!request.is_refused || (operation->argument != 0 && key->count < REFUSED_MAX)) {
-        key->requests = raft_array_reserve(key->requests, &key->capacity, (size_t)key->count + 1,
-                                           sizeof request);
-        key->requests[key->count++] = request;
-    }
-    /* `recorded` chooses the current keys. It stands still while it could evict a due key. */
-    if (!request.is_refused && !would_evict_due_key(answers)) {
-        answers->recorded++;
-    }
-    key->is_changed = true;
+    record_request(answers, key, &request);
     return is_done;
 }
 

@@ -34,41 +34,70 @@ enum { STEPS = sizeof steps / sizeof steps[0] };
 
 enum trial_outcome { AS_EXPECTED, WRONG, UNANSWERED };
 
-/* Sends one step. `line` gets the request and its answer as text. */
-static enum trial_outcome try_step(struct chaos *chaos, struct raft_client *client,
-                                   struct raft_history_operation step, raft_id node, char *line,
-                                   size_t line_bytes)
+/* What came of one step. */
+struct step_result {
+    struct client_request request;
+    bool is_done;
+    bool is_answered;                  /* it was executed, or the server has refused it */
+    char line[CLIENT_SAID_BYTES + 64]; /* "get 1000001 at n2: 101" */
+};
+
+static struct step_result send_step(struct raft_client *client,
+                                    const struct raft_history_operation *step, raft_id node)
 {
     const struct raft_client_target target = {.only = node, .timeout_ms = ANSWER_MS};
     struct raft_client_answer answer;
-    struct client_request seen = {.facts = step, .doubts_errors = true};
-    bool must_fail = step.status == RAFT_HISTORY_ABSENT;
-    char reason[CLIENT_SAID_BYTES];
-    seen.facts.result = seen.facts.status = 0; /* The answer replaces the expected outcome. */
-    client_request_send(APP_KV, client, &step, &target, &answer);
-    bool is_done = client_request_read(&seen, &answer);
-    client_request_describe(reason, is_done, &answer);
-    bool has_only_status =
-        answer.outcome == RAFT_CLIENT_OK && answer.result.bytes == 1; /* a kv status */
-    const char *result = seen.result[0] != 0 ? seen.result : "an empty value";
-    line[0] = 0;
-    client_request_name(&step, true, line, line_bytes);
-    append(line, line_bytes, " at n%u: %s", node, is_done || has_only_status ? result : reason);
-    if (must_fail) { /* Any error will do: a recipe need not recognize its cause. */
-        bool has_succeeded = is_done && seen.facts.status != RAFT_HISTORY_ABSENT;
-        if (step.action == RAFT_HISTORY_GET) {
-            chaos->lacks_missing = !is_done;
-            append(line, line_bytes, "%s",
-                   has_succeeded
-                       ? " (taken as a value, but the key was never written: see the rule missing)"
-                       : "");
-        }
-        return has_succeeded ? WRONG : AS_EXPECTED;
+    client_request_send(APP_KV, client, step, &target, &answer);
+
+    /* The answer replaces the expected outcome. */
+    struct step_result result = {.request = {.facts = *step, .doubts_errors = true}};
+    result.request.facts.result = result.request.facts.status = 0;
+    result.is_done = client_request_read(&result.request, &answer);
+    bool has_result = answer.outcome == RAFT_CLIENT_OK;
+    result.is_answered = has_result && (result.is_done || result.request.is_refused);
+
+    /* A result of one byte is only the status of the store, without a text of the server. */
+    char said[CLIENT_SAID_BYTES];
+    if (result.is_done || (has_result && answer.result.bytes == 1)) {
+        const char *text = result.request.result;
+        (void)snprintf(said, sizeof said, "%s", text[0] != 0 ? text : "an empty value");
+    } else {
+        client_request_describe(said, false, &answer);
     }
-    if (answer.outcome != RAFT_CLIENT_OK || (!is_done && !seen.is_refused)) {
+
+    client_request_name(step, true, result.line, sizeof result.line);
+    append(result.line, sizeof result.line, " at n%u: %s", node, said);
+    return result;
+}
+
+/* Any error will do: a recipe need not recognize its cause. */
+static enum trial_outcome judge_failing_step(struct chaos *chaos, struct step_result *result)
+{
+    const struct raft_history_operation *seen = &result->request.facts;
+    if (seen->action == RAFT_HISTORY_GET) {
+        chaos->lacks_missing = !result->is_done;
+    }
+    if (!result->is_done || seen->status == RAFT_HISTORY_ABSENT) {
+        return AS_EXPECTED;
+    }
+
+    if (seen->action == RAFT_HISTORY_GET) {
+        append(result->line, sizeof result->line,
+               " (taken as a value, but the key was never written: see the rule missing)");
+    }
+    return WRONG;
+}
+
+static enum trial_outcome judge_step(struct chaos *chaos, const struct raft_history_operation *step,
+                                     struct step_result *result)
+{
+    if (step->status == RAFT_HISTORY_ABSENT) {
+        return judge_failing_step(chaos, result);
+    }
+    if (!result->is_answered) {
         return UNANSWERED;
     }
-    return is_done && seen.facts.result == step.result ? AS_EXPECTED : WRONG;
+    return result->is_done && result->request.facts.result == step->result ? AS_EXPECTED : WRONG;
 }
 
 /* may_be_stale: the last answer may be an old value that the recipe allows. */
@@ -91,54 +120,85 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     end_program(code);
 }
 
-/* Sends all steps to one node. A request without an answer may take effect later, so another
- * attempt follows, with new keys and at the next node. */
-int chaos_trial(struct chaos *chaos)
+struct trial {
+    struct chaos *chaos;
+    struct raft_client *client;
+    int code;        /* of the checks */
+    uint64_t end_ms; /* after this time, a request without an answer ends the program */
+    char lines[STEPS * 2 * CLIENT_SAID_BYTES]; /* the steps of the present attempt */
+};
+
+static bool goes_on(const struct trial *trial)
 {
-    uint64_t patience_ms = chaos_patience_ms(chaos);
-    const struct raft_target *nodes = &chaos->before.nodes;
-    struct raft_client *client = NULL;
-    char lines[STEPS * 2 * CLIENT_SAID_BYTES] = "";
+    return trial->code == EXIT_DONE && trial->chaos->child.signal == 0;
+}
+
+/* Sends one step, and adds it to trial->lines. A wrong value may be stale, so it is read again. */
+static enum trial_outcome try_step(struct trial *trial, const struct raft_history_operation *step,
+                                   raft_id node)
+{
+    struct chaos *chaos = trial->chaos;
+    uint64_t stale_ms = STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
+    uint64_t fresh_ms = raft_clock_ms() + stale_ms;
+
+    while (goes_on(trial)) {
+        struct step_result result = send_step(trial->client, step, node);
+        enum trial_outcome outcome = judge_step(chaos, step, &result);
+        if (outcome == WRONG && step->action == RAFT_HISTORY_GET && raft_clock_ms() < fresh_ms) {
+            trial->code = chaos_watch(chaos);
+            continue;
+        }
+
+        char shown[sizeof result.line];
+        raft_text_escape(ask_span(result.line), shown, sizeof shown);
+        append(trial->lines, sizeof trial->lines, "  %s\n", shown);
+        return outcome;
+    }
+    return AS_EXPECTED;
+}
+
+/* Sends all steps to one node. Returns false if one got no answer. */
+static bool try_node(struct trial *trial, raft_id node)
+{
+    struct chaos *chaos = trial->chaos;
     uint64_t first_key = client_keys_take(chaos->call, KEYS);
-    uint64_t began = raft_clock_ms();
-    uint64_t last_step_ms = began; /* when the previous step ended */
-    uint32_t attempts = 0;
-    int code = ask_open_client(chaos->call, NULL, &client);
-    for (size_t i = 0; code == EXIT_DONE && chaos->child.signal == 0 && i < STEPS;) {
+    trial->lines[0] = 0;
+
+    for (size_t i = 0; i < STEPS; i++) {
         struct raft_history_operation step = steps[i];
-        char line[CLIENT_SAID_BYTES + 64];
-        char shown[sizeof line];
+        step.object += first_key;
         if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
             break;
         }
-        step.object += first_key;
-        enum trial_outcome outcome =
-            try_step(chaos, client, step, nodes->ids[attempts % nodes->count], line, sizeof line);
-        uint64_t now = raft_clock_ms();
-        uint64_t stale_ms = STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
-        if (outcome == WRONG && step.action == RAFT_HISTORY_GET && now < last_step_ms + stale_ms) {
-            code = chaos_watch(chaos); /* It may be stale: waits briefly, and repeats the get. */
+
+        enum trial_outcome outcome = try_step(trial, &step, node);
+        if (outcome == AS_EXPECTED) {
             continue;
         }
-        raft_text_escape(ask_span(line), shown, sizeof shown);
-        append(lines, sizeof lines, "  %s\n", shown);
-        if (outcome == WRONG || (outcome == UNANSWERED && now > began + patience_ms)) {
-            bool may_be_stale = step.action == RAFT_HISTORY_GET &&
-                                step.status != RAFT_HISTORY_ABSENT &&
-                                !chaos->recipe->is_linearizable;
-            exit_with_answers(chaos, outcome, may_be_stale, lines);
+        if (outcome == UNANSWERED && raft_clock_ms() <= trial->end_ms) {
+            return false;
         }
-        last_step_ms = now;
-        i++;
-        if (outcome == UNANSWERED) {
-            code = chaos_watch(chaos);
-            attempts++;
-            first_key = client_keys_take(chaos->call, KEYS);
-            i = 0;
-            lines[0] = 0;
-        }
+
+        bool reads_value = step.action == RAFT_HISTORY_GET && step.status != RAFT_HISTORY_ABSENT;
+        exit_with_answers(chaos, outcome, reads_value && !chaos->recipe->is_linearizable,
+                          trial->lines);
     }
-    raft_client_close(&client);
+    return true;
+}
+
+int chaos_trial(struct chaos *chaos)
+{
+    const struct raft_target *nodes = &chaos->before.nodes;
+    struct trial trial = {.chaos = chaos, .end_ms = raft_clock_ms() + chaos_patience_ms(chaos)};
+    trial.code = ask_open_client(chaos->call, NULL, &trial.client);
+
+    /* A request without an answer may take effect later. So another attempt follows, with new keys
+     * and at the next node. */
+    for (uint32_t i = 0; goes_on(&trial) && !try_node(&trial, nodes->ids[i % nodes->count]); i++) {
+        trial.code = chaos_watch(chaos);
+    }
+
+    raft_client_close(&trial.client);
     chaos->begin_ms = raft_clock_ms();
-    return code;
+    return trial.code;
 }

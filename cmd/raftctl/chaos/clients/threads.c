@@ -73,57 +73,93 @@ static void record_unclear_answer(struct chaos_clients *clients, enum raft_histo
     }
 }
 
+/* A request of one client, from its choice to its outcome. */
+struct exchange {
+    uint32_t client;
+    uint32_t node_index; /* in clients->nodes */
+    raft_id node;
+    bool was_healed; /* when it was sent */
+    bool is_done;
+    uint64_t took_ms;
+    struct raft_history_operation request;
+    struct raft_client_answer answer;
+};
+
+/* Keeps the texts that the report shows if the cluster does not work. */
+static void record_texts(struct chaos_clients *clients, const struct exchange *exchange)
+{
+    const struct raft_history_operation *request = &exchange->request;
+    bool is_get = request->action == RAFT_HISTORY_GET;
+    if (exchange->was_healed && request->action != RAFT_HISTORY_CAS) {
+        client_request_describe(clients->last_outcome[exchange->node_index][is_get],
+                                exchange->is_done, &exchange->answer);
+        atomic_store(&clients->has_healed_outcome, true);
+    }
+
+    record_unclear_answer(clients, request->action, exchange->is_done, exchange->was_healed,
+                          &exchange->answer);
+    if (!is_get || exchange->is_done) {
+        return;
+    }
+
+    /* Keeps why a get failed at the leader. A follower's refusal says nothing about the key. */
+    raft_id leader = clients->leader != 0 ? clients->leader : clients->writers[exchange->client];
+    struct chaos_key *key = &clients->answers.keys[request->object % CHAOS_KEYS];
+    if (key->number == request->object && exchange->node == leader) {
+        client_request_describe(key->read_error, false, &exchange->answer);
+    }
+}
+
+static void record_outcome(struct chaos_clients *clients, struct exchange *exchange)
+{
+    exchange->is_done = chaos_answers_end(&clients->answers, exchange->client, &exchange->answer,
+                                          raft_clock_ms() - clients->begin_ms);
+    record_texts(clients, exchange);
+
+    raft_id *writer = &clients->writers[exchange->client];
+    if (exchange->is_done && exchange->request.action == RAFT_HISTORY_GET) {
+        note_read_time(clients, exchange->took_ms);
+    } else if (exchange->is_done) {
+        *writer = exchange->node;
+    } else if (exchange->node == *writer && exchange->request.expected != CHAOS_NO_VALUE) {
+        *writer = 0;
+    }
+}
+
 /* Sends one request and records its outcome. The lock is released while the request is open.
  * Returns the pause that follows. */
 static int run_request(struct client_thread *thread)
 {
     struct chaos_clients *clients = thread->pool->context;
-    uint32_t number = thread->number;
-    raft_id *writer = &clients->writers[number];
-    struct raft_client_answer answer;
     pthread_mutex_lock(&clients->lock);
     if (clients->asks_leader && clients->leader == 0) {
         pthread_mutex_unlock(&clients->lock);
         return PAUSE_MS;
     }
-    uint32_t node_index = choose_node(clients, *writer);
-    const struct raft_client_target target = {.only = clients->nodes.ids[node_index],
+
+    struct exchange exchange = {.client = thread->number, .was_healed = clients->is_healed};
+    exchange.node_index = choose_node(clients, clients->writers[exchange.client]);
+    exchange.node = clients->nodes.ids[exchange.node_index];
+    exchange.request = chaos_answers_begin(&clients->answers, exchange.client, exchange.node,
+                                           raft_clock_ms() - clients->begin_ms);
+    const struct raft_client_target target = {.only = exchange.node,
                                               .timeout_ms = clients->answer_ms};
-    const struct raft_history_operation request = chaos_answers_begin(
-        &clients->answers, number, target.only, raft_clock_ms() - clients->begin_ms);
-    bool was_healed = clients->is_healed;
     pthread_mutex_unlock(&clients->lock);
 
     uint64_t sent_ms = raft_clock_ms();
-    client_request_send(clients->answers.app, thread->client, &request, &target, &answer);
-    uint64_t took_ms = raft_clock_ms() - sent_ms;
+    client_request_send(clients->answers.app, thread->client, &exchange.request, &target,
+                        &exchange.answer);
+    exchange.took_ms = raft_clock_ms() - sent_ms;
 
     pthread_mutex_lock(&clients->lock);
-    bool must_fail = request.expected == CHAOS_NO_VALUE;
-    bool is_get = request.action == RAFT_HISTORY_GET;
-    bool is_done =
-        chaos_answers_end(&clients->answers, number, &answer, raft_clock_ms() - clients->begin_ms);
-    if (was_healed && request.action != RAFT_HISTORY_CAS) {
-        client_request_describe(clients->last_outcome[node_index][is_get], is_done, &answer);
-        atomic_store(&clients->has_healed_outcome, true);
-    }
-    record_unclear_answer(clients, request.action, is_done, was_healed, &answer);
-    /* Keeps why a get failed at the leader. A follower's refusal says nothing about the key. */
-    raft_id likely_leader = clients->leader != 0 ? clients->leader : *writer;
-    struct chaos_key *key = &clients->answers.keys[request.object % CHAOS_KEYS];
-    if (is_get && !is_done && key->number == request.object && target.only == likely_leader) {
-        client_request_describe(key->read_error, false, &answer);
-    }
-    if (is_done && is_get) {
-        note_read_time(clients, took_ms);
-    } else if (is_done) {
-        *writer = target.only;
-    } else if (!must_fail && target.only == *writer) {
-        *writer = 0;
-    }
+    record_outcome(clients, &exchange);
     pthread_mutex_unlock(&clients->lock);
+
     /* No pause follows a cas that must fail, so that it does not make the other requests rarer. */
-    return must_fail ? 0 : chaos_clients_pause_ms(clients, took_ms);
+    if (exchange.request.expected == CHAOS_NO_VALUE) {
+        return 0;
+    }
+    return chaos_clients_pause_ms(clients, exchange.took_ms);
 }
 
 static void run_client(struct client_thread *thread)

@@ -156,56 +156,84 @@ static raft_id find_frozen_leader(const struct raft_view *view)
     return 0;
 }
 
-/* Without clients, only the roles show that the cluster works. */
-static int await_stable(struct chaos *chaos)
+/* Runs `raftctl wait`. Returns an exit code, and sets *is_stable if its condition came true. */
+static int wait_for_roles(struct chaos *chaos, bool *is_stable)
 {
-    char wait[128];
-    /* For servers, the condition `stable` needs this extra time. */
-    uint64_t stable_ms = chaos->recipe != NULL ? 2 * chaos_timeout_ms(chaos) : 0;
-    (void)snprintf(wait, sizeof wait, "wait --timeout %" PRIu64 "ms '%s'",
-                   chaos_patience_ms(chaos) + stable_ms,
-                   chaos->recipe != NULL ? "stable" : "leader & converged | leader & commit+1");
-    if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
-        say(chaos->call, "waiting up to %g s for a stable leader",
-            (double)(chaos_patience_ms(chaos) + stable_ms) / 1000);
+    const char *condition = "leader & converged | leader & commit+1";
+    uint64_t ms = chaos_patience_ms(chaos);
+    if (chaos->recipe != NULL) {
+        condition = "stable";
+        ms += 2 * chaos_timeout_ms(chaos); /* This condition needs the extra time. */
+        if (chaos->call->view->leader == 0) {
+            say(chaos->call, "waiting up to %g s for a stable leader", (double)ms / 1000);
+        }
     }
-    uint64_t end_ms = chaos_now_ms(chaos) + chaos_patience_ms(chaos) + stable_ms;
-    bool works = undo_run_command(chaos->call, &chaos->child, wait) == EXIT_DONE;
+
+    char command[128];
+    (void)snprintf(command, sizeof command, "wait --timeout %" PRIu64 "ms '%s'", ms, condition);
+    uint64_t end_ms = chaos_now_ms(chaos) + ms;
+    *is_stable = undo_run_command(chaos->call, &chaos->child, command) == EXIT_DONE;
+
+    /* A former leader may learn of its successor late. */
     int code = chaos_watch(chaos);
-    while (works && can_continue(chaos, code) && has_several_leaders(chaos) &&
-           chaos_now_ms(chaos) < end_ms) { /* A former leader may learn of its successor late. */
+    while (*is_stable && can_continue(chaos, code) && has_several_leaders(chaos) &&
+           chaos_now_ms(chaos) < end_ms) {
         code = chaos_watch(chaos);
     }
-    if (code == EXIT_DONE && raft_view_reads_traffic(chaos->call->view) &&
-        (!works || has_several_leaders(chaos))) {
-        return complain(chaos->call, EXIT_INCONCLUSIVE,
+    return code;
+}
+
+/* Returns EXIT_INCONCLUSIVE, with a message, if the roles that are shown may be wrong. */
+static int doubt_roles(const struct chaos *chaos, bool is_stable)
+{
+    const struct call *call = chaos->call;
+    bool has_rivals = has_several_leaders(chaos);
+    if (raft_view_reads_traffic(call->view) && (!is_stable || has_rivals)) {
+        return complain(call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: the traffic of the %s does not show one stable leader "
                         "(raftctl timeline and logs say more)",
                         chaos_name_cluster(chaos));
     }
-    if (code == EXIT_DONE && has_several_leaders(chaos) &&
-        (works || chaos_has_roles_from_log(chaos->recipe))) {
-        return complain(chaos->call, EXIT_INCONCLUSIVE,
+
+    if (has_rivals && (is_stable || chaos_has_roles_from_log(chaos->recipe))) {
+        return complain(call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: several nodes of the %s say that they lead. "
                         "Either a former leader does not step down, or the rule for role misses it",
                         chaos_name_cluster(chaos));
     }
-    raft_id frozen = find_frozen_leader(chaos->call->view);
-    if (can_continue(chaos, code) && frozen != 0) { /* Its role is old. */
-        return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: " CHAOS_FROZEN, frozen);
+
+    /* The role of a frozen node is old. */
+    raft_id frozen = find_frozen_leader(call->view);
+    if (frozen != 0 && chaos->child.signal == 0) {
+        return complain(call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: " CHAOS_FROZEN, frozen);
     }
-    if (code != EXIT_DONE || works) {
-        return code;
-    }
-    if (chaos->call->view->health == RAFT_HEALTH_UNKNOWN) {
-        return complain(chaos->call, EXIT_INCONCLUSIVE,
-                        "INCONCLUSIVE: it is not known who leads the %s",
+
+    if (!is_stable && call->view->health == RAFT_HEALTH_UNKNOWN) {
+        return complain(call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: it is not known who leads the %s",
                         chaos_name_cluster(chaos));
     }
+    return EXIT_DONE;
+}
+
+/* Without clients, only the roles show that the cluster works. */
+static int await_stable(struct chaos *chaos)
+{
+    bool is_stable = false;
+    int code = wait_for_roles(chaos, &is_stable);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    code = doubt_roles(chaos, is_stable);
+    if (code != EXIT_DONE || is_stable) {
+        return code;
+    }
+
     code = chaos_foreign_judge(chaos);
     if (code != EXIT_NOT_LIVE) {
         return code;
     }
+
     return complain(chaos->call, code, "the %s does not work: it needs %s",
                     chaos_name_cluster(chaos),
                     chaos->recipe != NULL ? "a stable leader"
@@ -358,36 +386,60 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
     return can_continue(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
 }
 
-int chaos_try_leaders(struct chaos *chaos)
+static bool can_try_leaders(struct chaos *chaos)
 {
+    const struct raft_view *view = chaos->call->view;
+    if (chaos->clients == NULL || chaos->recipe != NULL || view->leader == 0) {
+        return false;
+    }
+
+    /* The others must be a quorum while one node is taken out. */
+    if (chaos->before.nodes.count <= view->quorum) {
+        return false;
+    }
+
     const uint64_t usable_faults =
         RAFT_FAULT_BIT(PARTITION) | RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH);
+    return (chaos_choose_faults(chaos) & usable_faults) != 0;
+}
+
+static int try_each_leader(struct chaos *chaos)
+{
     uint64_t stall_ms = EXTRA_MS + STEP_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t end_ms = chaos_now_ms(chaos) + EXTRA_MS + ATTEMPTS_TIMEOUTS * chaos_timeout_ms(chaos);
     uint8_t tries[RAFT_NODES_MAX] = {0};
-    int code = EXIT_DONE;
-    if (chaos->clients == NULL || chaos->recipe != NULL || chaos->call->view->leader == 0 ||
-        chaos->before.nodes.count <= chaos->call->view->quorum ||
-        (chaos_choose_faults(chaos) & usable_faults) == 0) {
-        return EXIT_DONE;
-    }
-    chaos->asks_leader = true;
-    for (uint32_t i = 0;
-         i < ATTEMPTS_MAX && can_continue(chaos, code) && chaos_now_ms(chaos) < end_ms; i++) {
-        char undo[TEXT_BYTES] = "";
+
+    for (uint32_t i = 0; i < ATTEMPTS_MAX && chaos_now_ms(chaos) < end_ms; i++) {
         uint32_t node_index = find_next_to_try(chaos, tries);
-        if (node_index == chaos->before.nodes.count) {
+        if (node_index == chaos->before.nodes.count || chaos->child.signal != 0) {
             break;
         }
-        code = try_leader(chaos, node_index, tries, stall_ms, undo);
-        if (code == EXIT_NOT_LIVE) { /* chaos_demand_work() below gives this leader more time. */
-            end_ms = 0;              /* ends the loop */
-            code = EXIT_DONE;
+
+        char undo[TEXT_BYTES] = "";
+        int code = try_leader(chaos, node_index, tries, stall_ms, undo);
+        bool has_stalled = code == EXIT_NOT_LIVE;
+        if (code != EXIT_DONE && !has_stalled) {
+            return code;
         }
-        if (code == EXIT_DONE && undo[0] != 0) {
-            code = chaos_act(chaos, undo);
+
+        /* After stalled reads no other node is tried. The caller gives this leader more time. */
+        code = undo[0] != 0 ? chaos_act(chaos, undo) : EXIT_DONE;
+        if (code != EXIT_DONE || has_stalled) {
+            return code;
         }
     }
+    return EXIT_DONE;
+}
+
+int chaos_try_leaders(struct chaos *chaos)
+{
+    if (!can_try_leaders(chaos)) {
+        return EXIT_DONE;
+    }
+
+    chaos->asks_leader = true;
+    int code = try_each_leader(chaos);
     chaos->asks_leader = false;
+
     return can_continue(chaos, code) ? chaos_demand_work(chaos) : code;
 }
