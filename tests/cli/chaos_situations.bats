@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# The planned situations of chaos find planted mistakes. test_chaos_situations.c has those that are about time.
+# The planned situations of chaos accuse no correct Raft, and find planted mistakes.
+# test_chaos_situations.c has those that are about time.
 # bats file_tags=tester
 load cli.bash
 load probes.bash
@@ -24,6 +25,39 @@ play_until_failed() {
   while ((status == 0 || status == 11)); do run raftctl chaos --situations "$@"; done
 }
 
+# up_family VARIANT [SED_SCRIPT]: a correct Raft of servers/family. The script plants a mistake.
+up_family() {
+  cp "$BATS_TEST_DIRNAME"/../servers/family/{figure2,node}.py .
+  sed -i "${2-}" figure2.py
+  python3 node.py recipe "$1" > recipe.yaml
+  cluster_up 3 -f recipe.yaml
+  need_relay
+}
+
+# On a busy machine a row may be "not tried" or inconclusive.
+refute_accusation() {
+  run raftctl chaos --situations "$@"
+  refute_output --regexp 'FAILED|UNSAFE'
+  assert_regex "$status" '^(0|11)$'
+}
+
+@test "situations: a Raft as in figure 2 has lost nothing in a crash of all nodes" {
+  up_family stale-reads
+  refute_accusation --faults crash
+}
+
+@test "situations: a correct Raft with snapshots and pre-votes is not accused" {
+  up_family 150ms+snapshots+pre-vote+leader-reads
+  refute_accusation --faults all
+}
+
+@test "situations: a winner that forgets its vote" {
+  up_family stale-reads 's/^ *self.become("leader")/&; self.vote = None/'
+  play_until_failed --faults pause,reorder
+  assert_equal "$status" 10
+  assert_output --regexp 'UNSAFE.* vote'
+}
+
 @test "situations: our own nodes are not accused, and the report has the rows" {
   cluster_up 3 --timing fast
   run raftctl chaos --situations --json
@@ -39,7 +73,7 @@ play_until_failed() {
   cluster_up 3
   raftctl link n1 delay=1ms
   run -11 raftctl chaos --situations
-  assert_line --regexp '^not tried +the planned situations +the cluster has a fault'
+  assert_line --regexp '^not tried +the planned situations +the link n.>n. has delay=1ms, but not by this run'
   assert_line 'INCONCLUSIVE: no situation was tried'
   run -0 raftctl faults
   assert_output --partial delay

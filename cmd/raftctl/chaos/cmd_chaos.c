@@ -11,13 +11,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/clients/recipe_test.h"
 #include "chaos/events.h"
+#include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
-#include "chaos/final/progress.h"
 #include "chaos/planned/table.h"
 #include "chaos/random/apply.h"
 #include "chaos/random/disks.h"
@@ -27,7 +28,11 @@
 #include "chaos/user_faults.h"
 #include "chaos/verdict.h"
 
-enum { FOR_DEFAULT_MS = 60 * 1000, FOLLOW_MS = 2500 };
+enum {
+    FOR_DEFAULT_MS = 60 * 1000,
+    RANDOM_MS_MIN = 30 * 1000, /* of random faults after the situations, without --for */
+    FOLLOW_MS = 2500
+};
 
 static int run_chaos(struct call *call);
 
@@ -41,7 +46,7 @@ static const struct option_row chaos_options[] = {
      .name = "for",
      .also = "f", /* Scripts abbreviate it so. */
      .metavar = "T",
-     .help = "end after this time (60)"},
+     .help = "end after this time (60, or longer for the situations)"},
     LIST_OPTION(0, "faults", "LIST", "all|none|" CHAOS_NAMES,
                 "which faults: all, none, names, -name leaves one out"),
     {.kind = OPTION_COUNT,
@@ -54,7 +59,7 @@ static const struct option_row chaos_options[] = {
      .letter = 't',
      .name = "timeout",
      .metavar = "T",
-     .help = "how long the healed cluster may stand still (60 or more)"},
+     .help = "how long a majority may stand still (60 or more)"},
     TEXT_OPTION(0, "save", "FILE", "files",
                 "where the evidence of a failed check goes (chaos-S.json)"),
     {.kind = OPTION_FLAG,
@@ -72,7 +77,8 @@ const struct command command_chaos = {
     .details = "Kills and pauses nodes, cuts links and makes them bad, while the checks of\n"
                "raftctl check run. At its end, also after ^C, it starts and resumes the nodes\n"
                "that ran before and heals its faults. Then the cluster must work again.\n"
-               "A program or server first gets planned situations, for at most half of --for.\n"
+               "A program or server first gets all planned situations, and then at least 30 s\n"
+               "of random faults. With --for, no situation begins after half of that time.\n"
                "For them, and with --clients, it writes keys above 1000000 and checks the\n"
                "answers. At the end it kills and starts all nodes: each must catch up, and no\n"
                "acknowledged write may be lost. -v shows each check.\n"
@@ -81,8 +87,8 @@ const struct command command_chaos = {
                "without duplicate and corrupt. After up --disk-faults also: power hold delay,\n"
                "and torn and full if the list names them.\n"
                "Exit codes: 10 a check failed, 11 safety or the healed cluster could not be\n"
-               "judged, 12 a leader or follower is missing or the healed cluster does not\n"
-               "work, 20 a node died by itself or by a breakpoint.",
+               "judged, 12 a majority elects no leader or takes no write, or a node does not\n"
+               "catch up, 20 a node died by itself or by a breakpoint.",
     .options = chaos_options,
     .args_max = 1, /* for a better error */
     .run = run_chaos,
@@ -446,7 +452,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
     const struct raft_recipe *recipe = chaos->recipe;
     int code = EXIT_DONE;
     if (recipe != NULL && chaos_has_data(recipe)) {
-        chaos_foreign_begin(chaos);
+        chaos_user_faults_begin(chaos);
         code = chaos_trial(chaos);
     }
     if (count > 0) {
@@ -466,8 +472,23 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     if (chaos->plays_only_situations) {
         return chaos_situations_play(chaos, UINT64_MAX);
     }
-    int code = chaos->has_digests ? EXIT_DONE : chaos_situations_play(chaos, for_ms / 2);
-    return code == EXIT_DONE ? run_faults(chaos, for_ms) : code;
+    if (chaos->has_digests) {
+        return run_faults(chaos, for_ms);
+    }
+
+    bool has_limit = options_given(&chaos->call->options, "for");
+    int code = chaos_situations_play(chaos, has_limit ? for_ms / 2 : UINT64_MAX);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    /* The situations of a slow server may have used the whole time, and all keys. */
+    if (!has_limit) {
+        uint64_t now_ms = chaos_now_ms(chaos);
+        for_ms = MAX(for_ms, now_ms + RANDOM_MS_MIN);
+        chaos_writes_renew(chaos->writes, for_ms - now_ms);
+    }
+    return run_faults(chaos, for_ms);
 }
 
 static void announce(const struct chaos *chaos)

@@ -6,8 +6,9 @@
 
 #include "base/text.h"
 #include "chaos/events.h"
-#include "chaos/planned/table.h"
+#include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
+#include "chaos/setup.h"
 #include "chaos/verdict.h"
 #include "inject/fault_make.h"
 #include "status/status_json.h"
@@ -23,6 +24,8 @@ static void write_repeat_command(const struct chaos *chaos, char *text, size_t b
     }
     if (chaos->plays_only_situations) {
         append(text, bytes, "chaos --situations");
+    } else if (chaos->has_rows && !options_given(options, "for")) {
+        append(text, bytes, "chaos --seed %" PRIu64, chaos->seed); /* --for may leave rows out. */
     } else {
         append(text, bytes, "chaos --seed %" PRIu64 " --for %s", chaos->seed,
                options_text(options, "for", "60"));
@@ -299,7 +302,7 @@ static void report_only_situations(const struct chaos *chaos, int code, struct r
         print_object(json);
         return;
     }
-    chaos_situations_conclude(chaos, code);
+    chaos_print_verdict_of_situations(chaos, code);
     raft_json_free(&json);
 }
 
@@ -324,7 +327,10 @@ void chaos_report(struct chaos *chaos, int code)
     if (!call->json) {
         print_checks(chaos);
     }
-    chaos_situations_report(chaos, json);
+    chaos_rows_report(chaos, json);
+    if (chaos->recipe != NULL && !chaos_has_data(chaos->recipe)) {
+        raft_json_add_string(not_checked, "log", "the recipe lacks put or get");
+    }
     if (chaos->plays_only_situations) {
         report_only_situations(chaos, code, json);
         return;
@@ -354,8 +360,8 @@ void chaos_report(struct chaos *chaos, int code)
             "kills them)");
     }
     report_missed_traffic(chaos, not_checked);
-    if (chaos->foreign[0] != 0 && (code == EXIT_DONE || chaos->is_unjudged)) {
-        report_fact(chaos, not_checked, "not checked:", "recovery", chaos->foreign);
+    if (chaos->user_fault[0] != 0 && (code == EXIT_DONE || chaos->is_unjudged)) {
+        report_fact(chaos, not_checked, "not checked:", "recovery", chaos->user_fault);
     }
     if (chaos_is_safety_unknown(chaos)) {
         raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
@@ -370,9 +376,6 @@ void chaos_report(struct chaos *chaos, int code)
         coverage_print(&coverage, "also tried", "not tried");
     }
     chaos_print_verdict(chaos, code, json);
-    if (chaos_situations_count(chaos, CHAOS_FAILED) > 0) {
-        chaos_situations_conclude(chaos, code);
-    }
     if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,
                faults == 1 ? "fault; the same one" : "faults; the same ones", again);

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -39,6 +40,16 @@ uint64_t chaos_count_faults(const struct chaos *chaos)
     return count;
 }
 
+bool chaos_has_own_fault(const struct chaos *chaos)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX && chaos->own_fault != 0; i++) {
+        if (chaos->call->view->faults.list[i].id == chaos->own_fault) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool chaos_is_halted_member(const struct raft_view_node *node)
 {
     return node->member != 0 &&
@@ -47,7 +58,7 @@ bool chaos_is_halted_member(const struct raft_view_node *node)
 
 const char *chaos_name_cluster(const struct chaos *chaos)
 {
-    bool has_fault = chaos->foreign[0] != 0;
+    bool has_fault = chaos->user_fault[0] != 0;
     for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
         has_fault |= chaos_is_halted_member(&chaos->call->view->nodes[i]);
     }
@@ -87,15 +98,36 @@ int chaos_act(struct chaos *chaos, const char *text)
     return chaos_run_step(chaos, text);
 }
 
+/* The election timeout of a program is estimated from the gaps between its messages. Faults make
+ * these gaps longer, and all time limits would grow with them. So the estimate of the undisturbed
+ * cluster may only double. */
+static void limit_timeout(struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (chaos->timeout_max != 0 || leader == NULL) {
+        return;
+    }
+
+    if (!raft_view_knows(leader, RAFT_KNOWN_TIMER) && leader->node.election_timeout != 0) {
+        chaos->timeout_max = 2 * view->cluster.election_timeout;
+    }
+}
+
 int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
 {
     enum raft_fault_kind kind = line->kind;
-    char text[1024];
-    raft_fault_line_write(line, text, sizeof text);
+    limit_timeout(chaos);
+
+    /* A restart may lose keys, and a later write would hide that. */
     if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_PROCESSES && kind != RAFT_FAULT_PAUSE) {
         chaos_tell_clients(chaos, chaos_answers_seal);
     }
+
+    char text[1024];
+    raft_fault_line_write(line, text, sizeof text);
     int code = chaos_act(chaos, text);
+
     chaos_writes_note_fault(chaos->writes);
     if (code == EXIT_DONE) {
         chaos->made[kind]++;
@@ -211,12 +243,16 @@ static void sleep_briefly(struct chaos *chaos)
     }
 }
 
-/* Returns the election timeout in real time: it is longer if the cluster's clock runs slowly. */
 uint64_t chaos_timeout_ms(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
+    raft_time timeout = view->cluster.election_timeout;
+    if (chaos->timeout_max != 0) {
+        timeout = MIN(timeout, chaos->timeout_max);
+    }
+
     bool is_slow = view->rate > 0 && view->rate < REAL_RATE_PPM;
-    return view->cluster.election_timeout * 1000 / (is_slow ? view->rate : REAL_RATE_PPM);
+    return timeout * 1000 / (is_slow ? view->rate : REAL_RATE_PPM);
 }
 
 /* Gives the clients the present state of the cluster. Checks that their answers are linearizable:

@@ -10,6 +10,7 @@
 #include "chaos/clients/write_only.h"
 #include "chaos/random/draw.h"
 #include "common/coverage.h"
+#include "data/read_back.h"
 #include "faults/line.h"
 #include "inject/undo.h"
 #include "spec/recipe.h"
@@ -18,17 +19,28 @@
 enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 
 enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
-enum { CHAOS_FOREIGN_BYTES = 320 };
+enum { CHAOS_USER_FAULT_BYTES = 320 };
 
-enum { CHAOS_SITUATIONS = 10 };
-enum chaos_result { CHAOS_OPEN, CHAOS_OK, CHAOS_FAILED, CHAOS_NOT_TRIED };
+enum { CHAOS_SITUATIONS = 11 };
+
+enum chaos_result {
+    CHAOS_OPEN,
+    CHAOS_OK,
+    CHAOS_FAILED,      /* a rule was broken, or a connected majority stood still for too long */
+    CHAOS_NOT_TRIED,   /* the situation could not be set up, or its result cannot be seen */
+    CHAOS_INCONCLUSIVE /* a wrong answer or a standstill was seen, but is no proof */
+};
 
 /* The result of a planned situation (planned/table.h). */
 struct chaos_row {
+    const char *name; /* for programs */
+    const char *title;
     enum chaos_result result;
     uint64_t ms;          /* that it took, if it is ok */
     char text[400];       /* what was seen, or why it was not tried */
+    char advice[200];     /* how to settle a doubt, or where to look; "" = none */
     const char *commands; /* that play it by hand, each with a line end */
+    bool shows_election;  /* it lacked a leader, and the messages show why */
 };
 
 struct chaos {
@@ -41,11 +53,8 @@ struct chaos {
     struct chaos_writes *writes;   /* NULL = no keys are written only once */
     struct chaos_puts puts;
     enum app_kind app;
-    bool has_digests; /* our own nodes: their stores are compared without reads */
-    struct {
-        uint64_t kept, lost, unread;
-        uint64_t doubted;          /* unread, and missing on each node that has answered */
-    } acked;                       /* the keys of `writes`, after they were read */
+    bool has_digests;              /* our own nodes: their stores are compared without reads */
+    struct read_back_counts acked; /* the keys of `writes`, after they were read */
     uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
     raft_id behind;                /* a node that does not catch up; 0 = none */
     bool has_surplus;              /* see struct chaos_bank */
@@ -55,6 +64,9 @@ struct chaos {
     struct chaos_plan plan;
     struct chaos_fault next;
     uint64_t begin_ms;
+    uint64_t blocked_ms;   /* for which the situations have waited for answers, in all */
+    raft_time timeout_max; /* limits an estimated election timeout; 0 = no limit */
+    uint64_t own_fault;    /* id of the present situation's fault of links; 0 = none */
     uint64_t seed;
     uint64_t faults;                 /* mask of those that may be drawn */
     uint64_t made[RAFT_FAULT_KINDS]; /* faults so far */
@@ -76,7 +88,7 @@ struct chaos {
     uint64_t answered[RAFT_HISTORY_CAS + 1]; /* at the end of the run */
     uint64_t run_seq;                        /* of the last event before the run */
     uint64_t test_seq;                       /* of the last event before the latest test */
-    char foreign[CHAOS_FOREIGN_BYTES];       /* a fault at that time (user_faults.h); "" = none */
+    char user_fault[CHAOS_USER_FAULT_BYTES]; /* a fault at that time (user_faults.h); "" = none */
     bool is_excused;                         /* that fault can explain a standstill */
     uint64_t situations_before[RAFT_SITUATION_COUNT]; /* see chaos_record_begin() */
     bool plays_only_situations;
@@ -97,9 +109,12 @@ struct chaos {
 
 uint64_t chaos_count_faults(const struct chaos *chaos); /* that were made so far */
 
+bool chaos_has_own_fault(const struct chaos *chaos); /* own_fault is still in force */
+
 bool chaos_is_halted_member(const struct raft_view_node *node); /* paused or down */
 
-/* Returns "healed cluster", or "cluster" if a member is halted or the test had a foreign fault. */
+/* Returns "healed cluster", or "cluster" if a member is halted or the test had a fault of the user.
+ */
 const char *chaos_name_cluster(const struct chaos *chaos);
 
 uint64_t chaos_now_ms(const struct chaos *chaos); /* since the run began */

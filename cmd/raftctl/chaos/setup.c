@@ -134,3 +134,16 @@ bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
     }
     return false;
 }
+
+bool chaos_can_put(const struct chaos *chaos)
+{
+    if (chaos->recipe != NULL) {
+        return chaos->recipe->put.source != RAFT_RECIPE_NONE;
+    }
+    return !chaos->has_digests || strcmp(chaos->call->view->cluster.app, "kv") == 0;
+}
+
+bool chaos_can_get(const struct chaos *chaos)
+{
+    return chaos->recipe != NULL ? chaos_has_data(chaos->recipe) : chaos_can_put(chaos);
+}

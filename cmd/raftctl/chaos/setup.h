@@ -23,4 +23,8 @@ bool chaos_has_data(const struct raft_recipe *recipe); /* whether it has put and
  * for ever if the recipe misses the line in which it steps down. */
 bool chaos_has_roles_from_log(const struct raft_recipe *recipe);
 
+/* Whether the nodes take these requests of the key-value store. */
+bool chaos_can_put(const struct chaos *chaos);
+bool chaos_can_get(const struct chaos *chaos);
+
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The view shows the foreign faults at the start and the end of a test, events those between. */
+/* The view shows the faults of the user at the start and the end of a test, events those between.
+ */
 #include "chaos/user_faults.h"
 
 #include <inttypes.h>
@@ -23,24 +24,40 @@ static bool is_halted(uint64_t process)
            process == RAFT_SHM_PROCESS_DOWN;
 }
 
-/* A node that takes no part in the run is no fault while the others are a quorum. */
+static bool is_halted_by_run(const struct chaos *chaos, raft_id id)
+{
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->before.nodes.ids[i] == id) {
+            return chaos->nodes[i].until_ms != 0;
+        }
+    }
+    return false;
+}
+
 static bool find_node(const struct chaos *chaos, char *text)
 {
     const struct raft_view *view = chaos->call->view;
-    for (uint32_t i = 0; i < view->nodes_count && text[0] == 0; i++) {
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        /* A node that takes no part in the run is no fault while the others are a quorum. */
         const struct raft_view_node *node = &view->nodes[i];
-        bool is_needed = takes_part(chaos, node->id) || !view->has_quorum;
-        if (is_needed && node->frozen) {
-            append(text, CHAOS_FOREIGN_BYTES, CHAOS_FROZEN, node->id);
-        } else if (is_needed && is_halted(node->process)) {
-            append(text, CHAOS_FOREIGN_BYTES,
+        if (!takes_part(chaos, node->id) && view->has_quorum) {
+            continue;
+        }
+
+        if (node->frozen) {
+            append(text, CHAOS_USER_FAULT_BYTES, CHAOS_FROZEN, node->id);
+            return true;
+        }
+        if (is_halted(node->process) && !is_halted_by_run(chaos, node->id)) {
+            append(text, CHAOS_USER_FAULT_BYTES,
                    "n%u is %s, but not by this run%s (raftctl %s n%u lets it run)", node->id,
                    raft_shm_process_name(node->process),
                    view->has_quorum ? "" : ", and there is no quorum",
                    node->process == RAFT_SHM_PROCESS_PAUSED ? "resume" : "start", node->id);
+            return true;
         }
     }
-    return text[0] != 0;
+    return false;
 }
 
 static raft_time longest_delay(const struct raft_link *link)
@@ -57,27 +74,40 @@ static bool is_severe(const struct raft_view *view, const struct raft_link *link
            4 * longest_delay(link) > view->cluster.election_timeout;
 }
 
-/* Describes a cut or severe link; with counts_mild, a link with any fault. */
-static bool find_link(const struct chaos *chaos, bool counts_mild, char *text)
+static bool find_link(const struct chaos *chaos, enum chaos_fault_filter filter, char *text)
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_target *nodes = &chaos->before.nodes;
-    for (uint32_t i = 0; i < nodes->count * nodes->count && text[0] == 0; i++) {
+    struct raft_faults faults = view->faults;
+    if (chaos->own_fault != 0) {
+        (void)raft_faults_heal(&faults, chaos->own_fault, 0); /* It may have ended already. */
+    }
+
+    for (uint32_t i = 0; i < nodes->count * nodes->count; i++) {
         raft_id from = nodes->ids[i / nodes->count];
         raft_id to = nodes->ids[i % nodes->count];
         struct raft_link link;
-        char quality[RAFT_LINK_TEXT];
-        bool is_cut = raft_faults_is_cut(&view->faults, view->now, from, to);
-        bool is_shaped = raft_faults_link(&view->faults, view->now, from, to, &link);
-        if (is_cut || (is_shaped && (counts_mild || is_severe(view, &link)))) {
-            raft_link_text(&link, quality, sizeof quality);
-            append(text, CHAOS_FOREIGN_BYTES,
-                   "the link n%u>n%u %s%s, but not by this run%s (raftctl heal ends all faults)",
-                   from, to, is_cut ? "is cut" : "has ", is_cut ? "" : quality,
-                   counts_mild ? "" : ", so the cluster is not healed");
+        bool is_cut = raft_faults_is_cut(&faults, view->now, from, to);
+        if (!is_cut && !raft_faults_link(&faults, view->now, from, to, &link)) {
+            continue;
         }
+
+        bool can_stall = is_cut || is_severe(view, &link);
+        if (!can_stall && filter == CHAOS_SEVERE_FAULTS) {
+            continue;
+        }
+
+        char quality[RAFT_LINK_TEXT] = "";
+        if (!is_cut) {
+            raft_link_text(&link, quality, sizeof quality);
+        }
+        append(text, CHAOS_USER_FAULT_BYTES,
+               "the link n%u>n%u %s%s, but not by this run%s (raftctl heal ends all faults)", from,
+               to, is_cut ? "is cut" : "has ", quality,
+               can_stall ? ", so the cluster is not healed" : "");
+        return true;
     }
-    return text[0] != 0;
+    return false;
 }
 
 /* Whether a cluster must work although this breakpoint acts. The delays of the slowest link and of
@@ -108,21 +138,35 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
 }
 
 /* Only a held or delayed message outlasts its hit. find_event() finds the hits during the test. */
-static bool find_breakpoint(const struct chaos *chaos, char *text)
+static bool holds_messages(const struct chaos *chaos, const struct raft_break *one, uint64_t hits)
+{
+    if (one->action != RAFT_BREAK_HOLD && one->action != RAFT_BREAK_DELAY) {
+        return false;
+    }
+    return hits > one->skip && !is_mild_breakpoint(chaos, one->id, one->action);
+}
+
+static bool find_breakpoint(const struct chaos *chaos, enum chaos_fault_filter filter, char *text)
 {
     const struct raft_view *view = chaos->call->view;
-    for (uint32_t i = 0; i < RAFT_BREAKS_MAX && text[0] == 0; i++) {
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *one = &view->breaks.list[i];
-        if (one->id != 0 && (one->action == RAFT_BREAK_HOLD || one->action == RAFT_BREAK_DELAY) &&
-            !is_mild_breakpoint(chaos, one->id, one->action) && view->hits[i] > one->skip &&
-            (one->count == 0 || view->hits[i] - one->skip < one->count)) {
-            append(text, CHAOS_FOREIGN_BYTES,
-                   "the breakpoint b%" PRIu64 " acts (%.*s), so the cluster is not healed "
-                   "(raftctl break rm b%" PRIu64 " removes it)",
-                   one->id, RAFT_BREAK_TEXT, one->text, one->id);
+        bool is_used_up = one->count != 0 && view->hits[i] >= one->skip + one->count;
+        if (one->id == 0 || one->action == RAFT_BREAK_MARK || is_used_up) {
+            continue;
+        }
+
+        bool can_stall = holds_messages(chaos, one, view->hits[i]);
+        if (can_stall || filter == CHAOS_ALL_FAULTS) {
+            append(text, CHAOS_USER_FAULT_BYTES,
+                   "the breakpoint b%" PRIu64 " %s (%.*s)%s (raftctl break rm b%" PRIu64
+                   " removes it)",
+                   one->id, can_stall ? "acts" : "is set", RAFT_BREAK_TEXT, one->text,
+                   can_stall ? ", so the cluster is not healed" : "", one->id);
+            return true;
         }
     }
-    return text[0] != 0;
+    return false;
 }
 
 static bool find_disk(const struct chaos *chaos, char *text)
@@ -132,7 +176,7 @@ static bool find_disk(const struct chaos *chaos, char *text)
         struct raft_disk_fault fault;
         if (raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault)) {
             append(
-                text, CHAOS_FOREIGN_BYTES,
+                text, CHAOS_USER_FAULT_BYTES,
                 "the disk of n%u has a fault, but not by this run (raftctl heal ends all faults)",
                 view->nodes[i].id);
         }
@@ -140,11 +184,11 @@ static bool find_disk(const struct chaos *chaos, char *text)
     return text[0] != 0;
 }
 
-bool chaos_foreign_find_present(const struct chaos *chaos, char *text)
+bool chaos_user_faults_find(const struct chaos *chaos, enum chaos_fault_filter filter, char *text)
 {
     text[0] = 0;
-    return find_node(chaos, text) || find_link(chaos, false, text) || find_disk(chaos, text) ||
-           find_breakpoint(chaos, text);
+    return find_node(chaos, text) || find_link(chaos, filter, text) || find_disk(chaos, text) ||
+           find_breakpoint(chaos, filter, text);
 }
 
 /* Events do not have the quality of a link, so a fault that has ended is not known to be mild. */
@@ -159,30 +203,43 @@ static bool is_mild(const struct raft_view *view, uint64_t id)
     return false;
 }
 
+static bool may_stall(const struct chaos *chaos, const struct raft_shm_event *event)
+{
+    if (event->type == RAFT_SHM_EVENT_PROCESS) {
+        return is_halted(event->process.state) && takes_part(chaos, event->node);
+    }
+    if (event->type == RAFT_SHM_EVENT_FAULT) {
+        return event->fault.is_made && !event->fault.is_of_clients &&
+               !is_mild(chaos->call->view, event->fault.id);
+    }
+    if (event->type == RAFT_SHM_EVENT_BREAK) {
+        return event->node != 0 &&
+               !is_mild_breakpoint(chaos, event->breakpoint.id, event->data.action);
+    }
+    return event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.state == RAFT_SHM_FROZEN;
+}
+
 /* Describes the first fault that was made during the test and may explain a standstill. */
 static bool find_event(const struct chaos *chaos, struct raft_archive *record, char *text)
 {
     struct raft_shm_event event;
     while (chaos_record_next(record, &event)) {
-        if (event.type == RAFT_SHM_EVENT_PROCESS && is_halted(event.process.state) &&
-            takes_part(chaos, event.node)) {
-            (void)snprintf(text, CHAOS_FOREIGN_BYTES, "n%u was %s", event.node,
+        if (!may_stall(chaos, &event)) {
+            continue;
+        }
+
+        if (event.type == RAFT_SHM_EVENT_PROCESS) {
+            (void)snprintf(text, CHAOS_USER_FAULT_BYTES, "n%u was %s", event.node,
                            raft_shm_process_name((uint32_t)event.process.state));
-            return true;
+        } else {
+            raft_shm_event_text(&event, text, CHAOS_USER_FAULT_BYTES);
         }
-        if ((event.type == RAFT_SHM_EVENT_FAULT && event.fault.is_made &&
-             !event.fault.is_of_clients && !is_mild(chaos->call->view, event.fault.id)) ||
-            (event.type == RAFT_SHM_EVENT_FREEZE && event.freeze.state == RAFT_SHM_FROZEN) ||
-            (event.type == RAFT_SHM_EVENT_BREAK && event.node != 0 &&
-             !is_mild_breakpoint(chaos, event.breakpoint.id, event.data.action))) {
-            raft_shm_event_text(&event, text, CHAOS_FOREIGN_BYTES);
-            return true;
-        }
+        return true;
     }
     return false;
 }
 
-bool chaos_foreign_find_event(const struct chaos *chaos, char *text)
+bool chaos_user_faults_find_event(const struct chaos *chaos, char *text)
 {
     struct raft_archive *record = chaos_record_open(chaos, chaos->test_seq);
     bool is_found = find_event(chaos, record, text);
@@ -190,28 +247,36 @@ bool chaos_foreign_find_event(const struct chaos *chaos, char *text)
     return is_found;
 }
 
-void chaos_foreign_begin(struct chaos *chaos)
+void chaos_user_faults_begin(struct chaos *chaos)
 {
     call_refresh(chaos->call);
     chaos->test_seq = chaos->call->view->seq;
-    chaos->is_excused = chaos_foreign_find_present(chaos, chaos->foreign);
-    (void)find_link(chaos, true, chaos->foreign); /* It writes only to an empty text. */
+
+    /* A mild fault excuses nothing, but a pass names it. */
+    chaos->is_excused = chaos_user_faults_find(chaos, CHAOS_SEVERE_FAULTS, chaos->user_fault);
+    if (!chaos->is_excused) {
+        (void)find_link(chaos, CHAOS_ALL_FAULTS, chaos->user_fault);
+    }
 }
 
-int chaos_foreign_judge(const struct chaos *chaos)
+int chaos_user_faults_judge(const struct chaos *chaos)
 {
-    char text[CHAOS_FOREIGN_BYTES];
-    if (chaos_foreign_find_present(chaos, text)) {
+    static const char disturbed[] =
+        "INCONCLUSIVE: the user or another chaos has disturbed the test";
+    char text[CHAOS_USER_FAULT_BYTES];
+    if (chaos_user_faults_find(chaos, CHAOS_SEVERE_FAULTS, text)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: %s", text);
     }
-    bool is_event = chaos_foreign_find_event(chaos, text);
-    if (!is_event && !chaos->is_excused) {
-        if (find_link(chaos, true, text)) {
-            say(chaos->call, "%s. A cluster must work with such a link", text);
-        }
-        return EXIT_NOT_LIVE;
+    if (chaos_user_faults_find_event(chaos, text)) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE, "%s. During it: %s", disturbed, text);
     }
-    return complain(chaos->call, EXIT_INCONCLUSIVE,
-                    "INCONCLUSIVE: the user or another chaos has disturbed the test. %s: %s",
-                    is_event ? "During it" : "At its start", is_event ? text : chaos->foreign);
+    if (chaos->is_excused) {
+        return complain(chaos->call, EXIT_INCONCLUSIVE, "%s. At its start: %s", disturbed,
+                        chaos->user_fault);
+    }
+
+    if (find_link(chaos, CHAOS_ALL_FAULTS, text)) {
+        say(chaos->call, "%s. A cluster must work with such a link", text);
+    }
+    return EXIT_NOT_LIVE;
 }

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides and words the verdict of a run of `chaos` in which no check has failed. */
+/* Decides and words the verdict of a run of `chaos`. */
 #include "chaos/verdict.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "chaos/planned/table.h"
+#include "chaos/clients/lost_writes.h"
+#include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
+#include "chaos/setup.h"
 #include "cluster/lab.h"
 #include "view/traffic.h"
 
 /* A run with fewer faults or changes of the leader proves little. */
 enum { FAULTS_ENOUGH = 10, CHANGES_ENOUGH = 3 };
-
-/* Unless get recognizes a missing key, a lost write looks like a read without an answer. */
-static bool may_hide_loss(const struct chaos *chaos)
-{
-    return chaos->lacks_missing && chaos->acked.unread > 0;
-}
 
 /* The clients still run, so their results are copied under their lock. */
 static void copy_results_of_clients(struct chaos *chaos)
@@ -36,7 +32,8 @@ static void copy_results_of_clients(struct chaos *chaos)
 
 static bool may_have_lost_write(const struct chaos *chaos)
 {
-    return chaos->acked.doubted > 0 || may_hide_loss(chaos) || chaos->doubted.node != 0;
+    struct chaos_doubt doubt;
+    return chaos_writes_find_doubt(chaos, &chaos->acked, &doubt) || chaos->doubted.node != 0;
 }
 
 /* A server whose messages are not read is judged only by its answers. */
@@ -72,12 +69,12 @@ int chaos_judge_run(struct chaos *chaos, int code, int signal)
     if (signal != 0) {
         return EXIT_SIGNAL + signal;
     }
-    if (may_have_lost_write(chaos)) {
+    if (may_have_lost_write(chaos) || chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) > 0) {
         return EXIT_INCONCLUSIVE;
     }
 
     if (chaos->plays_only_situations) {
-        return chaos_situations_count(chaos, CHAOS_OK) > 0 ? EXIT_DONE : EXIT_INCONCLUSIVE;
+        return chaos_rows_count(chaos, CHAOS_OK) > 0 ? EXIT_DONE : EXIT_INCONCLUSIVE;
     }
     return judge_count_of_answers(chaos);
 }
@@ -233,6 +230,24 @@ static const char *name_proof(const struct chaos *chaos)
     return "accepts writes";
 }
 
+static bool lacks_requests(const struct chaos *chaos)
+{
+    return chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
+}
+
+static void print_how_to_test_log(const struct raft_recipe *recipe, const char *indent)
+{
+    printf("%sto test the log, give the recipe a put and a get, such as (man raftctl-servers):\n",
+           indent);
+    if (recipe->put.source == RAFT_RECIPE_NONE) {
+        printf("%s  put: {http: 'PUT {port}/kv/{key}', body: '{value}', ok: '200'}\n", indent);
+    }
+    if (recipe->get.source == RAFT_RECIPE_NONE) {
+        printf("%s  get: {http: 'GET {port}/kv/{key}', value: '(?s)(.*)', missing: '404'}\n",
+               indent);
+    }
+}
+
 /* Continues the line of the verdict. */
 static void print_limits(const struct chaos *chaos)
 {
@@ -249,20 +264,28 @@ static void print_limits(const struct chaos *chaos)
     if (chaos->lacks_files) {
         printf("; no node was killed");
     }
-    if (chaos->foreign[0] != 0) {
+    if (chaos->user_fault[0] != 0) {
         printf("; it had a fault that this run has not made");
     }
     if (chaos->lacks_links) {
         printf("; no link was cut");
     }
 
-    uint32_t left = chaos_situations_count(chaos, CHAOS_NOT_TRIED);
-    if (left > 0) {
-        printf("; not tried: %u of %d situations", left, CHAOS_SITUATIONS);
+    if (lacks_requests(chaos)) {
+        printf("; the log was not tested");
     }
 
+    uint32_t left = chaos_rows_count(chaos, CHAOS_NOT_TRIED);
+    if (left > 0) {
+        printf("; not tried: %u of %d situations", left, CHAOS_SITUATIONS);
+    } else if (chaos->has_rows) {
+        printf("; all %d situations are ok", CHAOS_SITUATIONS);
+    }
+
+    /* No server shows its log, so this count would be nearly the same for all of them. A later line
+     * names the rules. */
     uint32_t unchecked = count_unchecked_rules(chaos);
-    if (unchecked > 0) {
+    if (unchecked > 0 && chaos->recipe == NULL) {
         printf("; not checked: %u of %d rules of Raft", unchecked, RAFT_LIVE_COUNT - 1);
     }
 }
@@ -286,6 +309,9 @@ static void print_passed(const struct chaos *chaos)
 
     if (chaos_is_safety_unknown(chaos)) {
         print_how_to_judge_safety(chaos->call->view);
+    }
+    if (lacks_requests(chaos)) {
+        print_how_to_test_log(chaos->recipe, "  ");
     }
 }
 
@@ -313,12 +339,66 @@ static void print_advice(const struct chaos *chaos, const char *again)
     }
 }
 
+/* Returns false if none of these doubts applies. */
+static bool print_doubt(const struct chaos *chaos)
+{
+    struct chaos_doubt doubt;
+    if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN && chaos->call->view->edited) {
+        printf("INCONCLUSIVE: a node was edited by hand, so safety was not judged (raftctl down "
+               "--wipe deletes the data; then begin anew)\n");
+    } else if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
+        printf("INCONCLUSIVE: a check is unknown; the table says why\n");
+    } else if (chaos->has_surplus) {
+        printf("INCONCLUSIVE: another client has written to the bank, or a credit was applied "
+               "twice\n");
+    } else if (chaos_writes_find_doubt(chaos, &chaos->acked, &doubt)) {
+        printf("INCONCLUSIVE: %s\n  %s\n", doubt.seen, doubt.advice);
+    } else if (chaos->doubted.node != 0) {
+        printf("INCONCLUSIVE: '%s' is an error text or a damaged value\n"
+               "  if it is an error, give get a rule refused that matches it\n",
+               chaos->doubted.result);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Prints "WORD: 2 of 11 situations; 4 were not tried", with the count of this result. */
+static void print_count_of_rows(const struct chaos *chaos, const char *word,
+                                enum chaos_result result)
+{
+    printf("%s: %u of %d situations", word, chaos_rows_count(chaos, result), CHAOS_SITUATIONS);
+
+    uint32_t left = chaos_rows_count(chaos, CHAOS_NOT_TRIED);
+    if (left > 0) {
+        printf("; %u %s not tried", left, left == 1 ? "was" : "were");
+    }
+    if (chaos->lacks_files) {
+        printf("; restarts were not tried");
+    }
+    if (result == CHAOS_OK && lacks_requests(chaos)) {
+        printf("; the log was not tested");
+    }
+    printf("\n");
+}
+
+/* The random faults have moved these rows off the screen. */
+static void repeat_inconclusive_rows(const struct chaos *chaos)
+{
+    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+        if (chaos->rows[i].result == CHAOS_INCONCLUSIVE) {
+            chaos_rows_print(chaos, &chaos->rows[i]);
+        }
+    }
+}
+
 void chaos_print_verdict(const struct chaos *chaos, int code, const struct raft_json *report)
 {
     const struct call *call = chaos->call;
     if (call->verbose) {
         check_print_unchecked(&chaos->checks);
     }
+
     if (code == EXIT_DONE || chaos->is_unjudged) {
         print_passed(chaos);
         warn_of_nodes(chaos);
@@ -326,28 +406,45 @@ void chaos_print_verdict(const struct chaos *chaos, int code, const struct raft_
         if (!call->verbose) {
             print_unchecked(chaos, raft_json_get(report, "not_checked"));
         }
-    } else if (code == EXIT_INCONCLUSIVE && check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
-        printf("INCONCLUSIVE: %s\n", call->view->edited
-                                         ? "a node was edited by hand, so safety was not judged "
-                                           "(raftctl down --wipe deletes the data; then begin anew)"
-                                         : "a check is unknown; the table says why");
-    } else if (code == EXIT_INCONCLUSIVE && chaos->has_surplus) {
-        printf("INCONCLUSIVE: another client has written to the bank, or a credit was applied "
-               "twice\n");
-    } else if (code == EXIT_INCONCLUSIVE && chaos->acked.doubted > 0) {
-        printf("INCONCLUSIVE: %" PRIu64 " of the acknowledged writes may be lost: missing on each "
-               "node that answers reads\n"
-               "  if only the leader answers, and never with an old value, write reads: "
-               "linearizable in the recipe\n",
-               chaos->acked.doubted);
-    } else if (code == EXIT_INCONCLUSIVE && may_hide_loss(chaos)) {
-        printf("INCONCLUSIVE: %" PRIu64
-               " of the acknowledged writes could not be read, and may be lost\n"
-               "  give get a rule missing that matches the answer for a key that does not exist\n",
-               chaos->acked.unread);
-    } else if (code == EXIT_INCONCLUSIVE && chaos->doubted.node != 0) {
-        printf("INCONCLUSIVE: '%s' is an error text or a damaged value\n"
-               "  if it is an error, give get a rule refused that matches it\n",
-               chaos->doubted.result);
+        return;
+    }
+
+    if (chaos_rows_count(chaos, CHAOS_FAILED) > 0) {
+        print_count_of_rows(chaos, "FAILED", CHAOS_FAILED);
+    } else if (code == EXIT_INCONCLUSIVE) {
+        repeat_inconclusive_rows(chaos);
+        if (!print_doubt(chaos) && chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) > 0) {
+            print_count_of_rows(chaos, "INCONCLUSIVE", CHAOS_INCONCLUSIVE);
+        }
+    }
+}
+
+static void print_inconclusive_situations(const struct chaos *chaos)
+{
+    if (chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) > 0) {
+        print_count_of_rows(chaos, "INCONCLUSIVE", CHAOS_INCONCLUSIVE);
+    } else if (chaos_rows_count(chaos, CHAOS_OK) == 0) {
+        printf("INCONCLUSIVE: no situation was tried\n");
+    } else {
+        (void)print_doubt(chaos); /* Any other reason was printed when it was found. */
+    }
+}
+
+void chaos_print_verdict_of_situations(const struct chaos *chaos, int code)
+{
+    if (chaos_rows_count(chaos, CHAOS_FAILED) > 0) {
+        print_count_of_rows(chaos, "FAILED", CHAOS_FAILED);
+    } else if (code == EXIT_NODE_DIED) {
+        printf("FAILED: a node died by itself\n");
+    } else if (code == EXIT_VIOLATED) {
+        printf("FAILED: a check has failed\n");
+    } else if (code == EXIT_INCONCLUSIVE) {
+        print_inconclusive_situations(chaos);
+    } else if (code == EXIT_DONE) {
+        /* The verdict is the last line. */
+        if (lacks_requests(chaos)) {
+            print_how_to_test_log(chaos->recipe, "");
+        }
+        print_count_of_rows(chaos, "PASSED", CHAOS_OK);
     }
 }

@@ -14,10 +14,14 @@ bool chaos_shows_followers(const struct chaos *chaos);
 bool chaos_is_safety_unknown(const struct chaos *chaos);
 
 /* Returns the exit code of the run. A run without a failure is no pass if a check is unknown, a
- * write may be lost, a signal has ended it, or a server has given too little to judge. */
+ * write may be lost, a row is inconclusive, a signal has ended it, or a server has given too little
+ * to judge. */
 int chaos_judge_run(struct chaos *chaos, int code, int signal);
 
-/* Prints PASSED or INCONCLUSIVE, if the exit code means that. `report` is the JSON of the run. */
+/* Prints the verdict, unless it was printed when it was found. `report` is the JSON of the run. */
 void chaos_print_verdict(const struct chaos *chaos, int code, const struct raft_json *report);
+
+/* The same for a run with --situations. */
+void chaos_print_verdict_of_situations(const struct chaos *chaos, int code);
 
 #endif

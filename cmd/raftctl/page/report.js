@@ -482,7 +482,7 @@ function showChecks() {
 }
 
 function showSituations() {
-  const words = { ok: "✓ ok", failed: "✗ failed", not_tried: "- not tried" };
+  const words = { ok: "✓ ok", failed: "✗ failed", inconclusive: "? inconclusive", not_tried: "- not tried" };
   const rows = data.situations ?? [];
   const failed = rows.filter((row) => row.result === "failed");
   $("situations").hidden = rows.length === 0;
@@ -491,6 +491,7 @@ function showSituations() {
     add(line, "span", words[row.result], { ok: "good", failed: "bad" }[row.result]);
     add(line, "b", ` ${row.title} `);
     line.append([row.ms !== null && duration(row.ms), row.text].filter(Boolean).join(", "));
+    if (row.advice) line.append(` (${row.advice})`);
     if (row.commands.length > 0) add($("situations"), "pre", row.commands.join("\n"));
   }
   if (failed.length > 0) add($("summary"), "p", `Failed in chaos: ${failed.map((row) => row.title).join("; ")}.`, "bad");

@@ -2,6 +2,7 @@
 /* Runs the threads that write keys only once, and then those that read them. */
 #include "chaos/clients/lost_writes.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -33,15 +34,18 @@ struct chaos_writes {
     struct chaos_clients *clients;
     struct raft_target nodes;
     struct client_pool pool;
-    uint32_t first_reader; /* position in `nodes` of the node that the readers ask first */
     struct raft_acked acked;
+    struct read_back round;
     struct client_keys keys;
-    uint64_t topic;      /* of a queue */
-    uint64_t sent;       /* writes; each has its number as its value */
-    uint64_t calm_count; /* acknowledged writes that began long after a fault */
-    uint64_t span_ms;    /* over which the writes are spread */
-    uint64_t fault_ms;   /* of the last fault */
-    uint64_t settled_ms; /* a miss counts if its read began at this time or later */
+    uint64_t topic;    /* of a queue */
+    uint64_t sent;     /* writes; each has its number as its value */
+    uint64_t fault_ms; /* of the last fault */
+    struct write_span {
+        uint64_t begin_ms;
+        uint64_t ms;
+        uint64_t count;      /* acknowledged writes in it */
+        uint64_t calm_count; /* those that began long after a fault */
+    } span;                  /* over which the writes are spread */
 };
 
 /* Sends a request without the lock, which the caller holds. Returns whether it was executed. */
@@ -75,13 +79,19 @@ static void pause_after(struct chaos_clients *clients, const struct client_reque
     pthread_mutex_lock(&clients->lock);
 }
 
+/* Spreads as many keys over the span as can be read in READING_MS_PLANNED. */
 static bool may_write(const struct chaos_writes *writes, bool is_calm)
 {
-    uint64_t read_ms = chaos_clients_read_ms(writes->clients);
-    uint64_t passed_ms = raft_clock_ms() - writes->clients->begin_ms;
-    uint64_t allowed = READING_MS_PLANNED / MAX(read_ms, READ_MS_MIN) *
-                       MIN(passed_ms, writes->span_ms) / writes->span_ms;
-    return writes->acked.count <= allowed && (!is_calm || writes->calm_count <= allowed / 2);
+    const struct write_span *span = &writes->span;
+    uint64_t keys_max =
+        READING_MS_PLANNED / MAX(chaos_clients_read_ms(writes->clients), READ_MS_MIN);
+    uint64_t allowed = keys_max * MIN(raft_clock_ms() - span->begin_ms, span->ms) / span->ms;
+
+    /* Half of the keys are kept for the moments after faults. */
+    if (is_calm && span->calm_count > allowed / 2) {
+        return false;
+    }
+    return span->count <= allowed;
 }
 
 static void write_key(struct client_thread *self, struct client_request *request, bool is_calm)
@@ -95,8 +105,9 @@ static void write_key(struct client_thread *self, struct client_request *request
     if (send_request(self, request)) {
         write.ms = request->end_ms - writes->clients->begin_ms;
         raft_acked_add(&writes->acked, &write);
+        writes->span.count++;
         if (is_calm) {
-            writes->calm_count++;
+            writes->span.calm_count++;
         }
     }
 }
@@ -116,29 +127,26 @@ static void write_keys(struct client_thread *self)
     pthread_mutex_unlock(&writes->clients->lock);
 }
 
-/* Stays with a node while it answers. */
+static bool send_get(void *context, struct client_request *get)
+{
+    return send_request(context, get);
+}
+
+static bool pause_after_miss(void *context, const struct client_request *get, bool has_counted)
+{
+    const struct client_thread *self = context;
+    const struct chaos_writes *writes = self->pool->context;
+    if (!has_counted) {
+        pause_after(writes->clients, get);
+    }
+    return !self->pool->is_over;
+}
+
 static void read_keys(struct client_thread *self)
 {
     struct chaos_writes *writes = self->pool->context;
-    struct raft_acked_write *write = NULL;
-    uint32_t position = writes->first_reader;
     pthread_mutex_lock(&writes->clients->lock);
-    while (!self->pool->is_over && (write = raft_acked_next(&writes->acked)) != NULL) {
-        while ((write->missing >> position & 1) != 0) { /* An unread key has a node left. */
-            position = (position + 1) % writes->nodes.count;
-        }
-        struct client_request request = {
-            .facts = {.action = RAFT_HISTORY_GET, .object = write->key},
-            .node = writes->nodes.ids[position]};
-        bool is_answered = send_request(self, &request);
-        uint64_t value = request.facts.result;
-        if (is_answered && (value == write->value || request.begin_ms >= writes->settled_ms)) {
-            raft_acked_note(&writes->acked, write, UINT64_C(1) << position, value);
-        } else {
-            position = (position + 1) % writes->nodes.count;
-            pause_after(writes->clients, &request);
-        }
-    }
+    read_back_run(&writes->round, &(struct read_back_client){send_get, pause_after_miss, self});
     pthread_mutex_unlock(&writes->clients->lock);
 }
 
@@ -159,7 +167,7 @@ static void read_topic(struct client_thread *self)
             struct raft_acked_write *write = &writes->acked.writes[i];
             if (write->state == RAFT_ACKED_UNREAD &&
                 (is_empty ? is_certain : write->value == request.facts.result)) {
-                raft_acked_note(&writes->acked, write, 0, request.facts.result);
+                read_back_note(&writes->round, write, 0, request.facts.result);
             }
         }
     }
@@ -175,9 +183,19 @@ void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
     writes->clients = chaos->clients;
     writes->nodes = chaos->before.nodes;
     writes->topic = client_keys_next(chaos->call, &writes->keys);
-    writes->span_ms = for_ms + LAST_TESTS_MS;
+    chaos_writes_renew(writes, for_ms);
     client_pool_open(chaos->call, &writes->pool, MAX(writes->nodes.count, READERS), writes);
     client_pool_start(&writes->pool, writes->nodes.count, write_keys);
+}
+
+void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms)
+{
+    if (writes != NULL) {
+        pthread_mutex_lock(&writes->clients->lock);
+        writes->span =
+            (struct write_span){.begin_ms = raft_clock_ms(), .ms = for_ms + LAST_TESTS_MS};
+        pthread_mutex_unlock(&writes->clients->lock);
+    }
 }
 
 void chaos_writes_note_fault(struct chaos_writes *writes)
@@ -189,23 +207,50 @@ void chaos_writes_note_fault(struct chaos_writes *writes)
     }
 }
 
-uint64_t chaos_writes_settle_ms(const struct chaos *chaos)
+struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_acked *acked)
 {
-    return MIN(SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos), READING_MS_MAX / 2);
+    return (struct read_back){
+        .acked = acked,
+        .nodes = chaos->before.nodes,
+        .leader = chaos->call->view->leader,
+        .is_stale = chaos->recipe != NULL && !chaos->recipe->is_linearizable,
+        .settle_ms = MIN(SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos), READING_MS_MAX / 2),
+        .stall_ms = STALL_MS,
+        .limit_ms = READING_MS_MAX};
+}
+
+bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_counts *counts,
+                             struct chaos_doubt *doubt)
+{
+    doubt->seen[0] = 0;
+    if (counts->doubted > 0) {
+        append(doubt->seen, sizeof doubt->seen,
+               "%" PRIu64 " of the acknowledged writes may be lost: missing on each node that "
+               "answers reads",
+               counts->doubted);
+        doubt->advice = "if only the leader answers, and never with an old value, write reads: "
+                        "linearizable in the recipe";
+        return true;
+    }
+
+    /* Unless get recognizes a missing key, a lost write looks like a read without an answer. */
+    if (counts->unread > 0 && chaos->lacks_missing) {
+        append(doubt->seen, sizeof doubt->seen,
+               "%" PRIu64 " of the acknowledged writes could not be read, and may be lost",
+               counts->unread);
+        doubt->advice =
+            "give get a rule missing that matches the answer for a key that does not exist";
+        return true;
+    }
+    return false;
 }
 
 static void start_readers(struct chaos *chaos)
 {
     struct chaos_writes *writes = chaos->writes;
-    bool is_stale = chaos->clients->answers.has_stale_reads;
-    writes->nodes = chaos->before.nodes;
-    writes->settled_ms = raft_clock_ms() + (is_stale ? chaos_writes_settle_ms(chaos) : 0);
-    raft_acked_begin(&writes->acked, is_stale ? UINT64_MAX >> (64 - writes->nodes.count) : 0);
-    for (uint32_t i = 0; i < writes->nodes.count; i++) {
-        if (writes->nodes.ids[i] == chaos->call->view->leader) {
-            writes->first_reader = i;
-        }
-    }
+    writes->round = chaos_writes_plan_reads(chaos, &writes->acked);
+    read_back_begin(&writes->round);
+
     if (chaos->app == APP_QUEUE) {
         client_pool_start(&writes->pool, 1, read_topic);
     } else {
@@ -213,34 +258,16 @@ static void start_readers(struct chaos *chaos)
     }
 }
 
-/* Returns a number that grows with each answer that counts. Sets *is_open if a key is unread. */
-static size_t measure_progress(struct chaos_writes *writes, bool *is_open)
-{
-    pthread_mutex_lock(&writes->clients->lock);
-    size_t progress = raft_acked_count(&writes->acked, RAFT_ACKED_KEPT);
-    for (size_t i = 0; i < writes->acked.count; i++) {
-        progress += (size_t)__builtin_popcountll(writes->acked.writes[i].missing);
-    }
-    *is_open = raft_acked_count(&writes->acked, RAFT_ACKED_UNREAD) > 0;
-    pthread_mutex_unlock(&writes->clients->lock);
-    return progress;
-}
-
 static int await_readers(struct chaos *chaos)
 {
-    uint64_t end_ms = raft_clock_ms() + READING_MS_MAX;
-    uint64_t progress_ms = chaos->writes->settled_ms;
-    size_t former = 0;
-    bool is_open = true;
     int code = EXIT_DONE;
-    while (code == EXIT_DONE && chaos->child.signal == 0 && is_open &&
-           raft_clock_ms() < MIN(end_ms, progress_ms + STALL_MS)) {
+    bool is_over = false;
+    while (code == EXIT_DONE && chaos->child.signal == 0 && !is_over) {
         code = chaos_watch(chaos);
-        size_t progress = measure_progress(chaos->writes, &is_open);
-        if (progress > former) {
-            progress_ms = MAX(progress_ms, raft_clock_ms());
-        }
-        former = progress;
+
+        pthread_mutex_lock(&chaos->clients->lock);
+        is_over = read_back_is_over(&chaos->writes->round);
+        pthread_mutex_unlock(&chaos->clients->lock);
     }
     return code;
 }
@@ -265,19 +292,13 @@ int chaos_writes_check(struct chaos *chaos)
     if (chaos->writes == NULL) {
         return EXIT_DONE;
     }
-    const struct raft_acked *acked = &chaos->writes->acked;
+
     client_pool_stop(&chaos->writes->pool);
     start_readers(chaos);
     int code = await_readers(chaos);
     client_pool_stop(&chaos->writes->pool);
-    chaos->acked.kept = raft_acked_count(acked, RAFT_ACKED_KEPT);
-    chaos->acked.lost = raft_acked_count(acked, RAFT_ACKED_LOST);
-    chaos->acked.unread = raft_acked_count(acked, RAFT_ACKED_UNREAD);
-    for (size_t i = 0; i < acked->count; i++) {
-        if (acked->writes[i].state == RAFT_ACKED_UNREAD && acked->writes[i].missing != 0) {
-            chaos->acked.doubted++;
-        }
-    }
+
+    chaos->acked = read_back_count(&chaos->writes->acked);
     return code != EXIT_VIOLATED && chaos->acked.lost > 0 ? accuse(chaos) : code;
 }
 

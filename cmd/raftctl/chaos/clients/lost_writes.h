@@ -14,11 +14,24 @@
 
 #define CHAOS_NO_LOSS "an acknowledged write is never lost"
 
-/* Returns after how long a read that may be stale must have each acknowledged write. */
-uint64_t chaos_writes_settle_ms(const struct chaos *chaos);
+/* A sign of a lost write that is no proof. */
+struct chaos_doubt {
+    char seen[160];
+    const char *advice; /* how to settle it */
+};
+
+/* Returns a round of reads for these keys, with the nodes and the time limits of this run. */
+struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_acked *acked);
+
+/* Returns false if nothing suggests that the unread keys of a round are lost. */
+bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_counts *counts,
+                             struct chaos_doubt *doubt);
 
 /* Sets chaos->writes, for faults that last for_ms. chaos->clients must outlive it. */
 void chaos_writes_start(struct chaos *chaos, uint64_t for_ms);
+
+/* Allows as many keys again, for faults that last for_ms from now. NULL is allowed. */
+void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms);
 
 /* Allows more writes for a moment. Call it after each fault. NULL is allowed. */
 void chaos_writes_note_fault(struct chaos_writes *writes);

@@ -107,7 +107,7 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     undo_guard_end(&chaos->guard);
     const char *why =
         outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
-    int code = outcome == WRONG && !may_be_stale ? EXIT_USAGE : chaos_foreign_judge(chaos);
+    int code = outcome == WRONG && !may_be_stale ? EXIT_USAGE : chaos_user_faults_judge(chaos);
     if (outcome == WRONG && code == EXIT_NOT_LIVE) {
         code = EXIT_USAGE;
     }

@@ -9,7 +9,8 @@
 #include "chaos/run.h"
 
 /* Ends the program if the answers do not fit together, or if none comes in time. Returns the exit
- * code of the checks. The time of the run begins afterwards. Call chaos_foreign_begin() first. */
+ * code of the checks. The time of the run begins afterwards. Call chaos_user_faults_begin() first.
+ */
 int chaos_trial(struct chaos *chaos);
 
 #endif

@@ -1,125 +1,341 @@
-/* SPDX-License-Identifier: MIT
- *
- * A refusal alone is no failure. A correct leader may repair a log only when it has a new entry to
- * send, and may go back by only one entry with each heartbeat.
- */
+/* SPDX-License-Identifier: MIT */
+/* Follows the progress of each node, and decides whether a standstill proves a mistake. */
 #include "chaos/final/catch_up.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
+#include <string.h>
 
-#include "chaos/run.h"
+#include "chaos/user_faults.h"
+#include "view/traffic.h"
 
-struct lag_wait {
-    raft_index goal; /* the commit index of the leader at the beginning */
-    uint64_t behind; /* the nodes that have been behind at each look */
-    bool is_demanded;
+enum {
+    UNKNOWN_MS = 2500,         /* see unknown_ms */
+    HEARTBEATS_PER_TIMEOUT = 2 /* at least, or the leader would not stay */
 };
 
-static bool refuses(const struct raft_view_node *node)
+/* Returns false if the position is not known. */
+static bool read_position(const struct chaos *chaos, const struct raft_view_node *node,
+                          enum chaos_measure measure, raft_index *position)
+{
+    if (measure == CHAOS_BY_REPORT) {
+        struct raft_json *note =
+            raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_PROGRESS, node->slot);
+        *position = (raft_index)raft_json_integer(note, "index", 0);
+        raft_json_free(&note);
+        return true;
+    }
+
+    /* A node whose role cannot be read may be a witness, or may answer in an unknown form. */
+    uint32_t fields = RAFT_KNOWN_ROLE;
+    if (chaos->recipe == NULL) {
+        fields |= RAFT_KNOWN_SUBSTATE;
+    }
+
+    if (measure == CHAOS_BY_APPLIED) {
+        *position = node->node.applied;
+        return raft_view_knows(node, fields | RAFT_KNOWN_APPLIED);
+    }
+    *position = node->node.commit;
+    return raft_view_knows(node, fields | RAFT_KNOWN_COMMIT);
+}
+
+/* Takes the first measure by which the leader has a position. */
+static void find_goal(const struct chaos *chaos, struct chaos_catch_up *check)
+{
+    const struct raft_view_node *leader =
+        raft_view_find(chaos->call->view, chaos->call->view->leader);
+    if (leader == NULL || check->leader != 0) {
+        return;
+    }
+
+    for (enum chaos_measure measure = 0; measure < CHAOS_MEASURES; measure++) {
+        if (read_position(chaos, leader, measure, &check->goal) && check->goal > 0) {
+            check->measure = measure;
+            check->leader = leader->id;
+            return;
+        }
+    }
+}
+
+/* Returns the index of the next entry that the leader sends to this node; 0 = not shown. */
+static raft_index find_next_index(const struct raft_view *view, raft_id id)
+{
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    for (uint32_t i = 0; leader != NULL && i < leader->node.peers_count; i++) {
+        if (leader->node.peers[i].id == id) {
+            return leader->node.peers[i].next;
+        }
+    }
+    return 0;
+}
+
+/* A leader may need minutes to go back to the last common entry. That is progress too. */
+static bool note_repair(const struct raft_view *view, const struct chaos_catch_up *check,
+                        raft_id id, struct chaos_progress *progress)
+{
+    raft_index next = find_next_index(view, id);
+    if (next == 0) {
+        return false;
+    }
+
+    /* Each leader begins at the end of its own log. */
+    if (progress->next == 0 || view->leader != check->repairer) {
+        progress->next = next;
+        return false;
+    }
+
+    if (next >= progress->next) {
+        return false;
+    }
+    progress->next = next;
+    return true;
+}
+
+static bool refuses_appends(const struct raft_view_node *node)
 {
     return raft_view_has_role(node, RAFT_ROLE_FOLLOWER) &&
            raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
            node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC;
 }
 
-uint64_t chaos_catch_up_find_refusing(const struct chaos_stage *stage)
+static bool has_reached_goal(const struct chaos_catch_up *check,
+                             const struct chaos_progress *progress)
 {
-    uint64_t nodes = 0;
-    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        if (refuses(chaos_stage_node(stage, i))) {
-            nodes |= UINT64_C(1) << i;
-        }
+    if (!progress->is_known) {
+        return false;
     }
-    return nodes;
-}
 
-/* A probe shows no refusal, but its commit index is certain. A follower may learn of a commit only
- * with the next entry, so it may lack one. */
-static uint64_t find_behind(const struct chaos_stage *stage, raft_index goal)
-{
-    uint64_t nodes = chaos_catch_up_find_refusing(stage);
-    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = chaos_stage_node(stage, i);
-        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && raft_view_is_polled(node) &&
-            raft_view_knows(node, RAFT_KNOWN_COMMIT) && node->node.commit + 1 < goal) {
-            nodes |= UINT64_C(1) << i;
-        }
+    /* A follower may learn of a commit only with the next entry. */
+    if (!check->has_writes && !progress->refuses) {
+        return progress->position + 1 >= check->goal;
     }
-    return nodes;
+    return progress->position >= check->goal;
 }
 
-/* Returns how many entries the leader may have to go back for one of these nodes. */
-static raft_index count_steps(const struct chaos_stage *stage, const struct lag_wait *wait)
+static bool is_seen_behind(const struct chaos_progress *progress)
 {
-    raft_index lowest = wait->goal;
-    for (uint32_t i = 0; i < stage->chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node = chaos_stage_node(stage, i);
-        if ((wait->behind >> i & 1) == 0) {
-            continue;
-        }
-        if (!raft_view_knows(node, RAFT_KNOWN_COMMIT)) {
-            return wait->goal;
-        }
-        lowest = MIN(lowest, node->node.commit);
+    return progress->is_known || progress->refuses;
+}
+
+static void update_node(const struct chaos *chaos, struct chaos_catch_up *check,
+                        const struct raft_view_node *node)
+{
+    struct chaos_progress *progress = &check->nodes[node->slot];
+    raft_index former = progress->position;
+    progress->is_known =
+        check->leader != 0 && read_position(chaos, node, check->measure, &progress->position);
+    progress->refuses = refuses_appends(node);
+    progress->has_arrived = has_reached_goal(check, progress);
+
+    bool is_repaired = note_repair(chaos->call->view, check, node->id, progress);
+    if (is_repaired || progress->position != former || !is_seen_behind(progress)) {
+        progress->moved_real_ms = check->watch.real_ms;
+        progress->moved_counted_ms = check->watch.counted_ms;
     }
-    return wait->goal - lowest;
 }
 
-static bool has_leader_got_write(const struct chaos_stage *stage)
+/* Returns whether the check must go on for this node, which has not arrived. */
+static bool must_wait(const struct chaos *chaos, struct chaos_catch_up *check,
+                      const struct raft_view_node *node)
 {
-    raft_id leader = stage->chaos->call->view->leader;
-    return leader != 0 && leader == stage->written.leader &&
-           chaos_stage_term(stage, leader) == stage->written.term;
+    const struct chaos_progress *progress = &check->nodes[node->slot];
+    const struct chaos_stopwatch *watch = &check->watch;
+    uint64_t patience_ms = chaos_patience_ms(chaos);
+    if (!is_seen_behind(progress)) {
+        return watch->real_ms < check->unknown_ms;
+    }
+
+    if (watch->counted_ms - progress->moved_counted_ms > patience_ms) {
+        check->stuck = node->id;
+        return false;
+    }
+    if (watch->real_ms < 2 * patience_ms) {
+        return true;
+    }
+
+    /* The check gives up. On a busy machine, only the real time of a standstill is long enough. */
+    if (watch->real_ms - progress->moved_real_ms > patience_ms) {
+        check->stuck = node->id;
+    } else {
+        check->slow = node->id;
+    }
+    return false;
 }
 
-static bool have_caught_up(struct chaos_stage *stage, void *context)
-{
-    struct lag_wait *wait = context;
-    wait->behind &=
-        wait->is_demanded ? find_behind(stage, wait->goal) : chaos_catch_up_find_refusing(stage);
-    return wait->behind == 0;
-}
-
-static void report_node(struct chaos_stage *stage, const struct lag_wait *wait, uint64_t ms)
+/* Returns the node at this position of the run if it has yet to catch up, else NULL. */
+static const struct raft_view_node *find_open_node(const struct chaos *chaos,
+                                                   const struct chaos_catch_up *check, uint32_t i)
 {
     const struct raft_view_node *node =
-        chaos_stage_node(stage, (uint32_t)__builtin_ctzll(wait->behind));
-    char text[160] = "";
-    if (refuses(node)) {
-        append(text, sizeof text, "n%u still refuses the appends of its leader", node->id);
-    } else {
-        append(text, sizeof text, "n%u has committed only %" PRIu64 " of %" PRIu64 " entries",
-               node->id, node->node.commit, wait->goal);
+        raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+    if (node == NULL || node->member == 0 || check->nodes[node->slot].has_arrived) {
+        return NULL;
     }
-    append(text, sizeof text, " after %.3g s", (double)ms / 1000);
-    if (!wait->is_demanded || !has_leader_got_write(stage)) {
-        (void)chaos_stage_skip(stage, "%s (raftctl status shows whether it catches up)", text);
-    } else if (chaos_stage_is_undisturbed(stage)) {
-        (void)chaos_stage_fail(stage, "%s", text);
-    }
+    return node;
 }
 
-void chaos_catch_up_await(struct chaos_stage *stage)
+void chaos_catch_up_begin(const struct chaos *chaos, struct chaos_catch_up *check)
 {
-    const struct raft_view *view = stage->chaos->call->view;
-    const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    struct lag_wait wait = {.goal = leader->node.commit};
-    uint64_t ms = chaos_patience_ms(stage->chaos);
-    wait.behind = find_behind(stage, wait.goal);
-    /* The time must suffice for one entry in each election timeout. A node that has refused before
-     * the fault may refuse all heartbeats. */
-    wait.is_demanded = has_leader_got_write(stage) && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
-                       count_steps(stage, &wait) * chaos_stage_timeout_ms(stage) <= ms &&
-                       (wait.behind & stage->refusing) == 0;
-    if (!wait.is_demanded) {
-        if (stage->row->result != CHAOS_OPEN) {
-            return; /* No wait can change the result. */
+    memset(check, 0, sizeof *check);
+    chaos_stopwatch_start(chaos, &check->watch);
+}
+
+bool chaos_catch_up_update(const struct chaos *chaos, struct chaos_catch_up *check)
+{
+    chaos_stopwatch_read(chaos, &check->watch);
+    find_goal(chaos, check);
+
+    bool is_over = true;
+    for (uint32_t i = 0; i < chaos->before.nodes.count && check->stuck == 0; i++) {
+        const struct raft_view_node *node = find_open_node(chaos, check, i);
+        if (node == NULL) {
+            continue;
         }
-        ms = chaos_stage_patience_ms(stage);
+
+        update_node(chaos, check, node);
+        if (!check->nodes[node->slot].has_arrived && must_wait(chaos, check, node)) {
+            is_over = false;
+        }
     }
-    stage->awaited = "all nodes to get the entries of the leader";
-    if (chaos_stage_await(stage, ms, have_caught_up, &wait) == CHAOS_MISSED) {
-        report_node(stage, &wait, ms);
+
+    if (chaos->call->view->leader != 0) {
+        check->repairer = chaos->call->view->leader;
     }
+    return is_over || check->stuck != 0;
+}
+
+/* -- a standstill ------------------------------------------------------------------------------ */
+
+static void describe_standstill(const struct chaos *chaos, const struct chaos_catch_up *check,
+                                const struct chaos_progress *progress, char *text, size_t bytes)
+{
+    double seconds = (double)chaos_patience_ms(chaos) / 1000;
+    if (!progress->is_known) {
+        append(text, bytes, "it has refused the appends of its leader for %g s", seconds);
+        return;
+    }
+
+    append(text, bytes,
+           "%sits %s index has stayed at %" PRIu64 " for %g s, and the leader n%u had reached "
+           "%" PRIu64,
+           progress->refuses ? "it refuses appends, " : "",
+           check->measure == CHAOS_BY_COMMIT ? "commit" : "applied", progress->position, seconds,
+           check->leader, check->goal);
+}
+
+/* If a correct cluster could show this standstill, writes how to settle that. */
+static bool find_doubt(const struct chaos *chaos, const struct chaos_catch_up *check,
+                       const struct chaos_progress *progress, char *text, size_t bytes)
+{
+    if (!check->has_writes) {
+        append(text, bytes,
+               "a leader may repair a log only when it gets a new entry: a put that works "
+               "settles it (man raftctl-servers)");
+        return true;
+    }
+
+    /* A node may refuse only heartbeats. And an index from the traffic is only inferred. */
+    bool is_inferred = raft_view_reads_traffic(chaos->call->view);
+    if (!progress->is_known || (is_inferred && !progress->refuses)) {
+        append(text, bytes,
+               "its messages do not prove that: raftctl get --at n%u, or a probe that reads "
+               "commit, settles it",
+               check->stuck);
+        return true;
+    }
+
+    /* A probe does not show a leader that goes back by one entry with each heartbeat. */
+    uint64_t repair_ms =
+        (check->goal - progress->position) * chaos_timeout_ms(chaos) / HEARTBEATS_PER_TIMEOUT;
+    if (progress->next == 0 && repair_ms > chaos_patience_ms(chaos)) {
+        append(text, bytes,
+               "the leader may still search for the last common entry: --timeout %" PRIu64
+               " settles it",
+               repair_ms / 1000 + 1);
+        return true;
+    }
+    return false;
+}
+
+struct chaos_standstill chaos_catch_up_judge(const struct chaos *chaos,
+                                             const struct chaos_catch_up *check)
+{
+    const struct raft_view_node *node = raft_view_find(chaos->call->view, check->stuck);
+    const struct chaos_progress *progress = &check->nodes[node->slot];
+    struct chaos_standstill result = {.is_proof = false};
+    describe_standstill(chaos, check, progress, result.seen, sizeof result.seen);
+
+    if (check->watch.counted_ms - progress->moved_counted_ms <= chaos_patience_ms(chaos)) {
+        result.is_busy = true;
+        append(result.advice, sizeof result.advice,
+               "the machine was too busy for a proof: try again with less load");
+        return result;
+    }
+    if (find_doubt(chaos, check, progress, result.advice, sizeof result.advice)) {
+        return result;
+    }
+
+    result.is_proof = true;
+    if (raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.last >= check->goal) {
+        append(result.advice, sizeof result.advice,
+               "n%u has these entries: does a follower take the leader's commit index, and apply "
+               "up to it?",
+               node->id);
+    } else {
+        append(result.advice, sizeof result.advice,
+               "does the leader send n%u the entries or the snapshot that it lacks, and are they "
+               "accepted?",
+               node->id);
+    }
+    return result;
+}
+
+/* -- at the end of a run ----------------------------------------------------------------------- */
+
+static int report_standstill(struct chaos *chaos, const struct chaos_catch_up *check)
+{
+    int code = chaos_user_faults_judge(chaos);
+    if (code != EXIT_NOT_LIVE) {
+        return code;
+    }
+
+    const struct chaos_standstill standstill = chaos_catch_up_judge(chaos, check);
+    chaos->behind = check->stuck;
+    code = standstill.is_proof ? EXIT_NOT_LIVE : EXIT_INCONCLUSIVE;
+    complain(chaos->call, code, "%s: n%u does not catch up in the healed cluster: %s",
+             standstill.is_proof ? "NOT LIVE" : "INCONCLUSIVE", check->stuck, standstill.seen);
+    fprintf(stderr, "  %s\n", standstill.advice);
+    return code;
+}
+
+int chaos_await_progress(struct chaos *chaos)
+{
+    if (chaos->before.nodes.count == 1) {
+        chaos->unproven = 0;
+        return EXIT_DONE;
+    }
+
+    chaos->unproven = UINT64_MAX;
+    if (chaos->is_excused || !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
+        return EXIT_DONE;
+    }
+
+    struct chaos_catch_up check;
+    chaos_catch_up_begin(chaos, &check);
+    check.has_writes = true; /* of the clients */
+    check.unknown_ms = UNKNOWN_MS;
+    do {
+        int code = chaos_watch(chaos);
+        if (code != EXIT_DONE || chaos->child.signal != 0) {
+            return code;
+        }
+    } while (!chaos_catch_up_update(chaos, &check));
+
+    chaos->unproven = 0;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (find_open_node(chaos, &check, i) != NULL) {
+            chaos->unproven |= UINT64_C(1) << i;
+        }
+    }
+    return check.stuck != 0 ? report_standstill(chaos, &check) : EXIT_DONE;
 }

@@ -229,7 +229,7 @@ static int await_stable(struct chaos *chaos)
         return code;
     }
 
-    code = chaos_foreign_judge(chaos);
+    code = chaos_user_faults_judge(chaos);
     if (code != EXIT_NOT_LIVE) {
         return code;
     }
@@ -242,7 +242,7 @@ static int await_stable(struct chaos *chaos)
 
 int chaos_demand_work(struct chaos *chaos)
 {
-    chaos_foreign_begin(chaos);
+    chaos_user_faults_begin(chaos);
     if (chaos_look_for_freeze(chaos) != EXIT_DONE) {
         return EXIT_INCONCLUSIVE;
     }
@@ -261,7 +261,7 @@ int chaos_demand_work(struct chaos *chaos)
     }
     int code = read_keys(chaos, chaos_patience_ms(chaos));
     if (code == EXIT_NOT_LIVE) {
-        code = chaos_foreign_judge(chaos);
+        code = chaos_user_faults_judge(chaos);
     }
     return code == EXIT_NOT_LIVE ? explain_no_progress(chaos) : code;
 }

@@ -3,17 +3,23 @@
 #include "chaos/planned/requests.h"
 
 #include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "chaos/causes.h"
 #include "chaos/clients/lost_writes.h"
-#include "chaos/run.h"
+#include "chaos/stopwatch.h"
 
-enum { ANSWER_MS = 1000 }; /* A request gets this time and two election timeouts. */
+enum {
+    ANSWER_MS = 1000, /* A request gets at least this time and two election timeouts. */
+    ANSWER_MS_MAX = 30 * 1000,
+    ROUNDS_MAX = 3 /* of reading back, if the leader changes */
+};
 
 void chaos_requests_open(struct chaos_stage *stage, struct situation_clients *clients)
 {
-    *clients = (struct situation_clients){.stage = stage};
+    *clients = (struct situation_clients){.stage = stage, .trying_ms = raft_clock_ms()};
     client_pool_open(stage->chaos->call, &clients->pool, CHAOS_WAITING + 1, clients);
 }
 
@@ -49,36 +55,122 @@ static bool send_request(const struct client_thread *thread, struct client_reque
     request->begin_ms = chaos_now_ms(clients->stage->chaos);
     client_request_send(APP_KV, thread->client, &request->facts, &target, &answer);
     request->end_ms = chaos_now_ms(clients->stage->chaos);
+
     bool is_done = client_request_read(request, &answer);
     client_request_describe(said, is_done, &answer);
     return is_done;
 }
 
-static uint64_t find_answer_ms(const struct chaos_stage *stage)
+/* Sends a request with the client of the caller. */
+static bool ask_node(struct situation_clients *clients, struct client_request *request)
 {
-    return ANSWER_MS + 2 * chaos_stage_timeout_ms(stage);
-}
+    /* A short limit finds the node that answers sooner. It grows, so that a slow server is not
+     * accused of the timeouts of its client. */
+    uint64_t ms = ANSWER_MS + 2 * chaos_stage_timeout_ms(clients->stage);
+    ms = MAX(ms, MIN((raft_clock_ms() - clients->trying_ms) / 2, ANSWER_MS_MAX));
 
-/* Asks the leader, and after each failure the next node. The data of a server may have another
- * leader than the one that is shown. Never asks a node that is cut off or halted. */
-static bool ask_cluster(struct situation_clients *clients, struct client_request *request,
-                        uint64_t ms)
-{
-    const struct chaos_stage *stage = clients->stage;
-    const struct raft_target *nodes = &stage->chaos->before.nodes;
-    uint32_t position = clients->turn / 2 % nodes->count;
-    bool is_out = nodes->ids[position] == stage->cut_off || (stage->halted >> position & 1) != 0;
-    request->node = stage->chaos->call->view->leader;
-    if (clients->turn % 2 == 1 && !is_out) {
-        request->node = nodes->ids[position];
-    }
-    bool is_done =
-        request->node != 0 && request->node != stage->cut_off &&
-        send_request(&clients->pool.threads[CHAOS_WAITING], request, (uint32_t)ms, clients->said);
-    if (!is_done) {
-        clients->turn++;
+    char said[CLIENT_SAID_BYTES];
+    bool is_done = send_request(&clients->pool.threads[CHAOS_WAITING], request, (uint32_t)ms, said);
+    clients->stage->chaos->blocked_ms += MIN(request->end_ms - request->begin_ms, ms);
+    if (is_done) {
+        clients->trying_ms = raft_clock_ms();
+    } else {
+        memcpy(clients->said, said, sizeof said);
     }
     return is_done;
+}
+
+/* -- writing ----------------------------------------------------------------------------------- */
+
+/* Returns the node for the next write; 0 = none. Every second try goes to the leader, and the
+ * others to each node in turn: the data of a server may have another leader than the one shown. */
+static raft_id choose_node(const struct situation_clients *clients)
+{
+    const struct chaos_stage *stage = clients->stage;
+    const struct chaos *chaos = stage->chaos;
+    uint32_t position = clients->turn / 2 % chaos->before.nodes.count;
+    raft_id id = chaos->before.nodes.ids[position];
+    if (clients->turn % 2 == 1 && id != stage->cut_off && chaos->nodes[position].until_ms == 0) {
+        return id;
+    }
+
+    id = chaos->call->view->leader;
+    return id != stage->cut_off ? id : 0;
+}
+
+static bool try_put(struct situation_clients *clients, struct client_request *put)
+{
+    put->node = choose_node(clients);
+    if (put->node == 0 || !ask_node(clients, put)) {
+        clients->turn++;
+        return false;
+    }
+
+    clients->stage->has_acked = true;
+    return true;
+}
+
+bool chaos_requests_write_once(struct situation_clients *clients)
+{
+    struct client_request put = chaos_requests_make_put(clients, 0);
+    return try_put(clients, &put);
+}
+
+struct write_wait {
+    struct situation_clients *clients;
+    uint64_t key;
+    struct client_request *put;
+};
+
+static bool is_acknowledged(struct chaos_stage *stage, void *context)
+{
+    const struct write_wait *wait = context;
+    (void)stage;
+    *wait->put = chaos_requests_make_put(wait->clients, wait->key);
+    return try_put(wait->clients, wait->put);
+}
+
+static bool judge_missing_write(struct situation_clients *clients)
+{
+    struct chaos_stage *stage = clients->stage;
+    const struct chaos *chaos = stage->chaos;
+    if (!chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+
+    char text[CLIENT_SAID_BYTES + 120] = "";
+    append(text, sizeof text, "no write was acknowledged in %g s",
+           (double)chaos_patience_ms(chaos) / 1000);
+    if (stage->cut_off != 0) {
+        append(text, sizeof text, " while n%u was cut off", stage->cut_off);
+    }
+    append(text, sizeof text, " (the last answer: %s)", clients->said);
+    stage->lacks_writes = true;
+
+    /* Without a get, nothing has tested the put of the recipe. */
+    if (chaos->recipe != NULL && !stage->has_acked && chaos->puts.acked == 0) {
+        return chaos_stage_doubt(stage,
+                                 "no put has ever worked: raftctl put 1 1 shows whether the recipe "
+                                 "or the server is wrong",
+                                 "%s", text);
+    }
+    return chaos_stage_fail(stage, "%s", text);
+}
+
+bool chaos_requests_write(struct situation_clients *clients, uint64_t key,
+                          struct client_request *put)
+{
+    struct chaos_stage *stage = clients->stage;
+    struct write_wait write = {clients, key, put};
+    clients->trying_ms = raft_clock_ms();
+    stage->awaited = "a write to succeed";
+
+    enum chaos_wait wait =
+        chaos_stage_await(stage, chaos_patience_ms(stage->chaos), is_acknowledged, &write);
+    if (wait == CHAOS_MISSED) {
+        return judge_missing_write(clients);
+    }
+    return wait == CHAOS_MET;
 }
 
 void chaos_requests_note_acked(struct situation_clients *clients, const struct client_request *put)
@@ -89,100 +181,10 @@ void chaos_requests_note_acked(struct situation_clients *clients, const struct c
                                                                .node = put->node});
 }
 
-static bool try_put(struct situation_clients *clients, struct client_request *put, uint64_t ms)
-{
-    struct chaos_stage *stage = clients->stage;
-    raft_id leader = stage->chaos->call->view->leader;
-    bool is_acked = ask_cluster(clients, put, ms);
-    if (is_acked || put->node == leader) {
-        stage->written.leader = leader;
-        stage->written.term = chaos_stage_term(stage, leader);
-    }
-    stage->has_acked |= is_acked;
-    return is_acked;
-}
-
-/* A cluster that has taken writes must take them again after the repair. If it does not, the last
- * situation that has made a fault fails. */
-static void demand_write(struct situation_clients *clients)
-{
-    struct chaos_stage *stage = clients->stage;
-    bool has_fault = stage->halted != 0 || stage->cut_off != 0;
-    if (!stage->has_acked || stage->played == NULL || (has_fault && !chaos_stage_repair(stage))) {
-        return;
-    }
-    uint64_t ms = chaos_patience_ms(stage->chaos);
-    uint64_t end_ms = raft_clock_ms() + ms;
-    say(stage->chaos->call, "waiting for a write to succeed, at most %" PRIu64 " s", ms / 1000);
-    do {
-        struct client_request put = chaos_requests_make_put(clients, 0);
-        if (try_put(clients, &put, chaos_stage_patience_ms(stage))) {
-            return;
-        }
-        /* This wait ends early on a machine that is too busy. */
-        if (chaos_stage_await(stage, chaos_stage_timeout_ms(stage), NULL, NULL) == CHAOS_ENDED) {
-            return;
-        }
-    } while (raft_clock_ms() < end_ms);
-    if (chaos_stage_is_undisturbed(stage)) {
-        struct chaos_row *own = stage->row;
-        stage->is_stuck = true;
-        stage->row = stage->played;
-        (void)chaos_stage_fail(
-            stage, "no write was acknowledged in %.3g s after the repair (the last answer: %s)",
-            (double)ms / 1000, clients->said);
-        stage->row = own;
-    }
-}
-
-static enum chaos_wait write_within(struct situation_clients *clients, uint64_t key,
-                                    struct client_request *put, uint64_t ms)
-{
-    uint64_t end_ms = raft_clock_ms() + ms;
-    do {
-        *put = chaos_requests_make_put(clients, key);
-        if (try_put(clients, put, find_answer_ms(clients->stage))) {
-            return CHAOS_MET;
-        }
-        if (!chaos_stage_look(clients->stage)) {
-            return CHAOS_ENDED;
-        }
-    } while (raft_clock_ms() < end_ms);
-    return CHAOS_MISSED;
-}
-
-bool chaos_requests_write(struct situation_clients *clients, uint64_t key,
-                          struct client_request *put)
-{
-    struct chaos_stage *stage = clients->stage;
-    enum chaos_wait wait = write_within(clients, key, put, chaos_stage_patience_ms(stage));
-    if (wait == CHAOS_MISSED) {
-        (void)chaos_stage_skip(stage, "no write was acknowledged (the last answer: %s)",
-                               clients->said);
-        demand_write(clients);
-    }
-    return wait == CHAOS_MET;
-}
-
-bool chaos_requests_try_write(struct situation_clients *clients)
-{
-    struct chaos_row *row = clients->stage->row;
-    struct client_request put;
-    uint64_t ms = 3 * find_answer_ms(clients->stage);
-    enum chaos_wait wait = write_within(clients, 0, &put, ms);
-    if (wait == CHAOS_MET) {
-        chaos_requests_note_acked(clients, &put);
-    } else if (wait == CHAOS_MISSED) {
-        append(row->text, sizeof row->text, "the new leader took no write in %.3g s",
-               (double)ms / 1000);
-    }
-    return wait != CHAOS_ENDED;
-}
-
 bool chaos_requests_write_new(struct situation_clients *clients, uint32_t count)
 {
-    struct client_request put;
     for (uint32_t i = 0; i < count; i++) {
+        struct client_request put;
         if (!chaos_requests_write(clients, 0, &put)) {
             return false;
         }
@@ -205,62 +207,125 @@ void chaos_requests_start_waiting(struct situation_clients *clients)
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         clients->waiting[i].node = clients->stage->leader;
     }
+
     clients->waiting_ms = (uint32_t)chaos_stage_patience_ms(clients->stage);
     client_pool_start(&clients->pool, CHAOS_WAITING, send_waiting);
 }
 
-/* Reads one key at each node that has not missed it yet, or at the leader. */
-static void read_key(struct situation_clients *clients, struct raft_acked_write *write,
-                     bool counts_miss)
+/* -- reading back ------------------------------------------------------------------------------ */
+
+struct key_reader {
+    struct situation_clients *clients;
+    struct chaos_stopwatch watch;
+    bool has_ended; /* the situation cannot go on */
+};
+
+static bool send_get(void *context, struct client_request *get)
 {
-    const struct raft_target *nodes = &clients->stage->chaos->before.nodes;
-    struct client_request get = chaos_requests_make_get(clients, write->key);
-    if (clients->acked.stale_nodes == 0) {
-        if (ask_cluster(clients, &get, find_answer_ms(clients->stage))) {
-            raft_acked_note(&clients->acked, write, 0, get.facts.result);
-        }
-        return;
+    struct key_reader *reader = context;
+    get->doubts_text = chaos_requests_make_get(reader->clients, 0).doubts_text;
+    return ask_node(reader->clients, get);
+}
+
+static bool look_after_get(void *context, const struct client_request *get, bool has_counted)
+{
+    struct key_reader *reader = context;
+    struct chaos_stage *stage = reader->clients->stage;
+    (void)get;
+    if (!has_counted) {
+        reader->has_ended = !chaos_stage_look(stage);
     }
-    for (uint32_t i = 0; i < nodes->count && write->state == RAFT_ACKED_UNREAD; i++) {
-        get = chaos_requests_make_get(clients, write->key);
-        get.node = nodes->ids[i];
-        if (send_request(&clients->pool.threads[CHAOS_WAITING], &get, ANSWER_MS, clients->said) &&
-            (counts_miss || get.facts.result == write->value)) {
-            raft_acked_note(&clients->acked, write, UINT64_C(1) << i, get.facts.result);
-        }
+
+    chaos_stopwatch_read(stage->chaos, &reader->watch);
+    return !reader->has_ended;
+}
+
+static bool read_keys(struct key_reader *reader)
+{
+    struct chaos_stage *stage = reader->clients->stage;
+    struct read_back round = chaos_writes_plan_reads(stage->chaos, &reader->clients->acked);
+    round.stall_ms = MAX(round.stall_ms, chaos_stage_patience_ms(stage));
+    round.limit_ms = 0;
+
+    chaos_stopwatch_start(stage->chaos, &reader->watch);
+    read_back_begin(&round);
+    read_back_run(&round, &(struct read_back_client){send_get, look_after_get, reader});
+    return !reader->has_ended;
+}
+
+static bool accuse_of_loss(struct situation_clients *clients)
+{
+    char text[512];
+    char causes[CHAOS_CAUSES_BYTES];
+    raft_acked_describe(&clients->acked, text, sizeof text);
+    chaos_causes_of_loss(clients->stage->chaos, causes);
+
+    const struct raft_view_rule rule = {.words = CHAOS_NO_LOSS, .causes = causes};
+    return chaos_stage_accuse(clients->stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
+}
+
+static bool judge_unread_keys(const struct key_reader *reader,
+                              const struct read_back_counts *counts)
+{
+    struct situation_clients *clients = reader->clients;
+    struct chaos_stage *stage = clients->stage;
+    if (!chaos_stage_is_undisturbed(stage)) {
+        return false;
     }
+
+    struct chaos_doubt doubt;
+    if (chaos_writes_find_doubt(stage->chaos, counts, &doubt)) {
+        return chaos_stage_doubt(stage, doubt.advice, "%s", doubt.seen);
+    }
+
+    if (2 * reader->watch.counted_ms < reader->watch.real_ms) {
+        return chaos_stage_skip(stage, "the machine was too busy to read the writes back (try "
+                                       "again with less load)");
+    }
+
+    char advice[160] = "";
+    append(advice, sizeof advice, "raftctl get %" PRIu64 " shows whether the first one is there",
+           raft_acked_next(&clients->acked)->key);
+    return chaos_stage_doubt(stage, advice,
+                             "%" PRIu64 " of the acknowledged writes could not be read (the last "
+                             "answer: %s)",
+                             counts->unread, clients->said);
 }
 
 bool chaos_requests_read_back(struct situation_clients *clients)
 {
     struct chaos_stage *stage = clients->stage;
-    struct chaos *chaos = stage->chaos;
-    struct raft_acked *acked = &clients->acked;
-    bool is_stale = chaos->recipe != NULL && !chaos->recipe->is_linearizable;
-    uint64_t settled_ms = raft_clock_ms() + chaos_writes_settle_ms(chaos);
-    uint64_t end_ms = settled_ms + chaos_stage_patience_ms(stage);
-    struct raft_acked_write *write = NULL;
-    raft_acked_begin(acked, is_stale ? UINT64_MAX >> (64 - chaos->before.nodes.count) : 0);
-    while ((write = raft_acked_next(acked)) != NULL && raft_clock_ms() < end_ms) {
-        read_key(clients, write, raft_clock_ms() >= settled_ms);
-        if (write->state == RAFT_ACKED_UNREAD && !chaos_stage_look(stage)) {
+    const struct raft_view *view = stage->chaos->call->view;
+    struct key_reader reader = {.clients = clients};
+    struct read_back_counts counts = {.unread = 0};
+
+    /* A new leader may commit and apply the old entries only with its first write. So the reads
+     * follow a write, and both are repeated if the leader changes between them. */
+    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
+        if (!chaos_requests_write_new(clients, 1)) {
             return false;
         }
+
+        raft_id leader = view->leader;
+        raft_term term = chaos_stage_term(stage, leader);
+        if (!read_keys(&reader)) {
+            return false;
+        }
+
+        counts = read_back_count(&clients->acked);
+        if (counts.lost > 0) {
+            return accuse_of_loss(clients);
+        }
+        if (counts.unread == 0 ||
+            (leader == view->leader && term == chaos_stage_term(stage, leader))) {
+            break;
+        }
     }
-    if (raft_acked_count(acked, RAFT_ACKED_LOST) > 0) {
-        char text[512];
-        char causes[CHAOS_CAUSES_BYTES];
-        raft_acked_describe(acked, text, sizeof text);
-        chaos_causes_of_loss(chaos, causes);
-        const struct raft_view_rule rule = {.words = CHAOS_NO_LOSS, .causes = causes};
-        return chaos_stage_accuse(stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
+
+    if (counts.unread > 0) {
+        return judge_unread_keys(&reader, &counts);
     }
-    if (write != NULL) {
-        return chaos_stage_skip(stage, "%zu of %zu acknowledged writes could not be read%s",
-                                raft_acked_count(acked, RAFT_ACKED_UNREAD), acked->count,
-                                chaos->lacks_missing ? " (get needs the rule missing)" : "");
-    }
-    append(stage->row->text, sizeof stage->row->text, "%s%zu write%s kept",
-           stage->row->text[0] != 0 ? "; " : "", acked->count, acked->count == 1 ? "" : "s");
+    append(stage->row->text, sizeof stage->row->text, "%s%" PRIu64 " writes kept",
+           stage->row->text[0] != 0 ? "; " : "", counts.kept);
     return true;
 }

@@ -10,40 +10,41 @@
 
 #include "base/clock.h"
 #include "chaos/causes.h"
+#include "chaos/planned/faults.h"
+#include "chaos/planned/repair.h"
 #include "chaos/planned/requests.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
 
 enum { LONE_TIMEOUTS = 3 }; /* for which a follower is cut off */
 
-bool chaos_can_put(const struct chaos *chaos)
-{
-    if (chaos->recipe != NULL) {
-        return chaos->recipe->put.source != RAFT_RECIPE_NONE;
-    }
-    return !chaos->has_digests || strcmp(chaos->call->view->cluster.app, "kv") == 0;
-}
-
-bool chaos_can_get(const struct chaos *chaos)
-{
-    return chaos->recipe != NULL ? chaos_has_data(chaos->recipe) : chaos_can_put(chaos);
-}
-
 /* -- elections --------------------------------------------------------------------------------- */
 
 bool chaos_play_replace_leader(struct chaos_stage *stage, enum raft_fault_kind kind)
 {
-    return chaos_stage_hit(stage, kind, stage->leader) && chaos_stage_await_successor(stage, true);
+    if (!chaos_stage_hit(stage, kind, stage->leader)) {
+        return false;
+    }
+
+    bool is_replaced = chaos_stage_await_successor(stage);
+    if (stage->row->result == CHAOS_FAILED) {
+        stage->failed_failovers |= UINT64_C(1) << kind;
+    }
+    return is_replaced;
 }
 
+/* Prefers a voter that is seen to follow, because its return can be seen too. */
 static raft_id choose_follower(const struct chaos_stage *stage)
 {
-    const struct raft_target *nodes = &stage->chaos->before.nodes;
+    const struct raft_view *view = stage->chaos->call->view;
     raft_id chosen = 0;
-    for (uint32_t i = 0; i < nodes->count; i++) {
-        const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, nodes->ids[i]);
-        bool is_better = chosen == 0 || (stage->followers >> i & 1) != 0;
-        if (node->id != stage->leader && raft_view_is_voter(node) && is_better) {
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->id == stage->leader || !raft_view_is_voter(node)) {
+            continue;
+        }
+
+        if (chosen == 0 || (stage->followers >> node->slot & 1) != 0) {
             chosen = node->id;
         }
     }
@@ -152,38 +153,47 @@ static bool crash_all(struct situation_clients *clients, enum raft_fault_kind ki
     if (stage->term == 0 && !has_data) {
         return chaos_stage_skip(stage, "it needs a probe that shows the term, or put and get");
     }
-    if ((has_data && !chaos_requests_write_new(clients, 2)) || !chaos_stage_hit(stage, kind, 0)) {
+
+    if (has_data && !chaos_requests_write_new(clients, 2)) {
         return false;
     }
+    if (!chaos_stage_hit(stage, kind, 0)) {
+        return false;
+    }
+
+    /* A leader is enough to judge the term and the writes. The last row has the rest. */
     if (!chaos_stage_repair(stage) && stage->chaos->call->view->leader == 0) {
         return chaos_stage_skip(stage, "no leader was seen afterwards");
     }
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
-    if (stage->code != EXIT_DONE || !judge_term(stage) ||
-        (has_data && !chaos_requests_read_back(clients))) {
+    if (!chaos_stage_goes_on(stage) || !judge_term(stage)) {
         return false;
+    }
+
+    if (has_data) {
+        return chaos_requests_read_back(clients);
     }
     if (stage->row->text[0] == 0) {
         return chaos_stage_skip(stage, "the new leader shows no term");
     }
-    if (!has_data) {
-        append(stage->row->text, sizeof stage->row->text, "; no writes without put and get");
-    }
+    append(stage->row->text, sizeof stage->row->text, "; no writes without put and get");
     return true;
 }
 
-/* Call it after the repair. One more write lets the leader replace what it lacks. */
+/* Call it after the repair. */
 static bool judge_writes(struct situation_clients *clients)
 {
     struct chaos_stage *stage = clients->stage;
+    stage->row->ms = raft_clock_ms() - stage->fault_ms;
+    if (chaos_can_get(stage->chaos)) {
+        return chaos_requests_read_back(clients);
+    }
+
+    /* One more write lets the leader replace what it lacks, and the checks may see that. */
     if (!chaos_requests_write_new(clients, 1) || !chaos_stage_look(stage)) {
         return false;
     }
-    stage->row->ms = raft_clock_ms() - stage->fault_ms;
-    if (!chaos_can_get(stage->chaos)) {
-        return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
-    }
-    return chaos_requests_read_back(clients);
+    return chaos_stage_skip(stage, "no rule was broken, but only a get can find a lost write");
 }
 
 static bool repair(struct chaos_stage *stage)
@@ -206,7 +216,7 @@ static bool split_logs(struct situation_clients *clients, enum raft_fault_kind k
         return false;
     }
     chaos_requests_start_waiting(clients);
-    return chaos_stage_await_successor(stage, false) && chaos_requests_write_new(clients, 2);
+    return chaos_stage_await_successor(stage) && chaos_requests_write_new(clients, 2);
 }
 
 static bool judge_split_logs(struct situation_clients *clients)
@@ -235,7 +245,7 @@ static bool let_long_log_campaign(struct situation_clients *clients, enum raft_f
 {
     struct chaos_stage *stage = clients->stage;
     return split_logs(clients, kind) && chaos_stage_cut_successor(stage) &&
-           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
+           chaos_stage_await_successor(stage) && chaos_requests_write_new(clients, 1) &&
            judge_split_logs(clients);
 }
 
@@ -244,14 +254,19 @@ static bool let_long_log_campaign(struct situation_clients *clients, enum raft_f
 static bool let_short_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
-    uint64_t end_ms = 0;
-    return chaos_stage_hit(stage, kind, choose_follower(stage)) &&
-           chaos_requests_write_new(clients, 2) &&
-           chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) !=
-               CHAOS_ENDED &&
-           chaos_stage_move_cut(stage, stage->leader) &&
-           chaos_stage_await_successor(stage, false) && chaos_requests_try_write(clients) &&
-           repair(stage) && judge_writes(clients);
+    if (!chaos_stage_hit(stage, kind, choose_follower(stage)) ||
+        !chaos_requests_write_new(clients, 2)) {
+        return false;
+    }
+
+    uint64_t end_ms = 0; /* The wait ends as soon as the follower has timed out. */
+    if (chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_shown_enough, &end_ms) ==
+        CHAOS_ENDED) {
+        return false;
+    }
+
+    return chaos_stage_move_cut(stage, stage->leader) && chaos_stage_await_successor(stage) &&
+           chaos_requests_write_new(clients, 1) && repair(stage) && judge_writes(clients);
 }
 
 /* On a busy machine the real time is enough if the old leader has run and stepped down. */
@@ -291,20 +306,34 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
     return true;
 }
 
-/* The leader is first cut off, if that is allowed, so that no message of the new term waits for it.
- */
+/* Lets a new leader overwrite a key while the old leader is paused. */
+static bool overwrite_during_pause(struct situation_clients *clients, struct client_request *puts)
+{
+    struct chaos_stage *stage = clients->stage;
+    if (!chaos_requests_write(clients, 0, &puts[0])) {
+        return false;
+    }
+
+    /* With a cut, no message of the new term waits for the leader when it resumes. */
+    bool may_cut = (stage->chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0;
+    if (may_cut && !chaos_stage_hit(stage, RAFT_FAULT_PARTITION, stage->leader)) {
+        return false;
+    }
+
+    return chaos_stage_hit(stage, RAFT_FAULT_PAUSE, stage->leader) &&
+           chaos_stage_await_successor(stage) &&
+           chaos_requests_write(clients, puts[0].facts.object, &puts[1]);
+}
+
 static bool read_late(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
-    bool may_cut = (stage->chaos->faults & RAFT_FAULT_BIT(PARTITION)) != 0;
     struct client_request puts[2];
-    if (!chaos_requests_write(clients, 0, &puts[0]) ||
-        (may_cut && !chaos_stage_hit(stage, RAFT_FAULT_PARTITION, stage->leader)) ||
-        !chaos_stage_hit(stage, kind, stage->leader) ||
-        !chaos_stage_await_successor(stage, false) ||
-        !chaos_requests_write(clients, puts[0].facts.object, &puts[1])) {
+    (void)kind;
+    if (!overwrite_during_pause(clients, puts)) {
         return false;
     }
+
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         clients->waiting[i] = chaos_requests_make_get(clients, puts[0].facts.object);
     }
@@ -312,11 +341,13 @@ static bool read_late(struct situation_clients *clients, enum raft_fault_kind ki
     if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage)) {
         return false;
     }
+
     uint64_t ms = chaos_timeout_ms(stage->chaos);
     clients->end_ms = raft_clock_ms() + 2 * ms;
     if (chaos_stage_await(stage, ms, has_had_its_chance, clients) == CHAOS_ENDED) {
         return false;
     }
+
     client_pool_stop(&clients->pool);
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
     return judge_late_reads(clients, puts);

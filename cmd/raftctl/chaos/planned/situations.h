@@ -18,8 +18,4 @@ bool chaos_play_short_log(struct chaos_stage *stage, enum raft_fault_kind kind);
 bool chaos_play_long_log(struct chaos_stage *stage, enum raft_fault_kind kind);
 bool chaos_play_late_read(struct chaos_stage *stage, enum raft_fault_kind kind);
 
-/* Whether the nodes take these requests of the key-value store. */
-bool chaos_can_put(const struct chaos *chaos);
-bool chaos_can_get(const struct chaos *chaos);
-
 #endif

@@ -307,7 +307,7 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
 static void a_pass_names_a_foreign_fault(void **state)
 {
     (void)state;
-    snprintf(chaos.foreign, sizeof chaos.foreign, "a link is cut");
+    snprintf(chaos.user_fault, sizeof chaos.user_fault, "a link is cut");
     report(0, false);
     expect_output("not checked: recovery: a link is cut\n");
     expect_output("; it had a fault that this run has not made");

@@ -4,11 +4,13 @@
  */
 #include <poll.h>
 #include <signal.h>
+#include <sys/param.h>
 
 #include "app/kv.h"
 #include "chaos/clients/lost_writes.h"
+#include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
-#include "chaos/final/progress.h"
+#include "chaos/planned/table.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"
 
 static struct chaos_clients clients;
@@ -20,6 +22,11 @@ static struct {
     raft_id successor; /* it leads when the first leader is taken out */
     const char *after; /* the command that does so */
 } store;
+
+static struct {
+    uint64_t ms; /* that they take */
+    enum chaos_result first;
+} situations = {.first = CHAOS_OK};
 
 static uint64_t begin_ms;
 
@@ -428,6 +435,52 @@ static void each_node_whose_progress_is_visible_must_catch_up(void **state)
     assert_int_equal(chaos.unproven, 1 << 3);
 }
 
+/* An index that is read from the traffic is only inferred, but a refusal is seen. */
+static void a_follower_that_stands_still_in_the_traffic_is_no_pass(void **state)
+{
+    (void)state;
+    chaos.recipe = &recipe;
+    view.cluster.lacks = RAFT_CAN_USE_TRANSPORT;
+    for (uint32_t i = 0; i < NODES; i++) {
+        view.nodes[i].node.applied = ids[i] == 7 ? 1 : 30;
+    }
+    assert_int_equal(run_part(chaos_await_progress), EXIT_INCONCLUSIVE);
+    expect_output("INCONCLUSIVE: n7 does not catch up");
+    expect_output("raftctl get --at n7, or a probe");
+
+    node_of(7)->node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
+    assert_int_equal(run_part(chaos_await_progress), EXIT_NOT_LIVE);
+    expect_output("NOT LIVE: n7 does not catch up in the healed cluster: it refuses appends");
+    assert_int_equal(chaos.behind, 7);
+}
+
+/* It replaces the planned situations, which have a test of their own. */
+int chaos_situations_play(struct chaos *of, uint64_t limit_ms)
+{
+    of->has_rows = true;
+    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+        of->rows[i].result = i == 0 ? situations.first : CHAOS_OK;
+    }
+    world.ms += MIN(situations.ms, limit_ms);
+    return EXIT_DONE;
+}
+
+static void without_a_time_30_s_of_random_faults_follow_all_situations(void **state)
+{
+    (void)state;
+    view.cluster.lacks = RAFT_PROGRAM_LACKS;
+    situations.ms = 100000;
+    assert_int_equal(run_with("--seed=1 --faults=none"), 0);
+    assert_in_range(world.ms - begin_ms, 130000, 139000);
+    expect_output("'again':'raftctl chaos --seed 1 --faults none'");
+
+    situations.first = CHAOS_INCONCLUSIVE;
+    assert_int_equal(run_with("--seed=1 --faults=none --for=20"), EXIT_INCONCLUSIVE);
+    assert_in_range(world.ms - begin_ms, 20000, 29000);
+    situations.first = CHAOS_OK;
+    situations.ms = 0;
+}
+
 static void without_clients_the_roles_decide(void **state)
 {
     static const struct {
@@ -541,6 +594,8 @@ int main(void)
         CLIENT_TEST(a_standstill_is_blamed_only_on_a_healed_cluster),
         CLIENT_TEST(slow_progress_is_no_standstill),
         TEST(each_node_whose_progress_is_visible_must_catch_up),
+        TEST(a_follower_that_stands_still_in_the_traffic_is_no_pass),
+        CLIENT_TEST(without_a_time_30_s_of_random_faults_follow_all_situations),
         TEST(without_clients_the_roles_decide),
         CLIENT_TEST(the_oldest_node_is_made_the_only_one_that_can_win),
         CLIENT_TEST(a_node_that_does_not_become_leader_is_no_failure),

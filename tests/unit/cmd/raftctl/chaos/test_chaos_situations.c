@@ -6,9 +6,13 @@
 #include <poll.h>
 
 #include "base/process.h"
+#include "chaos/planned/faults.h"
+#include "chaos/planned/repair.h"
+#include "chaos/planned/rows.h"
 #include "chaos/planned/situations.h"
 #include "chaos/planned/steps.h"
 #include "chaos/planned/table.h"
+#include "chaos/verdict.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 #include "unit/cmd/raftctl/chaos/chaos_fixture.h"
@@ -21,6 +25,13 @@ static struct servers {
     bool is_starved; /* the nodes wait for a processor nine tenths of the time */
     bool spins;      /* each uses half a processor */
     bool (*takes_write)(void);
+    bool (*reads)(raft_id id, uint64_t key, uint64_t *value); /* false: the node does not answer */
+    bool has_rivals; /* nodes that run beside a paused leader become candidates */
+    raft_id removed; /* by the user, while n9 is cut off */
+    raft_id dies;    /* by itself, at dies_ms of the run */
+    uint64_t dies_ms;
+    uint64_t values[256]; /* by key */
+    uint64_t last_write;  /* the length of world.commands at that time */
     bool is_healed_by_user;
     bool is_killed_by_user; /* n9, in the first situation */
     bool refuses;           /* n9 refuses all appends */
@@ -29,6 +40,8 @@ static struct servers {
     raft_term term;
     raft_id leader;
 } servers;
+
+static pthread_t main_thread;
 
 int poll(struct pollfd *watched, nfds_t count, int ms)
 {
@@ -56,16 +69,33 @@ uint64_t client_keys_next(const struct call *of, struct client_keys *keys)
     return ++keys->next;
 }
 
+/* The threads of a situation ask only a leader that is cut off or paused, and get no answer. */
 void client_request_send(enum app_kind app, struct raft_client *client,
                          const struct raft_history_operation *operation,
                          const struct raft_client_target *target, struct raft_client_answer *answer)
 {
-    static const uint8_t done = RAFT_KV_OK;
-    (void)app, (void)client, (void)operation, (void)target;
+    static char result[32];
+    (void)app, (void)client;
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_UNKNOWN};
-    if (servers.takes_write()) {
-        *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_OK, .result = {&done, 1}};
+    if (!pthread_equal(pthread_self(), main_thread)) {
+        return;
     }
+
+    memset(result, 0, sizeof result);
+    result[0] = RAFT_KV_OK;
+    uint64_t value = 0;
+    if (operation->action == RAFT_HISTORY_PUT && servers.takes_write()) {
+        servers.values[operation->object % 256] = operation->argument;
+        servers.last_write = strlen(world.commands);
+    } else if (operation->action == RAFT_HISTORY_PUT ||
+               !servers.reads(target->only, operation->object % 256, &value)) {
+        return;
+    } else if (value == 0) {
+        result[0] = RAFT_KV_NOT_FOUND;
+    } else {
+        append(result + 1, sizeof result - 1, "%llu", (unsigned long long)value);
+    }
+    *answer = (struct raft_client_answer){.result = {result, strlen(result + 1) + 1}};
 }
 
 static raft_id find_cut_off(void)
@@ -74,13 +104,14 @@ static raft_id find_cut_off(void)
     for (const char *at = world.commands; (at = strstr(at, "isolate n")) != NULL; at++) {
         last = at;
     }
-    bool is_cut = view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0;
+    bool is_cut = view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0 &&
+                  strstr(world.commands, "link") == NULL;
     return is_cut && last != NULL ? (raft_id)strtoul(last + strlen("isolate n"), NULL, 10) : 0;
 }
 
 static bool is_present(raft_id id)
 {
-    return raft_view_is_up(node_of(id)) && id != find_cut_off();
+    return raft_view_is_up(node_of(id)) && id != find_cut_off() && node_of(id)->member != 0;
 }
 
 static void elect(void)
@@ -119,24 +150,59 @@ static void run_servers(void)
     if (servers.refuses) {
         node_of(9)->node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
     }
+    if (servers.removed != 0 && find_cut_off() != 0 && find_cut_off() != 4) {
+        node_of(servers.removed)->member = 0;
+        node_of(servers.removed)->node.exit_reason = RAFT_SHM_EXIT_REMOVED;
+        view.voters = NODES - 1;
+    }
+    if (servers.dies != 0 && chaos_now_ms(&chaos) >= servers.dies_ms) {
+        node_of(servers.dies)->process = RAFT_SHM_PROCESS_DOWN;
+    }
     elect();
     set_leader(servers.leader);
     for (uint32_t i = 0; i < NODES; i++) {
         struct raft_shm_node *node = &view.nodes[i].node;
         bool is_mute = ids[i] == servers.mute && strstr(world.commands, "start") != NULL;
-        node->unknown = RAFT_SHM_POLLED;
+        node->unknown = RAFT_SHM_POLLED | RAFT_KNOWN_APPLIED;
         node->term = servers.term;
         node->leader = is_present(ids[i]) && !is_mute ? servers.leader : 0;
         if (servers.elects_alone && ids[i] == find_cut_off() && servers.leader != 0) {
             node->role = RAFT_ROLE_LEADER;
         }
+        if (servers.has_rivals && servers.leader == 0 && strstr(world.commands, "link") != NULL) {
+            node->role = RAFT_ROLE_CANDIDATE;
+            node->term++;
+        }
     }
+}
+
+static bool always(void)
+{
+    return true;
+}
+
+static bool read_anywhere(raft_id id, uint64_t key, uint64_t *value)
+{
+    (void)id;
+    *value = servers.values[key];
+    return true;
+}
+
+static void give_put_and_get(void)
+{
+    recipe.put.source = recipe.get.source = RAFT_RECIPE_HTTP;
 }
 
 static int open_servers(void **state)
 {
     (void)open_world(state);
-    servers = (struct servers){.election_ms = 700, .term = 3, .leader = 4};
+    servers = (struct servers){.election_ms = 700,
+                               .term = 3,
+                               .leader = 4,
+                               .has_rivals = true,
+                               .takes_write = always,
+                               .reads = read_anywhere};
+    main_thread = pthread_self();
     chaos.recipe = &recipe;
     view.voters = NODES;
     view.cluster.lacks = RAFT_CAN_SHOW_VOTERS | RAFT_CAN_USE_TRANSPORT | RAFT_CAN_SHOW_AT_ONCE;
@@ -149,17 +215,21 @@ static uint64_t limit_ms;
 static int play_and_print(struct chaos *of)
 {
     struct raft_json *json = raft_json_object();
-    int code = chaos_situations_play(of, limit_ms);
-    chaos_situations_report(of, json);
-    chaos_situations_conclude(of, code);
+    of->plays_only_situations = true;
+    int code = chaos_judge_run(of, chaos_situations_play(of, limit_ms), 0);
+    chaos_rows_report(of, json);
+    chaos_print_verdict_of_situations(of, code);
     raft_json_free(&json);
     return code;
 }
 
-/* `results` has a letter for each row: o = ok, F = failed, - = not tried. */
+/* `results` has a letter for each row: o = ok, F = failed, ? = inconclusive, - = not tried. */
 static void play(uint64_t limit, int code, const char *results)
 {
-    static const char letters[] = {[CHAOS_OK] = 'o', [CHAOS_FAILED] = 'F', [CHAOS_NOT_TRIED] = '-'};
+    static const char letters[] = {[CHAOS_OK] = 'o',
+                                   [CHAOS_FAILED] = 'F',
+                                   [CHAOS_NOT_TRIED] = '-',
+                                   [CHAOS_INCONCLUSIVE] = '?'};
     char seen[CHAOS_SITUATIONS + 1] = "";
     limit_ms = limit;
     int exit = run_part(play_and_print);
@@ -175,47 +245,52 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
 {
     const struct chaos_plan plan = chaos.plan;
     (void)state;
-    play(UINT64_MAX, 0, "oooo----oo");
+    play(UINT64_MAX, 0, "oooo----ooo");
     assert_string_equal(world.commands,
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
                         "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
-                        "start n2,n4,n5,n7,n9;");
+                        "start n2,n4,n5,n7,n9;pause n2,n4,n5,n7,n9;link n4,n5:n4,n5 delay=250ms;"
+                        "resume n4,n5;resume n2;resume n7;resume n9;heal f3;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
-    expect_output("PASSED: 6 of 10 situations; 4 were not tried\n");
+    expect_output("heal f1\nok           a leader that is cut off is replaced "); /* at once */
+    expect_output("n4 and n5 in term 8\n");
+    expect_output("\n  put: {http: ");
+    expect_output("\n  get: {http: ");
+    expect_output("PASSED: 7 of 11 situations; 4 were not tried; the log was not tested\n");
 }
 
 static void a_leader_that_is_not_replaced_fails(void **state)
 {
     (void)state;
     servers.never_elects = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----oo");
-    expect_output("no new leader in 10 s: n2 is follower in term 3,");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
+    expect_output("no new leader in 60 s: n2 is follower in term 3,");
     expect_output("  raftctl pause $old\n");
-    expect_output("FAILED: 3 of 10 situations; 4 were not tried\n");
+    expect_output("FAILED: 3 of 11 situations; 4 were not tried\n");
 }
 
 static void a_busy_machine_accuses_nobody(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = true;
-    play(UINT64_MAX, 0, "--o-----oo"); /* The lone follower is seen to lose its leader. */
-    expect_output("still waiting for a new leader, at most 30 s more");
-    expect_output("the machine was too busy: the nodes could run for 4.");
+    play(UINT64_MAX, 0, "--o-----ooo"); /* The lone follower is seen to lose its leader. */
+    expect_output("still waiting for a new leader, about 60 s more");
+    expect_output("the machine was too busy: the nodes could run for 9.");
 }
 
 static void nodes_that_keep_the_machine_busy_are_judged(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = servers.spins = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----oo");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
 }
 
 static void a_longer_timeout_gives_slow_servers_more_time(void **state)
 {
     (void)state;
-    servers.election_ms = 15000;
-    give_options("--timeout=20");
-    play(UINT64_MAX, 0, "oooo----oo");
+    servers.election_ms = 70000;
+    give_options("--timeout=80");
+    play(UINT64_MAX, 0, "oooo----ooo");
 }
 
 static void a_follower_that_elects_itself_breaks_a_rule(void **state)
@@ -223,7 +298,7 @@ static void a_follower_that_elects_itself_breaks_a_rule(void **state)
     (void)state;
     servers.elects_alone = true;
     chaos.faults = RAFT_FAULT_BIT(PARTITION);
-    play(UINT64_MAX, EXIT_VIOLATED, "o-F------o");
+    play(UINT64_MAX, EXIT_VIOLATED, "o-F-------o");
     expect_output("n9 became leader while it was cut off, and n2 still led");
 }
 
@@ -231,7 +306,7 @@ static void a_term_that_goes_back_breaks_a_rule(void **state)
 {
     (void)state;
     servers.forgets_term = true;
-    play(UINT64_MAX, EXIT_VIOLATED, "oooo----Fo");
+    play(UINT64_MAX, EXIT_VIOLATED, "oooo----F-o");
     expect_output("n2 led term 6, and after a crash of all nodes n2 leads term 1");
     expect_output("by hand:\n  raftctl status  # note the term\n"); /* There is no put. */
 }
@@ -240,7 +315,7 @@ static void a_node_that_does_not_come_back_fails(void **state)
 {
     (void)state;
     servers.mute = 4;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo-----F");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo------F");
     expect_output("60 s after a repair n2 leads, but n4 is follower in term 6");
     expect_output("to play \"after each repair every node follows\" by hand:\n"
                   "  old=$(raftctl status leader -o id)\n  raftctl kill $old\n");
@@ -251,7 +326,7 @@ static void a_fault_that_the_user_ends_accuses_nobody(void **state)
     (void)state;
     servers.is_healed_by_user = true;
     chaos.faults = RAFT_FAULT_BIT(PARTITION);
-    play(UINT64_MAX, 0, "---------o");
+    play(UINT64_MAX, 0, "----------o");
     expect_output("someone else has changed the cluster meanwhile");
 }
 
@@ -259,32 +334,35 @@ static void a_node_that_the_user_kills_accuses_nobody(void **state)
 {
     (void)state;
     servers.is_killed_by_user = true;
-    play(UINT64_MAX, 0, "----------");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "-----------");
     assert_in_range(chaos_now_ms(&chaos), 0, 5000);
 }
 
-static void a_node_that_refuses_all_appends_is_named(void **state)
+static void a_node_that_refuses_all_appends_is_no_pass(void **state)
 {
     (void)state;
     servers.refuses = true;
-    play(UINT64_MAX, 0, "oooo----o-");
-    expect_output("n9 still refuses the appends of its leader after 10 s");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "oooo----oo?");
+    expect_output("n9 does not catch up: it has refused the appends of its leader for 60 s\n");
+    expect_output("a put that works settles it");
+    expect_output("INCONCLUSIVE: 1 of 11 situations; 4 were not tried\n");
 }
 
-static void a_later_failure_replaces_not_tried(void **state)
+static void a_later_failure_replaces_a_doubt(void **state)
 {
     (void)state;
     servers.refuses = true;
     servers.mute = 4;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo-----F");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo------F");
 }
 
 static const struct missed_writes {
     raft_index entries; /* that n9 has missed */
     bool refuses;
-    raft_id written; /* the leader that has got the writes */
+    bool has_put;
     enum chaos_result result;
     const char *text;
+    const char *advice;
 } * missed;
 
 static int miss_writes_and_repair(struct chaos *of)
@@ -292,96 +370,252 @@ static int miss_writes_and_repair(struct chaos *of)
     struct chaos_stage stage = {.chaos = of, .row = &of->rows[0], .rejoin = &of->rows[1]};
     memset(of->rows, 0, sizeof of->rows);
     node_of(9)->node.substate = RAFT_SUBSTATE_SYNCED;
-    assert_true(chaos_stage_settle(&stage, 5000));
+    assert_true(chaos_stage_settle(&stage, UINT64_MAX));
     assert_true(chaos_stage_hit(&stage, RAFT_FAULT_PARTITION, 9));
+
     for (uint32_t i = 0; i < NODES; i++) {
         view.nodes[i].node.commit = ids[i] == 9 ? 10 : 10 + missed->entries;
     }
     if (missed->refuses) {
         node_of(9)->node.substate = RAFT_SUBSTATE_OUT_OF_SYNC;
     }
-    stage.written.leader = missed->written;
-    stage.written.term = servers.term;
+    recipe.put.source = missed->has_put ? RAFT_RECIPE_HTTP : RAFT_RECIPE_NONE;
+
     assert_int_equal(chaos_stage_repair(&stage), missed->result != CHAOS_FAILED);
     return stage.code;
 }
 
 static void a_node_that_stays_behind_fails_if_no_correct_leader_is_so_slow(void **state)
 {
-#define REFUSES "n9 still refuses the appends of its leader after "
-#define ADVICE  " (raftctl status shows whether it catches up)"
     static const struct missed_writes cases[] = {
-        {3, true, 4, CHAOS_FAILED, REFUSES "60 s"},
-        {3, false, 4, CHAOS_FAILED, "n9 has committed only 10 of 13 entries after 60 s"},
-        {1, false, 4, CHAOS_OPEN, ""},
-        {500, false, 4, CHAOS_OPEN, ""},
-        {500, true, 4, CHAOS_NOT_TRIED, REFUSES "10 s" ADVICE},
-        {3, true, 2, CHAOS_NOT_TRIED, REFUSES "10 s" ADVICE}};
+        {3, true, true, CHAOS_FAILED, "n9 does not catch up: it refuses appends, its", "snapshot"},
+        {3, false, true, CHAOS_FAILED, "commit index has stayed at 10 for 60 s, and the", ""},
+        {1, false, true, CHAOS_OPEN, "", ""},
+        {500, false, true, CHAOS_INCONCLUSIVE, "had reached 510", "--timeout 126 settles it"},
+        {3, true, false, CHAOS_INCONCLUSIVE, "it refuses appends", "a put that works"}};
     (void)state;
     for (missed = cases; missed < cases + sizeof cases / sizeof cases[0]; missed++) {
         assert_int_equal(run_part(miss_writes_and_repair), EXIT_DONE);
-        assert_string_equal(chaos.rows[1].text, missed->text);
         assert_int_equal(chaos.rows[1].result, missed->result);
+        assert_non_null(strstr(chaos.rows[1].text, missed->text));
+        assert_non_null(strstr(chaos.rows[1].advice, missed->advice));
     }
 }
+
+/* -- writes ------------------------------------------------------------------------------------ */
 
 static bool never(void)
 {
     return false;
 }
 
-static bool has_first_leader(void)
+static bool has_no_cut(void)
 {
-    return servers.term == 3;
+    return find_cut_off() == 0;
 }
 
-static bool has_first_leader_or_no_cut(void)
-{
-    return has_first_leader() || find_cut_off() == 0;
-}
-
-static int play_short_log(struct chaos *of)
-{
-    struct chaos_stage stage = {.chaos = of, .row = &of->rows[0], .rejoin = &of->rows[1]};
-    assert_true(chaos_stage_settle(&stage, 5000));
-    assert_false(chaos_play_short_log(&stage, RAFT_FAULT_PARTITION));
-    return stage.code;
-}
-
-static void expect_short_log(bool (*takes_write)(void), enum chaos_result result, const char *text)
-{
-    servers.takes_write = takes_write;
-    assert_int_equal(run_part(play_short_log), EXIT_DONE);
-    assert_int_equal(chaos.rows[0].result, result);
-    assert_non_null(strstr(chaos.rows[0].text, text));
-}
-
-static void a_cluster_that_stops_taking_writes_fails(void **state)
+static void a_majority_that_takes_no_write_fails(void **state)
 {
     (void)state;
-    expect_short_log(has_first_leader, CHAOS_FAILED, "no write was acknowledged in 60 s after the");
+    give_put_and_get();
+    servers.takes_write = has_no_cut;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooF-----o");
+    expect_output("no write was acknowledged in 60 s while n2 was cut off (");
 }
 
-static void one_that_takes_them_after_the_repair_does_not(void **state)
+static bool has_no_cut_or_has_waited(void)
 {
-    (void)state;
-    expect_short_log(has_first_leader_or_no_cut, CHAOS_NOT_TRIED, "no rule was broken");
+    return has_no_cut() || world.ms > servers.lost_ms + 50000;
 }
 
-static void one_that_has_never_taken_a_write_does_not(void **state)
+static void a_write_is_repeated_until_the_time_limit(void **state)
 {
     (void)state;
-    expect_short_log(never, CHAOS_NOT_TRIED, "no write was acknowledged (");
+    give_put_and_get();
+    servers.takes_write = has_no_cut_or_has_waited;
+    play(UINT64_MAX, 0, "ooooooo-ooo");
+}
+
+static void a_put_that_has_never_worked_may_have_a_wrong_rule(void **state)
+{
+    (void)state;
+    recipe.put.source = RAFT_RECIPE_HTTP;
+    servers.takes_write = never;
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "oooo?-----o");
+    expect_output("no put has ever worked");
+}
+
+static void a_program_that_never_commits_fails(void **state)
+{
+    (void)state;
+    chaos.recipe = NULL;
+    servers.takes_write = never;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooF-----o");
+}
+
+/* As in figure 2: a new leader commits the old entries with its first write. */
+static bool read_without_empty_entry(raft_id id, uint64_t key, uint64_t *value)
+{
+    (void)id;
+    *value = strstr(world.commands + servers.last_write, "start") == NULL ? servers.values[key] : 0;
+    return true;
+}
+
+static void a_leader_without_an_empty_entry_has_lost_nothing(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    servers.reads = read_without_empty_entry;
+    play(UINT64_MAX, 0, "ooooooo-ooo");
+    expect_part("the log was not tested", false);
+}
+
+/* The first key of each situation is lost. */
+static bool lose_a_key(raft_id id, uint64_t key, uint64_t *value)
+{
+    return read_anywhere(id, key == 1 ? 0 : key, value);
+}
+
+static bool lose_a_key_and_read_at_the_leader(raft_id id, uint64_t key, uint64_t *value)
+{
+    return id == servers.leader && lose_a_key(id, key, value);
+}
+
+static bool answer_no_read(raft_id id, uint64_t key, uint64_t *value)
+{
+    return !read_anywhere(id, key, value);
+}
+
+static void a_write_that_is_not_read_back_is_no_pass(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    chaos.faults = RAFT_FAULT_BIT(CRASH);
+    servers.reads = lose_a_key_and_read_at_the_leader;
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "---o----?-o");
+    expect_output(" 1 of the acknowledged writes may be lost: missing on each node that answers");
+    expect_output("write reads: linearizable");
+
+    memset(chaos.rows, 0, sizeof chaos.rows);
+    servers.reads = answer_no_read;
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "---o----?-o");
+    expect_output(" 3 of the acknowledged writes could not be read (");
+
+    memset(chaos.rows, 0, sizeof chaos.rows);
+    servers.reads = lose_a_key;
+    play(UINT64_MAX, EXIT_VIOLATED, "---o----F-o");
+    expect_output("1 of 3 acknowledged writes is lost");
+}
+
+/* -- elections and members --------------------------------------------------------------------- */
+
+/* The voters refuse each other when the node with the longer log is back. */
+static void stop_electing_after_the_second_cut(void)
+{
+    servers.never_elects = chaos.rows[5].result != CHAOS_OPEN &&
+                           chaos.rows[6].result == CHAOS_OPEN && view.faults.next_id > 7;
+    run_servers();
+}
+
+static void a_majority_that_cannot_elect_fails_in_any_situation(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    world.change = stop_electing_after_the_second_cut;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooooF-ooo");
+    expect_output("older term  no new leader in 60 s: ");
+}
+
+static void a_failed_failover_is_not_awaited_again(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    servers.never_elects = true;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
+    expect_output("it needs a new leader, and that has failed above");
+}
+
+static void a_cluster_that_never_has_a_leader_fails(void **state)
+{
+    (void)state;
+    servers.leader = 0;
+    servers.election_ms = UINT32_MAX;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "F----------");
+    expect_output("no leader in 60 s: n2 is follower in term 3, ");
+}
+
+static void two_candidates_are_claimed_only_if_they_were_seen(void **state)
+{
+    (void)state;
+    servers.has_rivals = false;
+    play(UINT64_MAX, 0, "oooo----o-o");
+    expect_output("no two candidates were seen in one term");
+    assert_non_null(strstr(world.commands, "delay=125ms;resume n4,n5,n7,n9;"));
+}
+
+static void a_removed_member_is_not_awaited(void **state)
+{
+    (void)state;
+    servers.removed = 5;
+    chaos.faults = RAFT_FAULT_BIT(PARTITION);
+    play(UINT64_MAX, 0, "o---------o");
+    expect_output("n5 was removed from the cluster");
+    assert_in_range(chaos_now_ms(&chaos), 0, 10000);
+}
+
+static void a_death_at_any_time_gets_a_verdict(void **state)
+{
+    for (uint64_t ms = 0; ms < 4000; ms += 100) {
+        (void)close_world(state);
+        (void)open_servers(state);
+        servers.dies = 7;
+        servers.dies_ms = ms;
+        limit_ms = UINT64_MAX;
+        assert_int_equal(run_part(play_and_print), EXIT_NODE_DIED);
+        expect_output("\nFAILED: ");
+    }
+}
+
+static void a_fault_of_a_client_is_no_obstacle(void **state)
+{
+    const struct raft_fault slow = {.row = {[NODES] = 1}, .link.quality[RAFT_LINK_DELAY] = 20000};
+    uint64_t id;
+    (void)state;
+    assert_int_equal(raft_faults_add(&view.faults, &slow, false, &id), RAFT_OK);
+    chaos.faults = RAFT_FAULT_BIT(PAUSE);
+    play(UINT64_MAX, 0, "-o--------o");
+}
+
+static void inflate_the_timeout(void)
+{
+    run_servers();
+    for (uint32_t i = 0; i < NODES; i++) {
+        view.nodes[i].node.unknown |= RAFT_KNOWN_TIMER;
+        view.nodes[i].node.election_timeout = TIMEOUT_MS * 1000;
+    }
+    if (world.commands[0] != 0) {
+        view.cluster.election_timeout = 64 * TIMEOUT_MS * 1000;
+    }
+}
+
+static void faults_do_not_inflate_the_time_limit(void **state)
+{
+    (void)state;
+    servers.never_elects = true;
+    chaos.faults = RAFT_FAULT_BIT(PAUSE);
+    world.change = inflate_the_timeout;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "-F--------o");
+    expect_output("no new leader in 60 s");
 }
 
 static void none_begins_without_time_or_with_a_node_down(void **state)
 {
     (void)state;
-    play(3000, 0, "o--------o");
+    play(3000, 0, "o---------o");
     expect_output("no time was left");
     memset(chaos.rows, 0, sizeof chaos.rows);
     run_on_nodes("kill", "n9");
-    play(UINT64_MAX, 0, "----------");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "-----------");
     assert_string_equal(world.commands, "");
     expect_output("n9 does not run");
 }
@@ -399,13 +633,24 @@ int main(void)
         TEST(a_node_that_does_not_come_back_fails),
         TEST(a_fault_that_the_user_ends_accuses_nobody),
         TEST(a_node_that_the_user_kills_accuses_nobody),
-        TEST(a_node_that_refuses_all_appends_is_named),
-        TEST(a_later_failure_replaces_not_tried),
+        TEST(a_node_that_refuses_all_appends_is_no_pass),
+        TEST(a_later_failure_replaces_a_doubt),
         TEST(a_node_that_stays_behind_fails_if_no_correct_leader_is_so_slow),
         TEST(nodes_that_keep_the_machine_busy_are_judged),
-        TEST(a_cluster_that_stops_taking_writes_fails),
-        TEST(one_that_takes_them_after_the_repair_does_not),
-        TEST(one_that_has_never_taken_a_write_does_not),
+        TEST(a_majority_that_takes_no_write_fails),
+        TEST(a_write_is_repeated_until_the_time_limit),
+        TEST(a_put_that_has_never_worked_may_have_a_wrong_rule),
+        TEST(a_program_that_never_commits_fails),
+        TEST(a_leader_without_an_empty_entry_has_lost_nothing),
+        TEST(a_write_that_is_not_read_back_is_no_pass),
+        TEST(a_majority_that_cannot_elect_fails_in_any_situation),
+        TEST(a_failed_failover_is_not_awaited_again),
+        TEST(a_cluster_that_never_has_a_leader_fails),
+        TEST(two_candidates_are_claimed_only_if_they_were_seen),
+        TEST(a_removed_member_is_not_awaited),
+        TEST(a_death_at_any_time_gets_a_verdict),
+        TEST(a_fault_of_a_client_is_no_obstacle),
+        TEST(faults_do_not_inflate_the_time_limit),
         TEST(none_begins_without_time_or_with_a_node_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

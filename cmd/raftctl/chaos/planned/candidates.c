@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * 1. All nodes are paused until their election timers have run out.
+ * 2. The links among some followers, the "rivals", are delayed, and the rivals are resumed. Each
+ *    campaigns before it hears of the others.
+ * 3. The other nodes are resumed, and vote at once. So one rival wins, and then gets the late
+ *    request of another.
+ */
+#include "chaos/planned/candidates.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "chaos/planned/faults.h"
+#include "chaos/planned/repair.h"
+
+enum { DELAY_MS_MAX = 10 * 1000 };
+
+/* No single delay suits every Raft, so these are tried in turn. */
+static const struct attempt {
+    uint32_t rivals;        /* at most */
+    uint32_t delay_percent; /* of the election timeout */
+} attempts[] = {
+    /* With more rivals, the vote would be split and nobody would win. */
+    {2, 50},
+    /* A pre-vote needs a majority that runs, and its replies must beat the next timeout. */
+    {RAFT_NODES_MAX, 25},
+    /* Timers that count ticks stand still in a pause, and then end up to a timeout apart. */
+    {RAFT_NODES_MAX, 100},
+};
+
+struct rivalry {
+    raft_id first, second; /* 0 = no two candidates were seen */
+    raft_term term;
+};
+
+static uint64_t choose_rivals(const struct chaos_stage *stage, uint32_t count)
+{
+    const struct raft_view *view = stage->chaos->call->view;
+    uint64_t rivals = 0;
+    for (uint32_t i = 0; i < view->nodes_count && count > 0; i++) {
+        if (view->nodes[i].id != stage->leader && raft_view_is_voter(&view->nodes[i])) {
+            rivals |= chaos_stage_node(stage, view->nodes[i].id);
+            count--;
+        }
+    }
+    return rivals;
+}
+
+/* Returns the term in which a node asks for votes; 0 = none. A pre-vote is no campaign yet. */
+static raft_term find_campaign(const struct chaos_stage *stage, const struct raft_view_node *node)
+{
+    if (!raft_view_has_role(node, RAFT_ROLE_CANDIDATE)) {
+        return 0;
+    }
+    if (raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
+        node->node.substate == RAFT_SUBSTATE_PRE_VOTE) {
+        return 0;
+    }
+
+    raft_term term = chaos_stage_term(stage, node->id);
+    return term > stage->term ? term : 0;
+}
+
+/* True when two candidates share a term, or when it is too late for that. */
+static bool is_race_decided(struct chaos_stage *stage, void *context)
+{
+    const struct raft_view *view = stage->chaos->call->view;
+    struct rivalry *rivalry = context;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        raft_term term = find_campaign(stage, &view->nodes[i]);
+        for (uint32_t k = i + 1; term != 0 && k < view->nodes_count; k++) {
+            if (find_campaign(stage, &view->nodes[k]) == term) {
+                *rivalry = (struct rivalry){view->nodes[i].id, view->nodes[k].id, term};
+                return true;
+            }
+        }
+    }
+    return view->leader != 0;
+}
+
+static bool let_time_pass(struct chaos_stage *stage, uint64_t ms)
+{
+    uint64_t end_ms = raft_clock_ms() + ms;
+    while (raft_clock_ms() < end_ms) {
+        if (!chaos_stage_look(stage)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool play_attempt(struct chaos_stage *stage, const struct attempt *attempt,
+                         struct rivalry *rivalry)
+{
+    /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
+    uint64_t timeout_ms = chaos_stage_timeout_ms(stage);
+    uint64_t timer_ms = 2 * MAX(timeout_ms, stage->slowest_ms);
+    uint64_t delay_ms = MIN(timeout_ms * attempt->delay_percent / 100, DELAY_MS_MAX);
+    uint64_t rivals = choose_rivals(stage, attempt->rivals);
+
+    /* The delay begins in the pause, so that no heartbeat is on its way when the rivals wake. */
+    if (!chaos_stage_hit(stage, RAFT_FAULT_PAUSE, 0) ||
+        !chaos_stage_delay(stage, rivals, delay_ms) || !let_time_pass(stage, timer_ms)) {
+        return false;
+    }
+
+    if (!chaos_stage_resume(stage, rivals) ||
+        chaos_stage_await(stage, timer_ms + 2 * delay_ms, is_race_decided, rivalry) ==
+            CHAOS_ENDED) {
+        return false;
+    }
+
+    /* The late requests and their replies must arrive before the repair. */
+    if (!chaos_stage_revive(stage)) {
+        return false;
+    }
+    return rivalry->term == 0 || let_time_pass(stage, 2 * delay_ms);
+}
+
+bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind kind)
+{
+    (void)kind;
+    if (stage->term == 0) {
+        return chaos_stage_skip(stage, "it needs a probe that shows the term");
+    }
+
+    for (size_t i = 0; i < sizeof attempts / sizeof attempts[0]; i++) {
+        if (i > 0 && !chaos_stage_settle(stage, UINT64_MAX)) {
+            return false;
+        }
+
+        struct rivalry rivalry = {.term = 0};
+        if (!play_attempt(stage, &attempts[i], &rivalry)) {
+            return false;
+        }
+        if (!chaos_stage_repair(stage)) {
+            return chaos_stage_skip(stage,
+                                    "the nodes were not seen to follow one leader afterwards");
+        }
+
+        if (rivalry.term != 0) {
+            stage->row->ms = raft_clock_ms() - stage->fault_ms;
+            append(stage->row->text, sizeof stage->row->text, "n%u and n%u in term %" PRIu64,
+                   rivalry.first, rivalry.second, rivalry.term);
+            return true;
+        }
+    }
+    return chaos_stage_skip(stage, "no two candidates were seen in one term (try again)");
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: MIT */
+/* Runs the commands that make and end the faults of a planned situation. */
+#include "chaos/planned/faults.h"
+
+#include <inttypes.h>
+#include <signal.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "chaos/random/apply.h"
+
+enum { NAMES_BYTES = 400 };
+
+/* Writes "n1,n3". */
+static void write_names(const struct chaos_stage *stage, uint64_t nodes, char names[NAMES_BYTES])
+{
+    const struct raft_target *all = &stage->chaos->before.nodes;
+    names[0] = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        if ((nodes & chaos_stage_node(stage, all->ids[i])) != 0) {
+            append(names, NAMES_BYTES, "%sn%u", names[0] != 0 ? "," : "", all->ids[i]);
+        }
+    }
+}
+
+static bool end_command(struct chaos_stage *stage)
+{
+    /* The events after the last command of a situation are not its own. */
+    call_refresh(stage->chaos->call);
+    stage->chaos->test_seq = stage->chaos->call->view->seq;
+
+    /* A start fails if the program dies. */
+    if (stage->code == EXIT_FALSE && chaos_look_for_deaths(stage->chaos) != EXIT_DONE) {
+        stage->code = EXIT_NODE_DIED;
+    }
+    return chaos_stage_goes_on(stage);
+}
+
+static bool make_fault(struct chaos_stage *stage, const struct raft_fault_line *line)
+{
+    struct chaos *chaos = stage->chaos;
+    if (raft_fault_row(line->kind)->scope == RAFT_FAULT_OF_LINKS) {
+        call_refresh(chaos->call);
+        chaos->own_fault = chaos->call->view->faults.next_id;
+    }
+
+    stage->code = chaos_make(chaos, line);
+    if (stage->fault_ms == 0) {
+        stage->fault_ms = raft_clock_ms();
+        stage->played = stage->row;
+    }
+    return end_command(stage);
+}
+
+/* until_ms is that of chaos->nodes. */
+static void note_halt(struct chaos_stage *stage, uint64_t nodes, uint64_t until_ms, bool is_killed)
+{
+    struct chaos *chaos = stage->chaos;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if ((nodes & chaos_stage_node(stage, chaos->before.nodes.ids[i])) != 0) {
+            chaos->nodes[i].until_ms = until_ms;
+            chaos->nodes[i].is_killed = is_killed;
+        }
+    }
+}
+
+bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id)
+{
+    uint64_t nodes = id != 0 ? chaos_stage_node(stage, id) : chaos_stage_all(stage);
+    if (nodes == 0) {
+        return chaos_stage_skip(stage, "n%u was removed meanwhile", id);
+    }
+
+    struct raft_fault_line line = {kind, .adds = true};
+    if (kind == RAFT_FAULT_PARTITION) {
+        stage->cut_off = id;
+        line.words[line.count++] = "isolate";
+    } else {
+        note_halt(stage, nodes, UINT64_MAX, kind == RAFT_FAULT_CRASH);
+    }
+
+    char names[NAMES_BYTES];
+    write_names(stage, nodes, names);
+    line.words[line.count++] = names;
+    return make_fault(stage, &line);
+}
+
+bool chaos_stage_delay(struct chaos_stage *stage, uint64_t nodes, uint64_t ms)
+{
+    char names[NAMES_BYTES];
+    char links[2 * NAMES_BYTES] = "";
+    write_names(stage, nodes, names);
+    append(links, sizeof links, "%s:%s", names, names);
+
+    const struct raft_fault_line line = {RAFT_FAULT_LINK,
+                                         .link.quality[RAFT_LINK_DELAY] = (uint32_t)ms * 1000,
+                                         .count = 1, .words = {links}};
+    return make_fault(stage, &line);
+}
+
+static bool heal_links(struct chaos_stage *stage, uint64_t fault)
+{
+    char line[32];
+    (void)snprintf(line, sizeof line, "heal f%" PRIu64, fault);
+    stage->code = chaos_act(stage->chaos, line);
+    return end_command(stage);
+}
+
+bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id)
+{
+    uint64_t old = stage->chaos->own_fault;
+    return chaos_stage_hit(stage, RAFT_FAULT_PARTITION, id) && heal_links(stage, old);
+}
+
+bool chaos_stage_cut_successor(struct chaos_stage *stage)
+{
+    raft_id successor = stage->chaos->call->view->leader;
+    if (successor == 0 || successor == stage->leader) {
+        return chaos_stage_skip(stage, "the new leader did not stay (try again)");
+    }
+
+    stage->leader = successor;
+    stage->term = chaos_stage_term(stage, successor);
+    return chaos_stage_move_cut(stage, successor);
+}
+
+static bool has_halted_nodes(const struct chaos *chaos)
+{
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos->nodes[i].until_ms != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool chaos_stage_has_fault(const struct chaos_stage *stage)
+{
+    return stage->chaos->own_fault != 0 || has_halted_nodes(stage->chaos);
+}
+
+bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes)
+{
+    char names[NAMES_BYTES];
+    char line[NAMES_BYTES + 16] = "";
+    write_names(stage, nodes, names);
+    append(line, sizeof line, "resume %s", names);
+
+    note_halt(stage, nodes, 0, false);
+    stage->code = chaos_act(stage->chaos, line);
+    return end_command(stage);
+}
+
+bool chaos_stage_revive(struct chaos_stage *stage)
+{
+    if (!has_halted_nodes(stage->chaos)) {
+        return true;
+    }
+
+    stage->code = chaos_start_together(stage->chaos);
+    if (stage->code == EXIT_DONE) {
+        stage->code = chaos_revive_nodes(stage->chaos, true);
+    }
+    return end_command(stage);
+}
+
+bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
+{
+    struct chaos *chaos = stage->chaos;
+    pid_t pid = (pid_t)raft_view_find(chaos->call->view, stage->leader)->service.pid;
+    int pidfd = chaos->recipe != NULL ? raft_process_open(pid) : -1;
+    enum chaos_wait wait = CHAOS_MISSED;
+
+    /* A pause also stops raftserver, which passes the requests on. So it runs alone for a moment.
+     */
+    if (pidfd >= 0) {
+        stage->is_resuming = true;
+        (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */
+        wait = chaos_stage_await(stage, 1, NULL, NULL);
+        raft_process_signal_below(pid, SIGCONT);
+        stage->is_resuming = false;
+    }
+    raft_file_close(&pidfd);
+
+    return chaos_stage_goes_on(stage) && chaos_stage_revive(stage) && wait != CHAOS_ENDED;
+}
+
+bool chaos_stage_heal(struct chaos_stage *stage)
+{
+    /* After a failed check or a signal, the end of the run undoes the faults. */
+    struct chaos *chaos = stage->chaos;
+    if (!chaos_stage_goes_on(stage) || !chaos_stage_revive(stage)) {
+        return false;
+    }
+
+    /* The user may have healed the links already. */
+    uint64_t fault = chaos_has_own_fault(chaos) ? chaos->own_fault : 0;
+    chaos->own_fault = 0;
+    stage->cut_off = 0;
+    return fault == 0 || heal_links(stage, fault);
+}

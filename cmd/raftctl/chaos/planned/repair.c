@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT */
+/* Judges whether the nodes follow a leader and catch up after a repair. */
+#include "chaos/planned/repair.h"
+
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "chaos/final/catch_up.h"
+#include "chaos/planned/faults.h"
+#include "chaos/planned/requests.h"
+#include "chaos/setup.h"
+#include "chaos/user_faults.h"
+#include "common/explain_traffic.h"
+#include "view/traffic.h"
+
+/* -- following --------------------------------------------------------------------------------- */
+
+/* Returns the nodes that should follow the leader since the repair, and do not. */
+static uint64_t find_missing(const struct chaos_stage *stage, raft_time repaired)
+{
+    /* If all followers were seen, the former leader must be seen as one too. */
+    uint64_t wanted = chaos_stage_members(stage);
+    if (!stage->shows_all) {
+        wanted &= stage->followers & ~chaos_stage_node(stage, stage->leader);
+    }
+    return wanted & ~chaos_stage_team(stage, repaired);
+}
+
+/* context: the cluster time of the repair. */
+static bool have_rejoined(struct chaos_stage *stage, void *context)
+{
+    const raft_time *repaired = context;
+    return stage->chaos->call->view->leader != 0 && find_missing(stage, *repaired) == 0;
+}
+
+/* A log need not have a line for a node that gives up its campaign or its role. */
+static bool has_loose_roles(const struct chaos *chaos)
+{
+    return chaos->recipe != NULL && chaos_has_roles_from_log(chaos->recipe);
+}
+
+static bool may_follow_unseen(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    if (has_loose_roles(chaos) || (view->leader == 0 && view->health == RAFT_HEALTH_UNKNOWN)) {
+        return true;
+    }
+    return raft_view_reads_traffic(view) && !explain_traffic_is_whole(chaos->call);
+}
+
+static bool await_followers(struct chaos_stage *stage)
+{
+    const struct chaos *chaos = stage->chaos;
+    raft_time repaired = chaos->call->view->now;
+    uint64_t ms =
+        has_loose_roles(chaos) ? chaos_stage_patience_ms(stage) : chaos_patience_ms(chaos);
+    stage->awaited = "all nodes to follow one leader";
+    enum chaos_wait wait = chaos_stage_await(stage, ms, have_rejoined, &repaired);
+    if (wait != CHAOS_MISSED) {
+        return wait == CHAOS_MET;
+    }
+    if (!chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+
+    raft_id leader = chaos->call->view->leader;
+    char nodes[160];
+    chaos_stage_describe(stage,
+                         leader != 0 ? find_missing(stage, repaired) : chaos_stage_all(stage),
+                         nodes, sizeof nodes);
+    if (may_follow_unseen(chaos)) {
+        return chaos_stage_skip(stage, "it is not known whether all follow: %s", nodes);
+    }
+
+    double seconds = (double)ms / 1000;
+    if (leader == 0) {
+        return chaos_stage_fail(stage, "no leader %g s after a repair: %s", seconds, nodes);
+    }
+    return chaos_stage_fail(stage, "%g s after a repair n%u leads, but %s", seconds, leader, nodes);
+}
+
+/* -- catching up ------------------------------------------------------------------------------- */
+
+struct catch_up_wait {
+    struct chaos_catch_up check;
+    struct situation_clients clients; /* open if clients.stage is set */
+    uint64_t write_ms;                /* when the next write is due */
+};
+
+static bool has_catch_up_result(struct chaos_stage *stage, void *context)
+{
+    struct catch_up_wait *wait = context;
+    if (chaos_catch_up_update(stage->chaos, &wait->check)) {
+        return true;
+    }
+    if (!chaos_can_put(stage->chaos) || raft_clock_ms() < wait->write_ms) {
+        return false;
+    }
+
+    /* A correct leader may repair a log only when it has a new entry to send. */
+    if (wait->clients.stage == NULL) {
+        chaos_requests_open(stage, &wait->clients);
+    }
+    if (chaos_requests_write_once(&wait->clients)) {
+        wait->check.has_writes = true;
+    }
+    wait->write_ms = raft_clock_ms() + chaos_stage_timeout_ms(stage);
+    return false;
+}
+
+static void judge_standstill(struct chaos_stage *stage, const struct chaos_catch_up *check)
+{
+    if (!chaos_stage_is_undisturbed(stage)) {
+        return;
+    }
+
+    const struct chaos_standstill standstill = chaos_catch_up_judge(stage->chaos, check);
+    char text[sizeof standstill.seen + 32] = "";
+    append(text, sizeof text, "n%u does not catch up: %s", check->stuck, standstill.seen);
+    if (standstill.is_busy) {
+        (void)chaos_stage_skip(stage, "%s; %s", text, standstill.advice);
+    } else if (standstill.is_proof) {
+        (void)chaos_stage_fail(stage, "%s", text);
+        append(stage->row->advice, sizeof stage->row->advice, "%s", standstill.advice);
+    } else {
+        (void)chaos_stage_doubt(stage, standstill.advice, "%s", text);
+    }
+}
+
+static void await_catch_up(struct chaos_stage *stage)
+{
+    /* Another wait would only raise the same doubt. */
+    if (stage->row->result == CHAOS_INCONCLUSIVE) {
+        return;
+    }
+
+    /* The check has its own time limit, which is shorter than that of this wait. */
+    struct catch_up_wait wait = {.write_ms = raft_clock_ms() + chaos_stage_timeout_ms(stage)};
+    chaos_catch_up_begin(stage->chaos, &wait.check);
+    stage->awaited = "all nodes to get the entries of the leader";
+    enum chaos_wait result =
+        chaos_stage_await(stage, 2 * chaos_patience_ms(stage->chaos), has_catch_up_result, &wait);
+    if (wait.clients.stage != NULL) {
+        chaos_requests_close(&wait.clients);
+    }
+
+    if (wait.check.stuck != 0) {
+        judge_standstill(stage, &wait.check);
+    } else if (wait.check.slow != 0 || result == CHAOS_MISSED) {
+        (void)chaos_stage_skip(stage, "a node was still catching up after %g s",
+                               (double)wait.check.watch.real_ms / 1000);
+    }
+}
+
+/* -- the repair -------------------------------------------------------------------------------- */
+
+static bool judge_rejoin(struct chaos_stage *stage)
+{
+    char text[CHAOS_USER_FAULT_BYTES];
+    if (chaos_user_faults_find(stage->chaos, CHAOS_SEVERE_FAULTS, text)) {
+        return chaos_stage_skip(stage, "%s", text);
+    }
+
+    uint64_t begin_ms = raft_clock_ms();
+    if (!await_followers(stage)) {
+        return false;
+    }
+
+    await_catch_up(stage);
+    if (stage->row->result == CHAOS_FAILED || !chaos_stage_goes_on(stage)) {
+        return false;
+    }
+    stage->row->ms = MAX(stage->row->ms, raft_clock_ms() - begin_ms);
+    stage->repairs++;
+
+    /* The leader works, so the situation can still judge its writes. */
+    if (stage->followers == 0) {
+        (void)chaos_stage_skip(stage, "no node is seen to follow (a probe can show it)");
+    }
+    return true;
+}
+
+bool chaos_stage_repair(struct chaos_stage *stage)
+{
+    if (!chaos_stage_heal(stage)) {
+        return false;
+    }
+
+    struct chaos_row *own = stage->row;
+    enum chaos_result before = stage->rejoin->result;
+    stage->row = stage->rejoin;
+    bool has_rejoined = judge_rejoin(stage);
+    stage->row = own;
+
+    /* What this repair has found is shown with the commands of its situation. */
+    if (stage->rejoin->result != before) {
+        stage->rejoin->commands = own->commands;
+    }
+
+    return chaos_stage_goes_on(stage) && has_rejoined;
+}
