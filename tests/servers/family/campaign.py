@@ -4,7 +4,7 @@
 
 A run that does not pass keeps its output and its cluster. The campaign fails if a run accuses its
 subject, if a quiet run does not pass, or if a row is ok in less than two thirds of the quiet runs.
-A row that needs linearizable reads is not demanded of a recipe with stale reads.
+A row that needs linearizable reads or terms is not demanded of a recipe that lacks them.
 """
 import argparse
 import collections
@@ -81,6 +81,9 @@ class Run:
 
 
 def is_allowed(subject, row):
+    if row == "two_candidates" and subject in SERVERS:
+        recipe = (ROOT / f"clusters/recipes/{subject}.yaml").read_text()
+        return " term: " in recipe or "\nwire: etcd" in recipe
     if row != "late_read" or subject == "builtin":
         return True
     if subject in SERVERS:
