@@ -41,6 +41,7 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
     bool may_be_stale = is_spread && (signs & CHAOS_SIGN_READ) != 0;
     bool may_repeat = (chaos->faults & RAFT_FAULT_BIT(DUPLICATE)) != 0 &&
                       chaos->made[RAFT_FAULT_LINK] > 0 && (signs & CHAOS_SIGN_ABSENT) == 0;
+
     const struct likely_cause causes[] = {
         {chaos->app == APP_BANK, "another client has made a debit"},
         {is_refusal && !is_server,

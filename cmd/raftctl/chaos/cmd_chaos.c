@@ -102,11 +102,13 @@ static void count_leader_change(struct chaos *chaos)
         (leader->id == chaos->leader && leader->node.term <= chaos->leader_term)) {
         return;
     }
+
     /* The first leader is no change. Nor is the first known term of the same leader. */
     bool is_first = chaos->leader == 0 || (leader->id == chaos->leader && chaos->leader_term == 0);
     if (!is_first) {
         chaos->leader_changes++;
     }
+
     chaos->leader_term = leader->node.term;
     chaos->leader = leader->id;
 }
@@ -116,9 +118,11 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
 {
     uint64_t begin_ms = chaos->has_rows ? chaos_now_ms(chaos) : 0;
     chaos->planned = chaos_count_faults(chaos);
+
     /* Consul and ZooKeeper never sync some files of their first start. */
     int code =
         (chaos->plan.disks & CHAOS_CUTS) != 0 ? chaos_act(chaos, "disk all sync") : EXIT_DONE;
+
     while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
         uint32_t count = chaos->plan.count;
         code = chaos_revive_nodes(chaos, false);
@@ -127,8 +131,10 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
             chaos->drawn = chaos_count_faults(chaos) - chaos->planned;
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
+
         int watch_code = chaos_watch(chaos);
         count_leader_change(chaos);
+
         /* Ignores a failed command if a node was just removed: the command may have named it. */
         bool is_node_removed = chaos->plan.count < count;
         if (watch_code != EXIT_DONE || is_node_removed) {
@@ -148,6 +154,7 @@ static int test_stored_data(struct chaos *chaos)
     if (code != EXIT_DONE || chaos->child.signal != 0 || (!crashes && !cuts_power)) {
         return code;
     }
+
     enum raft_fault_kind cut =
         (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? RAFT_FAULT_POWER : RAFT_FAULT_TORN;
     chaos->next =
@@ -156,10 +163,12 @@ static int test_stored_data(struct chaos *chaos)
     if (code != EXIT_DONE) {
         return code;
     }
+
     code = chaos_revive_nodes(chaos, true);
     if (code != EXIT_DONE) {
         return code;
     }
+
     return chaos_demand_work(chaos);
 }
 
@@ -172,9 +181,12 @@ static int test_with_clients(struct chaos *chaos)
     if (code == EXIT_DONE && chaos->child.signal == 0) {
         code = test_stored_data(chaos);
     }
+
     if (code == EXIT_DONE && chaos_count_faults(chaos) > faults) {
         code = chaos_await_progress(chaos);
     }
+
+    /* A cluster with a node that is behind still answers, and a lost write is the worse finding. */
     bool answers = code == EXIT_DONE || chaos->behind != 0;
     int read_code = answers && chaos->child.signal == 0 ? chaos_writes_check(chaos) : EXIT_DONE;
     return read_code != EXIT_DONE ? read_code : code;
@@ -187,6 +199,7 @@ static int await_followers(struct chaos *chaos)
     uint64_t end = raft_clock_ms() + FOLLOW_MS;
     int code = EXIT_DONE;
     bool is_open = true;
+
     while (is_open && code == EXIT_DONE && chaos->child.signal == 0 && raft_clock_ms() < end) {
         is_open = false;
         code = chaos_watch(chaos);
@@ -398,13 +411,16 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
     const struct call *call = chaos->call;
     const char *faults = options_text(&call->options, "faults", "all");
     chaos->seed = options_number(&call->options, "seed", raft_random_system() >> 32);
+
     /* Without --faults, crashes wait until chaos_choose_faults() sees that a node has a file. */
     chaos->lacks_files = !options_given(&call->options, "faults");
+
     if (call->argc > 0) {
         uint64_t ms = 0;
         fatal(call, EXIT_USAGE, "\"%s\" is too much; for a time, write --for %s", call->argv[0],
               options_duration(call->argv[0], 1000, &ms) ? call->argv[0] : "T");
     }
+
     bool is_list = raft_fault_list_read(faults, list, NULL, 0);
     const char *excess =
         raft_fault_list_excess(list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS});
@@ -417,6 +433,7 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
               " (examples: crash,pause or all,-crash)",
               faults);
     }
+
     chaos->plays_only_situations = options_given(&call->options, "situations");
     if (chaos->plays_only_situations) {
         call_warn_ignored(call, "--situations", "for seed clients");
@@ -433,12 +450,14 @@ static uint32_t choose_clients(struct chaos *chaos)
     if (chaos->plays_only_situations) { /* They have clients of their own. */
         return 0;
     }
+
     bool lacks_steps = chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
     uint64_t count = options_number(&call->options, "clients",
                                     chaos->has_digests || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
         fatal(call, EXIT_REFUSED, "--clients: the recipe lacks put or get (man raftctl-servers)");
     }
+
     if (count > 0 && chaos->has_digests && !app_find(call->view->cluster.app, &chaos->app)) {
         fatal(call, EXIT_REFUSED, "--clients needs the app kv, queue or bank, not %s",
               call->view->cluster.app);
@@ -455,6 +474,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
         chaos_user_faults_begin(chaos);
         code = chaos_trial(chaos);
     }
+
     if (count > 0) {
         chaos->clients =
             chaos_clients_start(chaos->call, &chaos->before.nodes, recipe, chaos->app, count);
@@ -463,6 +483,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
                !chaos_has_data(recipe)) {
         chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
     }
+
     chaos->begin_ms = raft_clock_ms(); /* The clients have waited for a disk. */
     return code;
 }
@@ -500,6 +521,7 @@ static void announce(const struct chaos *chaos)
     }
     say(call, "%s, %u node%s%s", what, chaos->plan.count, chaos->plan.count == 1 ? "" : "s",
         chaos->plan.count < call->view->nodes_count ? "; the others do not run and stay so" : "");
+
     if (options_number(&call->options, "timeout", UINT64_MAX) < chaos_patience_ms(chaos)) {
         say(call, "--timeout is raised to %g s: a healthy cluster may need so long",
             (double)chaos_patience_ms(chaos) / 1000);
@@ -512,32 +534,39 @@ static int run_chaos(struct call *call)
     uint64_t for_ms = options_number(&call->options, "for", FOR_DEFAULT_MS);
     struct raft_fault_list list;
     read_options(&chaos, &list);
+
     must(call_open(call, false));
     chaos.has_digests = raft_view_can(call->view, RAFT_CAN_DIGEST);
     chaos_choose(&chaos);
     chaos_disks_choose(&chaos, &list);
     uint32_t clients = choose_clients(&chaos);
+
     record_state_before(&chaos);
     refuse_unfit_cluster(&chaos);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
+
     undo_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
     announce(&chaos);
+
     raft_view_checks_init(&chaos.checks);
     raft_view_checks_keep(&chaos.checks, call->shm); /* Earlier passes do not count for this run. */
     raft_view_checks_read(&chaos.checks, call->shm);
     chaos.failed_before = check_count_failed(&chaos.checks);
+
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
     if (chaos.has_digests ||
         !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }
+
     chaos.begin_ms = raft_clock_ms();
     int code = chaos_revive_nodes(&chaos, true);
     if (code == EXIT_DONE) {
         code = start_clients(&chaos, clients, for_ms);
     }
     code = finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
+
     chaos_puts_stop(&chaos.puts);
     chaos_writes_stop(&chaos.writes);
     chaos_clients_stop(&chaos.clients);

@@ -62,10 +62,13 @@ static void count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SIT
 {
     struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
     struct raft_archive_item item;
+
+    /* The notes count from the start of the cluster. */
     add_notes(chaos, counts);
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
         counts[i] -= MIN(counts[i], chaos->situations_before[i]);
     }
+
     while (raft_archive_next(record, &item)) {
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             add_event(&item.event, counts);
@@ -116,6 +119,7 @@ struct coverage chaos_record_coverage(const struct chaos *chaos)
     if (chaos->recipe != NULL) {
         return coverage;
     }
+
     advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(chaos);
     advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(chaos, &coverage);
     if (!chaos->has_digests) {

@@ -22,6 +22,7 @@ static void write_repeat_command(const struct chaos *chaos, char *text, size_t b
     if (cluster != NULL) {
         append(text, bytes, "-c %s ", cluster);
     }
+
     if (chaos->plays_only_situations) {
         append(text, bytes, "chaos --situations");
     } else if (chaos->has_rows && !options_given(options, "for")) {
@@ -30,6 +31,7 @@ static void write_repeat_command(const struct chaos *chaos, char *text, size_t b
         append(text, bytes, "chaos --seed %" PRIu64 " --for %s", chaos->seed,
                options_text(options, "for", "60"));
     }
+
     if (options_given(options, "faults")) {
         append(text, bytes, " --faults %s", options_text(options, "faults", ""));
     }
@@ -72,6 +74,7 @@ static void report_counts(const struct chaos *chaos, struct raft_json *json, con
             append(line, sizeof line, "%s %" PRIu64 " %s", i > 0 ? "," : "", counts[i], keys[i]);
         }
     }
+
     if (!chaos->call->json) {
         printf("%s:%s\n", title, line);
     }
@@ -103,6 +106,7 @@ static void report_unreadable_key(const struct chaos *chaos, struct raft_json *j
             oldest = key;
         }
     }
+
     if (oldest != NULL) {
         (void)snprintf(text, sizeof text,
                        "%" PRIu64 " had the confirmed value %" PRIu64 "; now: %s", oldest->number,
@@ -122,6 +126,7 @@ static void report_final_leaders(const struct chaos *chaos, struct raft_json *js
                                            : "data read again at the end, under the",
                       "leaders", text);
     }
+
     undo_write_nodes(&chaos->before, ~chaos->readers, text, sizeof text);
     if (text[0] != 0 && !chaos->has_digests) {
         append(text, sizeof text, " (not seen to lead while all keys were read at the end)");
@@ -136,12 +141,14 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
     const uint64_t counts[4] = {chaos->acked.kept, chaos->acked.lost, chaos->acked.unread};
     struct raft_json *not_checked = raft_json_get(json, "not_checked");
     char text[600] = "";
+
     if (counts[0] + counts[1] + counts[2] > 0) {
         report_counts(chaos, raft_json_add_object(json, "writes"),
                       "further acknowledged writes, read at the end", states, counts, 4);
     } else if (chaos->app != APP_BANK) {
         report_detail(chaos, not_checked, "not checked:", "writes", "none was read at the end");
     }
+
     if (chaos->acked.unread > 0) {
         append(text, sizeof text, "the reads of %" PRIu64 " got no answer in time",
                chaos->acked.unread);
@@ -153,11 +160,13 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
         }
         report_fact(chaos, not_checked, "not checked:", "writes", text);
     }
+
     if (chaos->doubted.node != 0) {
         (void)snprintf(text, sizeof text, "n%u answered a get with '%s', which no client wrote",
                        chaos->doubted.node, chaos->doubted.result);
         report_fact(chaos, not_checked, "not checked:", "values", text);
     }
+
     raft_json_add_id(json, "behind", 'n', chaos->behind);
     undo_write_nodes(&chaos->before, chaos->unproven, text, sizeof text);
     if (code == EXIT_DONE && text[0] != 0) {
@@ -268,6 +277,7 @@ static void report_missed_traffic(const struct chaos *chaos, struct raft_json *n
             "partitions and bad links cannot be made in this cluster (man raftctl-servers)");
         return;
     }
+
     struct raft_json *missed = fault_find_missed(chaos->call);
     for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
         const char *text = raft_json_string(missed, raft_json_key(missed, i), "");
@@ -283,6 +293,7 @@ static void print_checks(const struct chaos *chaos)
     if (chaos->call->verbose || check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
         check_print(chaos->call, &chaos->checks);
     }
+
     if (check_worst(&chaos->checks) == RAFT_LIVE_BROKEN) {
         if (chaos->failed_before > 0 && check_count_failed(&chaos->checks) > chaos->failed_before) {
             printf("UNSAFE (some of this was found before this run): ");
@@ -314,6 +325,7 @@ void chaos_report(struct chaos *chaos, int code)
     uint64_t faults = chaos_count_faults(chaos);
     char again[256];
     write_repeat_command(chaos, again, sizeof again);
+
     raft_json_add_count(json, "seed", chaos->seed);
     raft_json_add_count(json, "faults", faults);
     raft_json_add_known(json, "leader_changes", chaos->leader != 0, chaos->leader_changes);
@@ -323,6 +335,7 @@ void chaos_report(struct chaos *chaos, int code)
     raft_json_add_string(json, "again", again);
     raft_json_add_id(json, "leader", 'n', call->view->leader);
     raft_json_add(json, "wrong_answers", chaos->wrong != NULL ? chaos->wrong : raft_json_object());
+
     struct raft_json *not_checked = raft_json_add_object(json, "not_checked");
     if (!call->json) {
         print_checks(chaos);
@@ -331,16 +344,19 @@ void chaos_report(struct chaos *chaos, int code)
     if (chaos->recipe != NULL && !chaos_has_data(chaos->recipe)) {
         raft_json_add_string(not_checked, "log", "the recipe lacks put or get");
     }
+
     if (chaos->plays_only_situations) {
         report_only_situations(chaos, code, json);
         return;
     }
+
     report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
     if (chaos->plan.disks != 0) {
         uint64_t disks = (CHAOS_DISKS & ~RAFT_FAULT_BIT(FULL)) | chaos->plan.disks;
         report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", disks);
         chaos_disks_report(chaos, json);
     }
+
     if (chaos->clients != NULL) {
         report_answers(chaos, code, json);
     } else if (chaos->puts.is_used) {
@@ -353,6 +369,7 @@ void chaos_report(struct chaos *chaos, int code)
                     chaos->recipe != NULL ? "the recipe lacks put or get"
                                           : "no requests were sent (--clients 3 sends some)");
     }
+
     if (chaos->lacks_files) {
         report_detail(
             chaos, not_checked, "not checked:", "crash",
@@ -366,16 +383,20 @@ void chaos_report(struct chaos *chaos, int code)
     if (chaos_is_safety_unknown(chaos)) {
         raft_json_add_string(not_checked, "safety", "no rule of Raft and no read was judged");
     }
+
     const struct coverage coverage = chaos_record_coverage(chaos);
     coverage_add(&coverage, json);
     if (call->json) {
         print_object(json);
         return;
     }
+
     if (code == EXIT_DONE) {
         coverage_print(&coverage, "also tried", "not tried");
     }
     chaos_print_verdict(chaos, code, json);
+
+    /* The faults of this run have not caused a failure from before it. */
     if (chaos->failed_before == 0) {
         printf("%" PRIu64 " %s again: %s\n", faults,
                faults == 1 ? "fault; the same one" : "faults; the same ones", again);

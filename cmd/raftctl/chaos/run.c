@@ -153,14 +153,17 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
     if (node->service.restarts > former->restarts) { /* `up --restart crash` starts it again. */
         return true;
     }
+
     if (node->process != RAFT_SHM_PROCESS_DOWN || node->service.exit_asked != 0) {
         return false;
     }
+
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         if (chaos->before.nodes.ids[i] == node->id) {
             return chaos->nodes[i].until_ms == 0; /* 0: chaos has not stopped it. */
         }
     }
+
     /* The node was not up when the run began. It may have been started or added since. */
     bool has_run = node->service.incarnation != former->incarnation || former->pid != 0;
     return has_run && node->service.process == RAFT_SHM_PROCESS_DOWN;
@@ -174,6 +177,7 @@ static bool is_killed_by_breakpoint(const struct chaos *chaos, const struct raft
     bool is_restarted = node->service.restarts > chaos->services[node->slot].restarts;
     bool is_killed =
         raft_view_is_current(node) && node->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+
     while (is_restarted && !is_killed && chaos_record_next(record, &event)) {
         is_killed = event.type == RAFT_SHM_EVENT_BREAK && event.node == node->id &&
                     event.data.action == RAFT_BREAK_KILL;
@@ -217,11 +221,13 @@ static void forget_removed(struct chaos *chaos)
         if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
             say(chaos->call, "n%u was removed from the cluster; the run goes on without it",
                 nodes->ids[i]);
+
             chaos->plan.count = --nodes->count;
             size_t later = nodes->count - i;
             memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
             memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
             memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
+
             chaos->readers = 0; /* This mask uses the indexes of `nodes`, which have changed. */
             chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
         }
@@ -236,6 +242,7 @@ static void sleep_briefly(struct chaos *chaos)
     if (poll(watched, 2, POLL_MS) <= 0) {
         return;
     }
+
     if (watched[1].revents != 0) {
         chaos->child.signal = SIGPIPE;
     } else if (read(chaos->child.signals, &info, sizeof info) == (ssize_t)sizeof info) {
@@ -262,26 +269,34 @@ static void update_clients_and_judge(struct chaos *chaos)
     struct chaos_clients *clients = chaos->clients;
     char text[4096];
     pthread_mutex_lock(&clients->lock);
+
+    /* A node was removed, so the positions in last_outcome have changed. */
     if (clients->nodes.count != chaos->before.nodes.count) {
         clients->nodes = chaos->before.nodes;
         memset(clients->last_outcome, 0, sizeof clients->last_outcome);
     }
+
     clients->leader = chaos->call->view->leader;
     clients->is_healed = chaos->is_healed;
     clients->asks_leader = chaos->asks_leader;
+
+    /* A request to a node that is taken out would hold its client until the timeout. */
     for (uint32_t i = 0; chaos->asks_leader && i < clients->pool.count; i++) {
         if (clients->answers.open[i].node != clients->leader) {
             raft_client_abort(clients->pool.threads[i].client);
         }
     }
+
     clients->answer_ms =
         (chaos->is_healed ? HEALED_ANSWER_MS : ANSWER_MS) + 2 * (uint32_t)chaos_timeout_ms(chaos);
+
     chaos->missing = chaos_answers_missing(&clients->answers);
     if (chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
         (chaos->is_healed && chaos->missing == 0)) {
         chaos->wrong = chaos_answers_judge(&clients->answers, text, sizeof text);
         chaos->judged_ms = chaos_now_ms(chaos);
     }
+
     if (chaos->wrong != NULL) {
         char causes[CHAOS_CAUSES_BYTES];
         chaos_causes_of_answers(chaos, clients->answers.signs, causes);
@@ -309,6 +324,7 @@ int chaos_look_for_freeze(struct chaos *chaos)
                         "INCONCLUSIVE: the cluster is frozen, so it is not known whether it works "
                         "(raftctl thaw lets it go on)");
     }
+
     if (is_frozen && !chaos->was_frozen) {
         say(chaos->call, "the cluster is frozen: the faults test little until raftctl thaw");
     }
@@ -325,14 +341,17 @@ int chaos_watch(struct chaos *chaos)
         update_clients_and_judge(chaos);
     }
     chaos->broken_ms = chaos_now_ms(chaos); /* It is used only if a check has failed. */
+
     if (!view_runs(chaos->call->view) || chaos->call->view->cluster.going_down != 0) {
         return call_stopped(chaos->call);
     }
+
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
         forget_removed(chaos);
         int code = chaos_look_for_deaths(chaos);
         return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;
     }
+
     char path[64]; /* for the evidence of the failed check */
     (void)snprintf(path, sizeof path, "chaos-%" PRIu64 ".json", chaos->seed);
     for (unsigned i = 2; access(path, F_OK) == 0; i++) { /* Earlier evidence is kept. */
@@ -348,6 +367,7 @@ uint64_t chaos_patience_ms(const struct chaos *chaos)
     uint64_t ms = PATIENCE_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t least = LEAST_TIMEOUTS * chaos_timeout_ms(chaos) +
                      (chaos->recipe != NULL ? LEAST_SERVER_MS : LEAST_MS);
+
     ms = options_number(&chaos->call->options, "timeout",
                         ms > CHAOS_PATIENCE_MS ? ms : CHAOS_PATIENCE_MS);
     return ms > least ? ms : least;

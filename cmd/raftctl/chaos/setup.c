@@ -20,25 +20,31 @@ void chaos_choose(struct chaos *chaos)
     if (raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) { /* no server: all faults apply */
         return;
     }
+
     must(call_spec(call, &spec));
     chaos->recipe = raft_malloc(sizeof *chaos->recipe);
     if (raft_recipe_read(&spec, "the recipe", chaos->recipe, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
     }
+
     /* These two are off by default. TCP prevents them, so a correct server need not survive them:
      * etcd runs a duplicated put twice. */
     uint64_t excluded = given == NULL ? RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(CORRUPT) : 0;
+
     /* On plain TCP streams the only fault of a link is a delay, which counts as REORDER. */
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
     if (chaos->plan.is_stream) {
         excluded |= CHAOS_LINKS & ~RAFT_FAULT_BIT(REORDER);
     }
+
+    /* "all" means all that apply. Only a fault that is named is an error. */
     if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
         fatal(call, EXIT_USAGE,
               "--faults: TCP has no loss, duplicate and corrupt (if the server uses UDP, write "
               "udp: true in its recipe)");
     }
     chaos->faults &= ~excluded;
+
     const uint64_t network_faults = RAFT_FAULT_BIT(PARTITION) | CHAOS_LINKS;
     if ((chaos->faults & network_faults) != 0 && !fault_test_links(call, message, sizeof message)) {
         if (given != NULL) {
@@ -83,6 +89,7 @@ static bool has_written_file(const struct call *call, const struct raft_recipe *
     raft_paths_node_data(&call->paths, id, folder, sizeof folder);
     const struct raft_recipe_words words = {recipe, &spec, raft_spec_find(&spec, id),
                                             .folder = folder};
+
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
     for (FTSENT *entry = NULL; walk != NULL && !is_found && (entry = fts_read(walk)) != NULL;) {
         is_found = entry->fts_info == FTS_F && entry->fts_statp->st_size > 0 &&
@@ -103,6 +110,7 @@ bool chaos_has_files(const struct call *call, const struct raft_target *nodes)
     must(call_spec(call, &spec));
     bool has_recipe = spec.recipe[0] != 0 && raft_recipe_read(&spec, "the recipe", &recipe, message,
                                                               sizeof message) == RAFT_OK;
+
     for (uint32_t i = 0; i < nodes->count && !is_found; i++) {
         is_found = has_written_file(call, has_recipe ? &recipe : NULL, nodes->ids[i]);
     }

@@ -118,6 +118,7 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
     const struct raft_target *nodes = &chaos->before.nodes;
     raft_time delay = 0;
     bool is_known = false;
+
     for (uint32_t i = 0; i < nodes->count * nodes->count; i++) {
         struct raft_link link;
         bool is_shaped = raft_faults_link(&view->faults, view->now, nodes->ids[i / nodes->count],
@@ -126,6 +127,7 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
             delay = longest_delay(&link);
         }
     }
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *one = &view->breaks.list[i];
         if (one->id != 0 && one->action == RAFT_BREAK_DELAY) {
@@ -133,6 +135,7 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
             is_known |= one->id == id;
         }
     }
+
     return action == RAFT_BREAK_MARK || action == RAFT_BREAK_DUPLICATE ||
            (is_known && delay <= view->cluster.election_timeout / 4);
 }

@@ -86,12 +86,14 @@ static void print_unchecked(const struct chaos *chaos, const struct raft_json *n
     for (size_t i = 0; raft_json_key(not_checked, i) != NULL; i++) {
         append(names, sizeof names, ", %s", raft_json_key(not_checked, i));
     }
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         if (check != RAFT_LIVE_SELF &&
             check_result(&chaos->checks, check).state == RAFT_LIVE_UNCHECKED) {
             append(names, sizeof names, ", %s", raft_live_name(check));
         }
     }
+
     if (names[0] != 0) {
         printf("  not checked (-v says why):%s\n", names + 1);
     }
@@ -110,9 +112,11 @@ static void warn_of_short_run(const struct chaos *chaos)
     if (chaos->leader == 0) {
         printf("  it is not known how often the leader changed: none was seen during the faults\n");
     }
+
     if (chaos->drawn < FAULTS_ENOUGH ||
         (chaos->leader != 0 && chaos->leader_changes < CHANGES_ENOUGH)) {
         printf("  but little was tried: %" PRIu64 " fault%s", all, all == 1 ? "" : "s");
+
         uint64_t last = all - chaos->drawn - chaos->planned;
         if (chaos->planned > 0) {
             printf(" (%" PRIu64 " planned, %" PRIu64 " at random, %" PRIu64 " in the last tests)",
@@ -120,6 +124,7 @@ static void warn_of_short_run(const struct chaos *chaos)
         } else if (last > 0) {
             printf(" (%" PRIu64 " at random, %" PRIu64 " in the last tests)", chaos->drawn, last);
         }
+
         if (chaos->leader != 0) {
             printf(", %u change%s of the leader or its term before the last tests",
                    chaos->leader_changes, chaos->leader_changes == 1 ? "" : "s");
@@ -171,6 +176,7 @@ static void print_partly_checked(const struct chaos *chaos)
                    raft_live_name(check), result.judged);
         }
     }
+
     if (list[0] != 0 && chaos->recipe == NULL) {
         printf("  checked in part; none of these comparisons has failed:%s\n", list);
     }
@@ -327,10 +333,12 @@ static void print_advice(const struct chaos *chaos, const char *again)
                "  to test restarts: %s --faults all\n",
                is_lab ? "" : ", unless it is stored elsewhere", again);
     }
+
     warn_of_short_run(chaos);
     if (!chaos->call->verbose) {
         return;
     }
+
     print_partly_checked(chaos);
     if (chaos->clients != NULL && chaos->recipe == NULL && !chaos->has_digests) {
         printf("  a pass can miss a rare bug, such as a vote that is lost in a restart. raftctl "

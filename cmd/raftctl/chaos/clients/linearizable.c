@@ -56,6 +56,7 @@ static struct chaos_key *pick_current_key(struct chaos_answers *answers)
     uint64_t number = answers->first_key + raft_random_below(&answers->random, KEYS_AT_ONCE) +
                       answers->recorded / REQUESTS_PER_KEY_SET * KEYS_AT_ONCE;
     struct chaos_key *key = &answers->keys[number % CHAOS_KEYS];
+
     if (key->number != number) {
         free(key->requests);
         *key = (struct chaos_key){.number = number};
@@ -162,15 +163,18 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
     if (value != 0 && value != RAFT_HISTORY_FOREIGN) {
         key->value = value;
     }
+
     if (operation->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
         operation->call > key->reread_after) {
         key->reread_after = 0;
     }
+
     if (operation->action == RAFT_HISTORY_PUT && answers->write_after != 0 &&
         operation->call > answers->write_after) {
         answers->write_after = 0;
         key->reread_after = operation->done;
     }
+
     /* Only a successful cas proves progress: a node can refuse one without writing to its log. */
     if (operation->action == RAFT_HISTORY_CAS && operation->call > answers->cas_after) {
         answers->cas_after = 0;
@@ -192,6 +196,7 @@ static bool had_expected_value(const struct chaos_answers *answers, const struct
         if (other->object != key->number || other->argument == 0 || request->is_refused) {
             continue;
         }
+
         if (other->argument == cas->expected) {
             is_confirmed = other->done < cas->call;
         } else if (other->done > cas->expected) { /* A value is the moment of its call. */
@@ -326,6 +331,7 @@ static void add_request(const struct client_request *request, struct raft_json *
     raft_json_add_known(json, "expected", operation->expected != 0, (int64_t)operation->expected);
     raft_json_add_known(json, "value", operation->argument != 0, (int64_t)operation->argument);
     raft_json_add_string(json, "answer", request->result);
+
     client_request_print(request, lines, LINES_BYTES);
     if (operation->expected == CHAOS_NO_VALUE) {
         append(lines, LINES_BYTES, " (the key never had the expected value)");
@@ -357,8 +363,10 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
     char lines[LINES_BYTES] = "";
     raft_id first_node = 0;
     uint32_t unlisted = raft_history_unlisted(report);
+
     raft_json_add_count(json, "key", key->number);
     raft_json_add_count(json, "requests_unlisted", unlisted);
+
     struct raft_json *list = raft_json_add_array(json, "requests");
     for (uint32_t i = 0; i < key->count; i++) {
         uint64_t call = key->requests[i].facts.call; /* A write has it as its value. */
@@ -368,12 +376,14 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
             is_listed |=
                 at->call == call || (unlisted == 0 && (at->result == call || at->expected == call));
         }
+
         if (is_listed) {
             const struct client_request *request = &key->requests[i];
             bool is_answered = request->facts.done != RAFT_HISTORY_NEVER || request->is_refused;
             if (is_answered) {
                 answers->wrong_ms = request->end_ms;
             }
+
             if (first_node == 0) {
                 first_node = request->node;
             }
@@ -381,6 +391,7 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
             add_request(request, list, lines);
         }
     }
+
     raft_text_mark_cut(lines, sizeof lines);
     (void)snprintf(text, bytes, "wrong answers for %s%" PRIu64 ": no order explains them%s",
                    answers->app == APP_QUEUE ? "the topic chaos-" : "key ", key->number, lines);
@@ -396,6 +407,7 @@ static struct raft_history *make_history(const struct chaos_answers *answers,
     bool is_queue = answers->app == APP_QUEUE;
     struct raft_history *history =
         raft_history_create(is_queue ? &raft_history_queue : &raft_history_register);
+
     for (uint32_t i = 0; i < key->count + CHAOS_CLIENTS_MAX; i++) {
         const struct client_request *request =
             i < key->count ? &key->requests[i] : &answers->open[i - key->count];
@@ -403,6 +415,7 @@ static struct raft_history *make_history(const struct chaos_answers *answers,
         if (is_queue) {
             facts.action = facts.action == RAFT_HISTORY_GET ? RAFT_HISTORY_POP : RAFT_HISTORY_PUSH;
         }
+
         if (facts.object == key->number && !request->is_refused) {
             (void)raft_history_add(history, &facts);
         }
@@ -419,13 +432,18 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
         wrong = raft_json_object();
         raft_json_add_string(wrong, "balance", text);
     }
+
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         if (wrong != NULL || !key->is_changed || answers->app == APP_BANK) {
             continue;
         }
+
         struct raft_history *history = make_history(answers, key);
         struct raft_history_report report;
         raft_history_check(history, STATES_MAX, &report);
+
+        /* The search gets no failed cas, so one that was wrongly refused is a conflict by
+         * itself. */
         for (uint32_t i = 0; i < key->count && report.verdict != RAFT_HISTORY_ILLEGAL; i++) {
             if (key->requests[i].is_wrongly_refused) {
                 report = (struct raft_history_report){
@@ -434,6 +452,7 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
                     .conflict_count = 1};
             }
         }
+
         key->is_changed = false;
         if (report.verdict == RAFT_HISTORY_UNDECIDED) {
             answers->undecided = raft_history_cause(&report);

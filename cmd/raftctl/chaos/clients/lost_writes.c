@@ -58,11 +58,13 @@ static bool send_request(struct client_thread *self, struct client_request *requ
     struct raft_client_answer answer;
     request->app = clients->answers.app;
     request->doubts_text = clients->answers.lacks_status;
+
     pthread_mutex_unlock(&clients->lock);
     request->begin_ms = raft_clock_ms();
     client_request_send(request->app, self->client, &request->facts, &target, &answer);
     request->end_ms = raft_clock_ms();
     pthread_mutex_lock(&clients->lock);
+
     bool is_done = client_request_read(request, &answer);
     if (request->is_doubted) {
         clients->answers.doubted = *request;
@@ -102,6 +104,7 @@ static void write_key(struct client_thread *self, struct client_request *request
     write.key = is_queue ? writes->topic : client_keys_next(self->pool->call, &writes->keys);
     request->facts = (struct raft_history_operation){
         .action = RAFT_HISTORY_PUT, .object = write.key, .argument = write.value};
+
     if (send_request(self, request)) {
         write.ms = request->end_ms - writes->clients->begin_ms;
         raft_acked_add(&writes->acked, &write);
@@ -157,12 +160,14 @@ static void read_topic(struct client_thread *self)
     struct chaos_writes *writes = self->pool->context;
     bool is_empty = false;
     bool is_certain = true;
+
     pthread_mutex_lock(&writes->clients->lock);
     while (!self->pool->is_over && !is_empty) {
         struct client_request request = {
             .facts = {.action = RAFT_HISTORY_GET, .object = writes->topic}};
         is_certain &= send_request(self, &request) || request.is_refused;
         is_empty = request.facts.status == RAFT_HISTORY_ABSENT;
+
         for (size_t i = 0; i < writes->acked.count; i++) {
             struct raft_acked_write *write = &writes->acked.writes[i];
             if (write->state == RAFT_ACKED_UNREAD &&
@@ -179,11 +184,13 @@ void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
     if (chaos->app == APP_BANK) {
         return;
     }
+
     struct chaos_writes *writes = chaos->writes = raft_calloc(1, sizeof *writes);
     writes->clients = chaos->clients;
     writes->nodes = chaos->before.nodes;
     writes->topic = client_keys_next(chaos->call, &writes->keys);
     chaos_writes_renew(writes, for_ms);
+
     client_pool_open(chaos->call, &writes->pool, MAX(writes->nodes.count, READERS), writes);
     client_pool_start(&writes->pool, writes->nodes.count, write_keys);
 }
@@ -281,6 +288,7 @@ static int accuse(struct chaos *chaos)
     while (first->state != RAFT_ACKED_LOST) {
         first++;
     }
+
     raft_acked_describe(acked, text, sizeof text);
     chaos_causes_of_loss(chaos, causes);
     chaos_accuse(chaos, text, CHAOS_NO_LOSS, causes, first->ms);

@@ -105,12 +105,16 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
                                         bool may_be_stale, const char *lines)
 {
     undo_guard_end(&chaos->guard);
+
     const char *why =
         outcome == WRONG ? "the answers do not fit together" : "a request does not succeed";
+
+    /* A fault of the user can explain a missing or an old answer, but no other wrong one. */
     int code = outcome == WRONG && !may_be_stale ? EXIT_USAGE : chaos_user_faults_judge(chaos);
     if (outcome == WRONG && code == EXIT_NOT_LIVE) {
         code = EXIT_USAGE;
     }
+
     complain(chaos->call, code, "no fault was made, because %s%s", why,
              code == EXIT_INCONCLUSIVE
                  ? ""

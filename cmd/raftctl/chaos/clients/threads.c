@@ -22,6 +22,7 @@ static uint32_t choose_node(struct chaos_clients *clients, raft_id writer)
     bool must_stay = clients->asks_leader || (clients->is_healed && writer != 0);
     bool picks_any = !must_stay && raft_random_below(random, 2) == 0;
     raft_id wanted = clients->asks_leader || writer == 0 ? clients->leader : writer;
+
     for (uint32_t i = 0; !picks_any && i < clients->nodes.count; i++) {
         if (clients->nodes.ids[i] == wanted) {
             return i;
@@ -66,6 +67,7 @@ static void record_unclear_answer(struct chaos_clients *clients, enum raft_histo
     bool has_cas_never_succeeded =
         action == RAFT_HISTORY_CAS && clients->answers.succeeded[action] == 0;
     bool is_unclear = answer->status == RAFT_REPLY_UNKNOWN && answer->said[0] != 0;
+
     if (is_done) {
         clients->unclear[action][0] = '\0';
     } else if (is_unclear && (was_healed || has_cas_never_succeeded)) {
@@ -179,6 +181,7 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
     created->answer_ms = ANSWER_MS;
     created->answers.app = app;
     created->answers.lacks_cas = app != APP_KV;
+
     if (recipe != NULL) {
         created->answers.lacks_status = recipe->get.source != RAFT_RECIPE_HTTP;
         created->runs_programs =
@@ -187,9 +190,11 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
         created->answers.trusts_refusals = true;
         created->answers.has_stale_reads = !recipe->is_linearizable;
     }
+
     uint64_t seconds = options_number(&call->options, "for", 0) / 1000 + LAST_TESTS_S;
     created->answers.first_key = client_keys_take(call, KEYS_PER_S * seconds);
     raft_random_seed(&created->answers.random, raft_random_system());
+
     int failed = pthread_mutex_init(&created->lock, NULL);
     ASSERT(failed == 0);
     client_pool_open(call, &created->pool, count, created);

@@ -16,6 +16,7 @@ static void write_keys(struct client_thread *thread)
                                               .timeout_ms = ANSWER_MS};
     struct client_keys keys = {0};
     struct raft_client_answer answer;
+
     for (uint64_t value = 1; !thread->pool->is_over; value++) {
         struct client_request put = {
             .facts = {.action = RAFT_HISTORY_PUT,
@@ -25,6 +26,7 @@ static void write_keys(struct client_thread *thread)
         if (client_request_read(&put, &answer)) {
             puts->acked++;
         }
+
         (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
     }
 }

@@ -60,6 +60,7 @@ static int explain_no_progress(struct chaos *chaos)
              chaos_patience_ms(chaos) < CHAOS_PATIENCE_MS ? ", or needs a longer --timeout" : "",
              (double)chaos_patience_ms(chaos) / 1000,
              lacks_only_cas ? "a cas that succeeds" : "a put or a get");
+
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool has_unclear_answer = false;
     for (int i = 0; i <= RAFT_HISTORY_CAS; i++) { /* each kind of request */
@@ -71,6 +72,8 @@ static int explain_no_progress(struct chaos *chaos)
         }
     }
     pthread_mutex_unlock(&chaos->clients->lock);
+
+    /* If the whole log is committed, Raft works, and the mistake lies after the commit. */
     if (leader != NULL && !has_unclear_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
         leader->node.commit > 1 && leader->node.commit == leader->node.last) {
         fprintf(stderr,
@@ -80,6 +83,7 @@ static int explain_no_progress(struct chaos *chaos)
     } else if (leader != NULL) {
         fprintf(stderr, "  n%u leads\n", leader->id);
     }
+
     explain_cause(call);
     explain_flood(chaos);
     return EXIT_NOT_LIVE;
@@ -108,6 +112,7 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     chaos_answers_demand(&chaos->clients->answers);
     uint32_t fewest_missing = chaos_answers_missing(&chaos->clients->answers);
     pthread_mutex_unlock(&chaos->clients->lock);
+
     uint64_t progress_ms = chaos_now_ms(chaos);
     uint64_t sole_leader = UINT64_MAX; /* mask of the node that has led at all answers so far */
     int code = EXIT_DONE;
@@ -122,6 +127,7 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
             code = EXIT_NOT_LIVE;
         }
     }
+
     /* If one node led all the time, its data is tested now. */
     if (fewest_missing == 0) {
         chaos->readers |= sole_leader;
@@ -246,6 +252,7 @@ int chaos_demand_work(struct chaos *chaos)
     if (chaos_look_for_freeze(chaos) != EXIT_DONE) {
         return EXIT_INCONCLUSIVE;
     }
+
     if (chaos->clients == NULL && !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but the recipe shows no leader and no data");
@@ -253,12 +260,15 @@ int chaos_demand_work(struct chaos *chaos)
     if (chaos->clients == NULL) {
         return await_stable(chaos);
     }
+
+    /* explain_flood() compares with these counts. */
     chaos->counted_ms = chaos_now_ms(chaos);
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
         chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
     }
+
     int code = read_keys(chaos, chaos_patience_ms(chaos));
     if (code == EXIT_NOT_LIVE) {
         code = chaos_user_faults_judge(chaos);
@@ -274,6 +284,7 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
     int code = EXIT_DONE;
     bool is_done = false;
     chaos_tell_clients(chaos, chaos_answers_demand);
+
     while (can_continue(chaos, code) && !is_done) {
         code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
         pthread_mutex_lock(&chaos->clients->lock);
@@ -294,6 +305,7 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     } else if ((chaos->faults & RAFT_FAULT_BIT(PAUSE)) != 0) {
         kind = RAFT_FAULT_PAUSE;
     }
+
     undo_write_nodes(&chaos->before, nodes, names, sizeof names);
     struct raft_fault_line line = {kind, .adds = true};
     if (kind == RAFT_FAULT_PARTITION) {
@@ -304,6 +316,7 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
         (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == RAFT_FAULT_CRASH ? "start" : "resume",
                        names);
     }
+
     line.words[line.count++] = names;
     return chaos_make(chaos, &line);
 }
@@ -335,6 +348,7 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     uint64_t leader = leader_bit(chaos);
     uint64_t behind = fill_minority(chaos, 0, leader | wanted);
     uint64_t absent = fill_minority(chaos, leader, behind | wanted);
+
     int code = take_out_nodes(chaos, behind, undo);
     if (can_continue(chaos, code)) {
         code = await_leader(chaos, behind, true, stall_ms);
@@ -342,11 +356,13 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     if (!can_continue(chaos, code)) {
         return code;
     }
+
     (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
     code = take_out_nodes(chaos, absent, undo);
     if (code == EXIT_DONE) {
         code = chaos_act(chaos, undo_behind);
     }
+
     return can_continue(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
 }
 
@@ -378,10 +394,12 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
     if (can_continue(chaos, code) && leader_bit(chaos) != wanted) {
         code = force_leader(chaos, wanted, stall_ms, undo);
     }
+
     if (code == EXIT_NOT_LIVE) { /* No failure, but this node is not tried again. */
         tries[node_index] = NODE_ATTEMPTS_MAX;
         return EXIT_DONE;
     }
+
     bool is_unread = (leader_bit(chaos) & ~chaos->readers) != 0;
     return can_continue(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
 }

@@ -83,6 +83,7 @@ static bool judge_lone_leader(struct chaos_stage *stage)
         .words = "a candidate needs the votes of a majority in its term (section 5.2)",
         .causes = "a candidate counts its votes wrongly, or only among the nodes that answer"};
     char text[160];
+
     enum chaos_wait wait =
         chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_leader_changed, NULL);
     if (wait == CHAOS_MET) {
@@ -91,6 +92,7 @@ static bool judge_lone_leader(struct chaos_stage *stage)
     if (wait == CHAOS_ENDED || !chaos_stage_is_undisturbed(stage)) {
         return false;
     }
+
     (void)snprintf(text, sizeof text, "n%u became leader while it was cut off, and n%u still led",
                    stage->cut_off, stage->leader);
     return chaos_stage_accuse(stage, RAFT_LIVE_ELECTION, text, &rule);
@@ -103,6 +105,7 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
     if (!chaos_stage_hit(stage, kind, id)) {
         return false;
     }
+
     uint64_t end_ms = raft_clock_ms() + ms;
     if (chaos_stage_await(stage, ms, has_shown_enough, &end_ms) == CHAOS_ENDED) {
         return false;
@@ -110,6 +113,7 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
     if (leads_alone(stage)) {
         return judge_lone_leader(stage);
     }
+
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
     /* A probe that answers would show a leader. */
     bool is_seen = raft_view_knows(node, RAFT_KNOWN_ROLE) ||
@@ -134,11 +138,13 @@ static bool judge_term(struct chaos_stage *stage)
     if (term == 0 || stage->term == 0) {
         return true;
     }
+
     if (term >= stage->term) {
         append(stage->row->text, sizeof stage->row->text, "term %" PRIu64 ", then %" PRIu64,
                stage->term, term);
         return true;
     }
+
     (void)snprintf(text, sizeof text,
                    "n%u led term %" PRIu64
                    ", and after a crash of all nodes n%u leads term %" PRIu64,
@@ -209,12 +215,14 @@ static bool split_logs(struct situation_clients *clients, enum raft_fault_kind k
     if (!chaos_requests_write_new(clients, 1)) {
         return false;
     }
+
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         clients->waiting[i] = chaos_requests_make_put(clients, 0);
     }
     if (!chaos_stage_hit(stage, kind, stage->leader)) {
         return false;
     }
+
     chaos_requests_start_waiting(clients);
     return chaos_stage_await_successor(stage) && chaos_requests_write_new(clients, 2);
 }
@@ -224,6 +232,8 @@ static bool judge_split_logs(struct situation_clients *clients)
     if (!repair(clients->stage)) {
         return false;
     }
+
+    /* If the old leader has acknowledged one of its writes, that one must survive too. */
     client_pool_stop(&clients->pool);
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         if (clients->is_executed[i]) {
@@ -288,6 +298,7 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
         .causes = "a leader answers a read without asking a majority whether it still leads; if "
                   "that is allowed, write reads: stale in the recipe"};
     char text[512] = "";
+
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         const struct client_request *get = &clients->waiting[i];
         bool is_old =
@@ -301,6 +312,7 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
             return chaos_stage_accuse(clients->stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
         }
     }
+
     const char *said = clients->is_executed[0] ? "the new value" : clients->waiting_said[0];
     append(clients->stage->row->text, sizeof clients->stage->row->text, "a read got: %.100s", said);
     return true;

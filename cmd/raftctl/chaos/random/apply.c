@@ -18,8 +18,11 @@ int chaos_revive_nodes(struct chaos *chaos, bool is_all)
             (void)snprintf(text, sizeof text, "%s n%u",
                            chaos->nodes[i].is_killed ? "start" : "resume",
                            chaos->before.nodes.ids[i]);
+
             chaos->nodes[i].until_ms = 0;
             code = chaos_act(chaos, text);
+
+            /* The node may have lost data in its restart, so the clients read all keys again. */
             if (chaos->nodes[i].is_killed) {
                 chaos_tell_clients(chaos, chaos_answers_demand);
             }
@@ -41,9 +44,11 @@ int chaos_start_together(struct chaos *chaos)
             killed |= UINT64_C(1) << i;
         }
     }
+
     if (killed == 0) {
         return EXIT_DONE;
     }
+
     undo_write_nodes(&chaos->before, killed, line + strlen(line), sizeof line - strlen(line));
     int code = chaos_run_step(chaos, line);
     chaos_tell_clients(chaos, chaos_answers_demand);
@@ -62,17 +67,20 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
     const struct raft_target *nodes = &chaos->before.nodes;
     char names[512] = "";
     raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
+
     for (uint32_t i = 0; i < nodes->count; i++) {
         bool is_hit = leader != 0 ? nodes->ids[i] == leader : (fault->nodes >> i & 1) != 0;
         if (!is_hit || (chaos->nodes[i].until_ms != 0 && !is_cut(fault))) {
             continue;
         }
+
         append(names, sizeof names, "%sn%u", names[0] == 0 ? "" : ",", nodes->ids[i]);
         if (stops_nodes) {
             chaos->nodes[i].until_ms = chaos_now_ms(chaos) + fault->for_ms;
             chaos->nodes[i].is_killed = fault->kind != RAFT_FAULT_PAUSE;
         }
     }
+
     const struct raft_fault_line line = {
         fault->kind, .link.quality[RAFT_LINK_DELAY] = fault->delay_ms * 1000,
         .duration = stops_nodes ? 0 : fault->for_ms * 1000, .count = 1, .words = {names}};
@@ -85,6 +93,7 @@ int chaos_make_next(struct chaos *chaos)
     if (is_cut(fault) && chaos->lacks_files) { /* as for crashes */
         return EXIT_DONE;
     }
+
     switch (raft_fault_row(fault->kind)->scope) {
     case RAFT_FAULT_OF_PROCESSES:
         return hit_nodes(chaos, true);
@@ -93,9 +102,12 @@ int chaos_make_next(struct chaos *chaos)
     case RAFT_FAULT_OF_LINKS:
         break;
     }
+
+    /* The leader is known only when the fault is made, so it replaces the drawn node. */
     if (fault->is_leader && chaos->call->view->leader != 0) {
         (void)snprintf(fault->words, sizeof fault->words, "isolate n%u", chaos->call->view->leader);
     }
+
     const struct raft_fault_line line = {fault->kind, .duration = fault->for_ms * 1000,
                                          .adds = true, .count = 1, .words = {fault->words}};
     return chaos_make(chaos, &line);

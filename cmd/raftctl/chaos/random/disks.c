@@ -16,6 +16,7 @@ static void refuse_broken_disks(const struct chaos *chaos)
     const struct raft_view *view = chaos->call->view;
     bool restarts =
         (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0 || (chaos->plan.disks & CHAOS_CUTS) != 0;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_disk_fault fault;
         const char *why = NULL;
@@ -27,6 +28,7 @@ static void refuse_broken_disks(const struct chaos *chaos)
         } else if (fault.is_full && restarts) {
             why = "is full, so the node may not start after a crash";
         }
+
         if (why != NULL) {
             fatal(chaos->call, EXIT_REFUSED, "the disk of n%u %s (raftctl heal ends that)",
                   view->nodes[i].id, why);
@@ -54,6 +56,7 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
     struct raft_shm_event event;
     struct raft_json *lost = raft_json_add_object(json, "lost");
     bool is_shown = !raft_json_bool(json, "ok", false) || chaos->call->verbose;
+
     while (chaos_record_next(record, &event)) {
         bool is_unchecked = event.power_cut.is_blind || event.power_cut.unchecked > 0;
         if (event.data.change == RAFT_SHM_CHANGE_POWER_CUT &&
@@ -63,6 +66,7 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
             append(node, sizeof node, "n%u", event.node);
             raft_shm_event_text(&event, text, sizeof text);
             raft_json_add_string(lost, node, text);
+
             if (is_unchecked) {
                 raft_json_add_string(raft_json_get(json, "not_checked"), "power", text);
                 is_shown = true;
@@ -70,6 +74,9 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
         }
     }
     raft_archive_close(&record);
+
+    /* A loss is normal in a power cut. It is shown only if the run did not pass, a cut was not
+     * checked, or -v is given. */
     for (size_t i = 0; is_shown && !chaos->call->json && raft_json_key(lost, i) != NULL; i++) {
         printf("  %s: %s\n", raft_json_key(lost, i),
                raft_json_string(lost, raft_json_key(lost, i), ""));

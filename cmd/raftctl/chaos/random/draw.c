@@ -57,6 +57,7 @@ static uint64_t draw_nodes(struct chaos_plan *plan)
     uint64_t nodes = UINT64_C(1) << draw_below(plan, plan->count);
     uint32_t dice = draw_below(plan, 16);
     uint64_t more = raft_random_next(&plan->random) & all;
+
     if (dice == 0) {
         return all;
     }
@@ -75,9 +76,11 @@ static void draw_partition(struct chaos_plan *plan, char *words, size_t bytes)
                                          [CHAIN] = "chain"};
     uint32_t last = plan->count >= SHAPES_NODES ? CHAIN : HALVES;
     uint32_t kind = plan->count > 2 ? draw_below(plan, last + 1) : ISOLATE;
+
     raft_id node = draw_node(plan);
     raft_id other = draw_node(plan);
     uint64_t seed = raft_random_next(&plan->random) >> 48;
+
     if (kind == ISOLATE) {
         append(words, bytes, "isolate n%u", node);
     } else if (kind == ONE_WAY && node != other) {
@@ -99,9 +102,11 @@ static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, siz
     } else {
         append(words, bytes, "n%u", node);
     }
+
     uint32_t qualities = 1 + draw_below(plan, 31); /* LINK_ bits, at least one */
     uint32_t delay_ms = 1 + draw_below(plan, (uint32_t)plan->timeout_ms / 2 + 1);
     uint32_t loss = 1 + draw_below(plan, 60);
+
     /* For each LINK_ bit, the fault that allows it. */
     static const uint64_t allowed_by[] = {RAFT_FAULT_BIT(LOSS), RAFT_FAULT_BIT(REORDER),
                                           RAFT_FAULT_BIT(DUPLICATE), RAFT_FAULT_BIT(REORDER),
@@ -110,6 +115,7 @@ static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, siz
         qualities &= (faults & allowed_by[i]) != 0 ? ~0U : ~(1U << i);
     }
     qualities &= plan->is_stream ? (uint32_t)LINK_DELAY : ~0U; /* A stream can only be delayed. */
+
     if ((qualities & LINK_LOSS) != 0) {
         append(words, bytes, " loss=%u%%", loss);
     }
@@ -119,6 +125,7 @@ static bool draw_link(struct chaos_plan *plan, uint64_t faults, char *words, siz
     append(words, bytes, "%s", (qualities & LINK_DUP) != 0 ? " dup=20%" : "");
     append(words, bytes, "%s", (qualities & LINK_REORDER) != 0 ? " reorder=20%" : "");
     append(words, bytes, "%s", (qualities & LINK_CORRUPT) != 0 ? " corrupt=5%" : "");
+
     return qualities != 0;
 }
 
@@ -135,10 +142,12 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
     uint64_t unit_ms = for_ms / UNITS > UNIT_MS_MIN ? for_ms / UNITS : UNIT_MS_MIN;
     plan->isolate_ms = ISOLATE_TIMEOUTS * plan->timeout_ms;
     plan->timeout_ms = MIN(plan->timeout_ms, unit_ms);
+
     *fault = (struct chaos_fault){.kind = RAFT_FAULT_LINK, .for_ms = for_ms / 2 + 1};
     append(fault->words, sizeof fault->words, "all%s%s",
            (faults & RAFT_FAULT_BIT(DUPLICATE)) != 0 ? " dup=20%" : "",
            (faults & RAFT_FAULT_BIT(REORDER)) != 0 ? " reorder=20%" : "");
+
     return plan->count > 1 && !plan->is_stream &&
            (faults & (RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(REORDER))) != 0;
 }
@@ -148,9 +157,11 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
                                   .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
+
     static const enum raft_fault_kind kinds[] = {RAFT_FAULT_CRASH, RAFT_FAULT_PAUSE,
                                                  RAFT_FAULT_PARTITION, RAFT_FAULT_LINK};
     fault->kind = kinds[draw_below(plan, plan->count > 1 ? 4 : 2)]; /* Links need two nodes. */
+
     if (fault->kind == RAFT_FAULT_LINK) {
         return draw_link(plan, faults, fault->words, sizeof fault->words);
     }
@@ -158,6 +169,7 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
         draw_partition(plan, fault->words, sizeof fault->words);
         return (faults & RAFT_FAULT_BIT(PARTITION)) != 0;
     }
+
     fault->nodes = draw_nodes(plan);
     fault->is_leader = draw_below(plan, 3) == 0;
     return (faults >> fault->kind & 1) != 0;
@@ -168,14 +180,17 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
                                   .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
+
     uint32_t dice = draw_below(plan, 12);
     fault->nodes = dice < 2 ? UINT64_MAX : draw_nodes(plan);
     fault->is_leader = dice >= 2 && draw_below(plan, 3) == 0;
+
     if (dice < 6) {
         bool is_torn = (plan->disks & RAFT_FAULT_BIT(TORN)) != 0 && dice % 2 == 0;
         fault->kind = is_torn ? RAFT_FAULT_TORN : RAFT_FAULT_POWER;
         return (plan->disks >> fault->kind & 1) != 0;
     }
+
     fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
     if ((plan->disks & RAFT_FAULT_BIT(FULL)) != 0 && dice % 3 == 0) {
         fault->kind = RAFT_FAULT_FULL;
@@ -185,6 +200,7 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
         fault->kind = RAFT_FAULT_HOLD;
         return (plan->disks & RAFT_FAULT_BIT(HOLD)) != 0;
     }
+
     fault->kind = RAFT_FAULT_DELAY;
     fault->delay_ms = 1 + draw_below(plan, (uint32_t)plan->timeout_ms / 12 + 1);
     return (plan->disks & RAFT_FAULT_BIT(DELAY)) != 0;
@@ -194,6 +210,8 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
 {
     faults &= plan->count > 1 ? CHAOS_ALL : RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
     plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
+
+    /* A write that is answered before its commit is lost only if the leader is cut off. */
     if (plan->isolate_ms != 0 && (faults & RAFT_FAULT_BIT(PARTITION)) != 0 &&
         plan->drawn++ % ISOLATE_EVERY == 0) {
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
@@ -201,11 +219,14 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
         return;
     }
+
+    /* Two of five faults hit disks, or all if no other fault is allowed. */
     if (plan->disks != 0 && (faults == 0 || draw_below(plan, 5) < 2)) {
         while (!draw_disk_fault(plan, fault)) {
         }
         return;
     }
+
     fault->at_ms = UINT64_MAX; /* never, if no fault is allowed */
     while (faults != 0 && !draw_fault(plan, faults, fault)) {
     }
