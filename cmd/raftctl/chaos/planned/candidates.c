@@ -15,19 +15,22 @@
 #include "chaos/planned/faults.h"
 #include "chaos/planned/repair.h"
 
-enum { DELAY_MS_MAX = 10 * 1000 };
+enum { DELAY_MS_MIN = 100, DELAY_MS_MAX = 10 * 1000 };
 
-/* No single delay suits every Raft, so these are tried in turn. */
+/* No single way suits every Raft, so these are tried in turn. */
 static const struct attempt {
     uint32_t rivals;        /* at most */
     uint32_t delay_percent; /* of the election timeout */
+    bool awaits_rivals;     /* the other nodes stay paused until two rivals campaign */
 } attempts[] = {
-    /* With more rivals, the vote would be split and nobody would win. */
-    {2, 50},
-    /* A pre-vote needs a majority that runs, and its replies must beat the next timeout. */
-    {RAFT_NODES_MAX, 25},
+    /* The winner needs its votes within the delay, and more rivals would split them. */
+    {2, 50, false},
+    /* A pre-vote needs a majority that runs, and a heartbeat of the old leader would end it. */
+    {RAFT_NODES_MAX, 50, true},
+    /* The replies to a pre-vote must beat the next timeout. */
+    {RAFT_NODES_MAX, 25, true},
     /* Timers that count ticks stand still in a pause, and then end up to a timeout apart. */
-    {RAFT_NODES_MAX, 100},
+    {RAFT_NODES_MAX, 100, true},
 };
 
 struct rivalry {
@@ -48,10 +51,11 @@ static uint64_t choose_rivals(const struct chaos_stage *stage, uint32_t count)
     return rivals;
 }
 
-/* Returns the term in which a node asks for votes; 0 = none. A pre-vote is no campaign yet. */
+/* Returns the new term in which a node asks for votes or has won; 0 = none. */
 static raft_term find_campaign(const struct chaos_stage *stage, const struct raft_view_node *node)
 {
-    if (!raft_view_has_role(node, RAFT_ROLE_CANDIDATE)) {
+    if (!raft_view_has_role(node, RAFT_ROLE_CANDIDATE) &&
+        !raft_view_has_role(node, RAFT_ROLE_LEADER)) {
         return 0;
     }
     if (raft_view_knows(node, RAFT_KNOWN_SUBSTATE) &&
@@ -77,7 +81,7 @@ static bool is_race_decided(struct chaos_stage *stage, void *context)
             }
         }
     }
-    return view->leader != 0;
+    return view->leader != 0 && view->leader != stage->leader;
 }
 
 static bool let_time_pass(struct chaos_stage *stage, uint64_t ms)
@@ -91,31 +95,45 @@ static bool let_time_pass(struct chaos_stage *stage, uint64_t ms)
     return true;
 }
 
+static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct attempt *attempt)
+{
+    /* The estimate is never below the configured timeout. A failover shows a shorter timer. */
+    uint64_t timeout_ms = chaos_stage_timeout_ms(stage);
+    if (stage->slowest_ms != 0) {
+        timeout_ms = MIN(timeout_ms, stage->slowest_ms);
+    }
+
+    uint64_t ms = timeout_ms * attempt->delay_percent / 100;
+    return MIN(MAX(ms, DELAY_MS_MIN), DELAY_MS_MAX);
+}
+
 static bool play_attempt(struct chaos_stage *stage, const struct attempt *attempt,
                          struct rivalry *rivalry)
 {
     /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
-    uint64_t timeout_ms = chaos_stage_timeout_ms(stage);
-    uint64_t timer_ms = 2 * MAX(timeout_ms, stage->slowest_ms);
-    uint64_t delay_ms = MIN(timeout_ms * attempt->delay_percent / 100, DELAY_MS_MAX);
+    uint64_t timer_ms = 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
+    uint64_t delay_ms = choose_delay_ms(stage, attempt);
     uint64_t rivals = choose_rivals(stage, attempt->rivals);
 
     /* The delay begins in the pause, so that no heartbeat is on its way when the rivals wake. */
     if (!chaos_stage_hit(stage, RAFT_FAULT_PAUSE, 0) ||
-        !chaos_stage_delay(stage, rivals, delay_ms) || !let_time_pass(stage, timer_ms)) {
+        !chaos_stage_delay(stage, rivals, delay_ms) || !let_time_pass(stage, timer_ms) ||
+        !chaos_stage_resume(stage, rivals)) {
         return false;
     }
 
-    if (!chaos_stage_resume(stage, rivals) ||
-        chaos_stage_await(stage, timer_ms + 2 * delay_ms, is_race_decided, rivalry) ==
-            CHAOS_ENDED) {
+    uint64_t race_ms = 2 * delay_ms;
+    if (attempt->awaits_rivals) {
+        race_ms += timer_ms;
+    } else if (!chaos_stage_resume(stage, chaos_stage_all(stage) & ~rivals)) {
+        return false;
+    }
+    if (chaos_stage_await(stage, race_ms, is_race_decided, rivalry) == CHAOS_ENDED ||
+        !chaos_stage_revive(stage)) {
         return false;
     }
 
     /* The late requests and their replies must arrive before the repair. */
-    if (!chaos_stage_revive(stage)) {
-        return false;
-    }
     return rivalry->term == 0 || let_time_pass(stage, 2 * delay_ms);
 }
 

@@ -26,7 +26,7 @@ static struct servers {
     bool spins;      /* each uses half a processor */
     bool (*takes_write)(void);
     bool (*reads)(raft_id id, uint64_t key, uint64_t *value); /* false: the node does not answer */
-    bool has_rivals; /* nodes that run beside a paused leader become candidates */
+    bool has_rivals; /* followers become candidates while a link is delayed */
     raft_id removed; /* by the user, while n9 is cut off */
     raft_id dies;    /* by itself, at dies_ms of the run */
     uint64_t dies_ms;
@@ -169,9 +169,9 @@ static void run_servers(void)
         if (servers.elects_alone && ids[i] == find_cut_off() && servers.leader != 0) {
             node->role = RAFT_ROLE_LEADER;
         }
-        if (servers.has_rivals && servers.leader == 0 && strstr(world.commands, "link") != NULL) {
+        if (servers.has_rivals && chaos.own_fault != 0 && strstr(world.commands, "link") != NULL &&
+            node->role != RAFT_ROLE_LEADER) {
             node->role = RAFT_ROLE_CANDIDATE;
-            node->term++;
         }
     }
 }
@@ -250,10 +250,10 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
                         "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
                         "start n2,n4,n5,n7,n9;pause n2,n4,n5,n7,n9;link n4,n5:n4,n5 delay=250ms;"
-                        "resume n4,n5;resume n2;resume n7;resume n9;heal f3;");
+                        "resume n4,n5;resume n2,n7,n9;heal f3;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
     expect_output("heal f1\nok           a leader that is cut off is replaced "); /* at once */
-    expect_output("n4 and n5 in term 8\n");
+    expect_output("n2 and n4 in term 8\n");
     expect_output("\n  put: {http: ");
     expect_output("\n  get: {http: ");
     expect_output("PASSED: 7 of 11 situations; 4 were not tried; the log was not tested\n");
@@ -550,7 +550,8 @@ static void two_candidates_are_claimed_only_if_they_were_seen(void **state)
     servers.has_rivals = false;
     play(UINT64_MAX, 0, "oooo----o-o");
     expect_output("no two candidates were seen in one term");
-    assert_non_null(strstr(world.commands, "delay=125ms;resume n4,n5,n7,n9;"));
+    assert_non_null(strstr(world.commands, "delay=250ms;resume n4,n5,n7,n9;"));
+    assert_non_null(strstr(world.commands, "delay=125ms;"));
 }
 
 static void a_removed_member_is_not_awaited(void **state)
