@@ -76,7 +76,7 @@ static void record_unclear_answer(struct chaos_clients *clients, enum raft_histo
 }
 
 /* A request of one client, from its choice to its outcome. */
-struct exchange {
+struct client_turn {
     uint32_t client;
     uint32_t node_index; /* in clients->nodes */
     raft_id node;
@@ -88,42 +88,41 @@ struct exchange {
 };
 
 /* Keeps the texts that the report shows if the cluster does not work. */
-static void record_texts(struct chaos_clients *clients, const struct exchange *exchange)
+static void record_texts(struct chaos_clients *clients, const struct client_turn *turn)
 {
-    const struct raft_history_operation *request = &exchange->request;
+    const struct raft_history_operation *request = &turn->request;
     bool is_get = request->action == RAFT_HISTORY_GET;
-    if (exchange->was_healed && request->action != RAFT_HISTORY_CAS) {
-        client_request_describe(clients->last_outcome[exchange->node_index][is_get],
-                                exchange->is_done, &exchange->answer);
+    if (turn->was_healed && request->action != RAFT_HISTORY_CAS) {
+        client_request_describe(clients->last_outcome[turn->node_index][is_get], turn->is_done,
+                                &turn->answer);
         atomic_store(&clients->has_healed_outcome, true);
     }
 
-    record_unclear_answer(clients, request->action, exchange->is_done, exchange->was_healed,
-                          &exchange->answer);
-    if (!is_get || exchange->is_done) {
+    record_unclear_answer(clients, request->action, turn->is_done, turn->was_healed, &turn->answer);
+    if (!is_get || turn->is_done) {
         return;
     }
 
     /* Keeps why a get failed at the leader. A follower's refusal says nothing about the key. */
-    raft_id leader = clients->leader != 0 ? clients->leader : clients->writers[exchange->client];
+    raft_id leader = clients->leader != 0 ? clients->leader : clients->writers[turn->client];
     struct chaos_key *key = &clients->answers.keys[request->object % CHAOS_KEYS];
-    if (key->number == request->object && exchange->node == leader) {
-        client_request_describe(key->read_error, false, &exchange->answer);
+    if (key->number == request->object && turn->node == leader) {
+        client_request_describe(key->read_error, false, &turn->answer);
     }
 }
 
-static void record_outcome(struct chaos_clients *clients, struct exchange *exchange)
+static void record_outcome(struct chaos_clients *clients, struct client_turn *turn)
 {
-    exchange->is_done = chaos_answers_end(&clients->answers, exchange->client, &exchange->answer,
-                                          raft_clock_ms() - clients->begin_ms);
-    record_texts(clients, exchange);
+    turn->is_done = chaos_answers_end(&clients->answers, turn->client, &turn->answer,
+                                      raft_clock_ms() - clients->begin_ms);
+    record_texts(clients, turn);
 
-    raft_id *writer = &clients->writers[exchange->client];
-    if (exchange->is_done && exchange->request.action == RAFT_HISTORY_GET) {
-        note_read_time(clients, exchange->took_ms);
-    } else if (exchange->is_done) {
-        *writer = exchange->node;
-    } else if (exchange->node == *writer && exchange->request.expected != CHAOS_NO_VALUE) {
+    raft_id *writer = &clients->writers[turn->client];
+    if (turn->is_done && turn->request.action == RAFT_HISTORY_GET) {
+        note_read_time(clients, turn->took_ms);
+    } else if (turn->is_done) {
+        *writer = turn->node;
+    } else if (turn->node == *writer && turn->request.expected != CHAOS_NO_VALUE) {
         *writer = 0;
     }
 }
@@ -139,29 +138,27 @@ static int run_request(struct client_thread *thread)
         return PAUSE_MS;
     }
 
-    struct exchange exchange = {.client = thread->number, .was_healed = clients->is_healed};
-    exchange.node_index = choose_node(clients, clients->writers[exchange.client]);
-    exchange.node = clients->nodes.ids[exchange.node_index];
-    exchange.request = chaos_answers_begin(&clients->answers, exchange.client, exchange.node,
-                                           raft_clock_ms() - clients->begin_ms);
-    const struct raft_client_target target = {.only = exchange.node,
-                                              .timeout_ms = clients->answer_ms};
+    struct client_turn turn = {.client = thread->number, .was_healed = clients->is_healed};
+    turn.node_index = choose_node(clients, clients->writers[turn.client]);
+    turn.node = clients->nodes.ids[turn.node_index];
+    turn.request = chaos_answers_begin(&clients->answers, turn.client, turn.node,
+                                       raft_clock_ms() - clients->begin_ms);
+    const struct raft_client_target target = {.only = turn.node, .timeout_ms = clients->answer_ms};
     pthread_mutex_unlock(&clients->lock);
 
     uint64_t sent_ms = raft_clock_ms();
-    client_request_send(clients->answers.app, thread->client, &exchange.request, &target,
-                        &exchange.answer);
-    exchange.took_ms = raft_clock_ms() - sent_ms;
+    client_request_send(clients->answers.app, thread->client, &turn.request, &target, &turn.answer);
+    turn.took_ms = raft_clock_ms() - sent_ms;
 
     pthread_mutex_lock(&clients->lock);
-    record_outcome(clients, &exchange);
+    record_outcome(clients, &turn);
     pthread_mutex_unlock(&clients->lock);
 
     /* No pause follows a cas that must fail, so that it does not make the other requests rarer. */
-    if (exchange.request.expected == CHAOS_NO_VALUE) {
+    if (turn.request.expected == CHAOS_NO_VALUE) {
         return 0;
     }
-    return chaos_clients_pause_ms(clients, exchange.took_ms);
+    return chaos_clients_pause_ms(clients, turn.took_ms);
 }
 
 static void run_client(struct client_thread *thread)

@@ -50,6 +50,14 @@ static const struct planned_situation {
      NEEDS_NOTHING, chaos_play_lone_follower,
      "node=$(raftctl status follower -o id)\nraftctl partition isolate $node\n"
      "raftctl wait \"state $node=leader\"  # must time out\nraftctl heal\n" AWAIT_ALL},
+    /* It comes before the restarts: the votes of a restarted server's first campaign are not
+     * judged, because its earlier process may have got some. */
+    {"two_candidates", "only one of two candidates wins a term", RAFT_FAULT_PAUSE, NEEDS_DELAYS,
+     chaos_play_two_candidates,
+     "two=$(raftctl status followers -o id | head -n 2 | paste -sd,)\nraftctl pause all\n"
+     "raftctl link $two:$two delay=250ms\nsleep 4  # longer than any election timer\n"
+     "raftctl resume $two; raftctl resume paused\nsleep 1; raftctl heal\n" AWAIT_ALL
+     "raftctl check\n"},
     {"killed_leader", "a killed leader is replaced", RAFT_FAULT_CRASH, NEEDS_NOTHING,
      chaos_play_replace_leader,
      FIND_LEADER "raftctl kill $old\n" AWAIT_OTHER "raftctl start $old\n" AWAIT_ALL},
@@ -72,12 +80,6 @@ static const struct planned_situation {
      WRITE "raftctl status  # note the term\nraftctl kill all\n"
            "raftctl start all\nraftctl wait leader\n"
            "raftctl status  # the term must not be lower\n" READ_BACK},
-    {"two_candidates", "only one of two candidates wins a term", RAFT_FAULT_PAUSE, NEEDS_DELAYS,
-     chaos_play_two_candidates,
-     "two=$(raftctl status followers -o id | head -n 2 | paste -sd,)\nraftctl pause all\n"
-     "raftctl link $two:$two delay=250ms\nsleep 4  # longer than any election timer\n"
-     "raftctl resume $two; raftctl resume paused\nsleep 1; raftctl heal\n" AWAIT_ALL
-     "raftctl check\n"},
     {.name = "rejoin", .title = "after each repair every node follows"}};
 
 enum { REJOIN = CHAOS_SITUATIONS - 1 };

@@ -98,14 +98,19 @@ void client_request_send(enum app_kind app, struct raft_client *client,
     *answer = (struct raft_client_answer){.result = {result, strlen(result + 1) + 1}};
 }
 
+static bool is_delayed(void)
+{
+    return chaos.own_fault != 0 && chaos.rows[3].name != NULL && chaos.rows[4].name == NULL;
+}
+
 static raft_id find_cut_off(void)
 {
     const char *last = NULL;
     for (const char *at = world.commands; (at = strstr(at, "isolate n")) != NULL; at++) {
         last = at;
     }
-    bool is_cut = view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0 &&
-                  strstr(world.commands, "link") == NULL;
+    bool is_cut =
+        view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0 && !is_delayed();
     return is_cut && last != NULL ? (raft_id)strtoul(last + strlen("isolate n"), NULL, 10) : 0;
 }
 
@@ -124,7 +129,7 @@ static void elect(void)
             first = ids[i];
         }
     }
-    if (present == 0 && servers.forgets_term) {
+    if (present == 0 && servers.forgets_term && raft_view_is_down(node_of(9))) {
         servers.term = 0;
     }
     if (servers.leader != 0 && !is_present(servers.leader)) {
@@ -169,8 +174,7 @@ static void run_servers(void)
         if (servers.elects_alone && ids[i] == find_cut_off() && servers.leader != 0) {
             node->role = RAFT_ROLE_LEADER;
         }
-        if (servers.has_rivals && chaos.own_fault != 0 && strstr(world.commands, "link") != NULL &&
-            node->role != RAFT_ROLE_LEADER) {
+        if (servers.has_rivals && is_delayed() && node->role != RAFT_ROLE_LEADER) {
             node->role = RAFT_ROLE_CANDIDATE;
         }
     }
@@ -245,15 +249,15 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
 {
     const struct chaos_plan plan = chaos.plan;
     (void)state;
-    play(UINT64_MAX, 0, "oooo----ooo");
+    play(UINT64_MAX, 0, "ooooo----oo");
     assert_string_equal(world.commands,
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
-                        "partition --add isolate n9;heal f2;kill n4;start n4;kill n2,n4,n5,n7,n9;"
-                        "start n2,n4,n5,n7,n9;pause n2,n4,n5,n7,n9;link n4,n5:n4,n5 delay=250ms;"
-                        "resume n4,n5;resume n2,n7,n9;heal f3;");
+                        "partition --add isolate n9;heal f2;pause n2,n4,n5,n7,n9;"
+                        "link n2,n5:n2,n5 delay=250ms;resume n2,n5;resume n4,n7,n9;heal f3;"
+                        "kill n2;start n2;kill n2,n4,n5,n7,n9;start n2,n4,n5,n7,n9;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
     expect_output("heal f1\nok           a leader that is cut off is replaced "); /* at once */
-    expect_output("n2 and n4 in term 8\n");
+    expect_output("n2 and n4 in term 6\n");
     expect_output("\n  put: {http: ");
     expect_output("\n  get: {http: ");
     expect_output("PASSED: 7 of 11 situations; 4 were not tried; the log was not tested\n");
@@ -263,7 +267,7 @@ static void a_leader_that_is_not_replaced_fails(void **state)
 {
     (void)state;
     servers.never_elects = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFooF----oo");
     expect_output("no new leader in 60 s: n2 is follower in term 3,");
     expect_output("  raftctl pause $old\n");
     expect_output("FAILED: 3 of 11 situations; 4 were not tried\n");
@@ -273,7 +277,7 @@ static void a_busy_machine_accuses_nobody(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = true;
-    play(UINT64_MAX, 0, "--o-----ooo"); /* The lone follower is seen to lose its leader. */
+    play(UINT64_MAX, 0, "--oo-----oo"); /* The lone follower is seen to lose its leader. */
     expect_output("still waiting for a new leader, about 60 s more");
     expect_output("the machine was too busy: the nodes could run for 9.");
 }
@@ -282,7 +286,7 @@ static void nodes_that_keep_the_machine_busy_are_judged(void **state)
 {
     (void)state;
     servers.never_elects = servers.is_starved = servers.spins = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFooF----oo");
 }
 
 static void a_longer_timeout_gives_slow_servers_more_time(void **state)
@@ -290,7 +294,7 @@ static void a_longer_timeout_gives_slow_servers_more_time(void **state)
     (void)state;
     servers.election_ms = 70000;
     give_options("--timeout=80");
-    play(UINT64_MAX, 0, "oooo----ooo");
+    play(UINT64_MAX, 0, "ooooo----oo");
 }
 
 static void a_follower_that_elects_itself_breaks_a_rule(void **state)
@@ -306,17 +310,17 @@ static void a_term_that_goes_back_breaks_a_rule(void **state)
 {
     (void)state;
     servers.forgets_term = true;
-    play(UINT64_MAX, EXIT_VIOLATED, "oooo----F-o");
-    expect_output("n2 led term 6, and after a crash of all nodes n2 leads term 1");
+    play(UINT64_MAX, EXIT_VIOLATED, "ooooo----Fo");
+    expect_output("n4 led term 7, and after a crash of all nodes n2 leads term 1");
     expect_output("by hand:\n  raftctl status  # note the term\n"); /* There is no put. */
 }
 
 static void a_node_that_does_not_come_back_fails(void **state)
 {
     (void)state;
-    servers.mute = 4;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo------F");
-    expect_output("60 s after a repair n2 leads, but n4 is follower in term 6");
+    servers.mute = 2;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooo-----F");
+    expect_output("60 s after a repair n4 leads, but n2 is follower in term 7");
     expect_output("to play \"after each repair every node follows\" by hand:\n"
                   "  old=$(raftctl status leader -o id)\n  raftctl kill $old\n");
 }
@@ -342,7 +346,7 @@ static void a_node_that_refuses_all_appends_is_no_pass(void **state)
 {
     (void)state;
     servers.refuses = true;
-    play(UINT64_MAX, EXIT_INCONCLUSIVE, "oooo----oo?");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "ooooo----o?");
     expect_output("n9 does not catch up: it has refused the appends of its leader for 60 s\n");
     expect_output("a put that works settles it");
     expect_output("INCONCLUSIVE: 1 of 11 situations; 4 were not tried\n");
@@ -352,8 +356,8 @@ static void a_later_failure_replaces_a_doubt(void **state)
 {
     (void)state;
     servers.refuses = true;
-    servers.mute = 4;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "oooo------F");
+    servers.mute = 2;
+    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooo-----F");
 }
 
 static const struct missed_writes {
@@ -419,8 +423,8 @@ static void a_majority_that_takes_no_write_fails(void **state)
     (void)state;
     give_put_and_get();
     servers.takes_write = has_no_cut;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooF-----o");
-    expect_output("no write was acknowledged in 60 s while n2 was cut off (");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooooF----o");
+    expect_output("no write was acknowledged in 60 s while n4 was cut off (");
 }
 
 static bool has_no_cut_or_has_waited(void)
@@ -433,7 +437,7 @@ static void a_write_is_repeated_until_the_time_limit(void **state)
     (void)state;
     give_put_and_get();
     servers.takes_write = has_no_cut_or_has_waited;
-    play(UINT64_MAX, 0, "ooooooo-ooo");
+    play(UINT64_MAX, 0, "oooooooo-oo");
 }
 
 static void a_put_that_has_never_worked_may_have_a_wrong_rule(void **state)
@@ -441,7 +445,7 @@ static void a_put_that_has_never_worked_may_have_a_wrong_rule(void **state)
     (void)state;
     recipe.put.source = RAFT_RECIPE_HTTP;
     servers.takes_write = never;
-    play(UINT64_MAX, EXIT_INCONCLUSIVE, "oooo?-----o");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "ooooo?----o");
     expect_output("no put has ever worked");
 }
 
@@ -450,7 +454,7 @@ static void a_program_that_never_commits_fails(void **state)
     (void)state;
     chaos.recipe = NULL;
     servers.takes_write = never;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooF-----o");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooooF----o");
 }
 
 /* As in figure 2: a new leader commits the old entries with its first write. */
@@ -466,7 +470,7 @@ static void a_leader_without_an_empty_entry_has_lost_nothing(void **state)
     (void)state;
     give_put_and_get();
     servers.reads = read_without_empty_entry;
-    play(UINT64_MAX, 0, "ooooooo-ooo");
+    play(UINT64_MAX, 0, "oooooooo-oo");
     expect_part("the log was not tested", false);
 }
 
@@ -492,18 +496,18 @@ static void a_write_that_is_not_read_back_is_no_pass(void **state)
     give_put_and_get();
     chaos.faults = RAFT_FAULT_BIT(CRASH);
     servers.reads = lose_a_key_and_read_at_the_leader;
-    play(UINT64_MAX, EXIT_INCONCLUSIVE, "---o----?-o");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "----o----?o");
     expect_output(" 1 of the acknowledged writes may be lost: missing on each node that answers");
     expect_output("write reads: linearizable");
 
     memset(chaos.rows, 0, sizeof chaos.rows);
     servers.reads = answer_no_read;
-    play(UINT64_MAX, EXIT_INCONCLUSIVE, "---o----?-o");
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "----o----?o");
     expect_output(" 3 of the acknowledged writes could not be read (");
 
     memset(chaos.rows, 0, sizeof chaos.rows);
     servers.reads = lose_a_key;
-    play(UINT64_MAX, EXIT_VIOLATED, "---o----F-o");
+    play(UINT64_MAX, EXIT_VIOLATED, "----o----Fo");
     expect_output("1 of 3 acknowledged writes is lost");
 }
 
@@ -512,8 +516,8 @@ static void a_write_that_is_not_read_back_is_no_pass(void **state)
 /* The voters refuse each other when the node with the longer log is back. */
 static void stop_electing_after_the_second_cut(void)
 {
-    servers.never_elects = chaos.rows[5].result != CHAOS_OPEN &&
-                           chaos.rows[6].result == CHAOS_OPEN && view.faults.next_id > 7;
+    servers.never_elects = chaos.rows[6].result != CHAOS_OPEN &&
+                           chaos.rows[7].result == CHAOS_OPEN && view.faults.next_id > 8;
     run_servers();
 }
 
@@ -522,7 +526,7 @@ static void a_majority_that_cannot_elect_fails_in_any_situation(void **state)
     (void)state;
     give_put_and_get();
     world.change = stop_electing_after_the_second_cut;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "ooooooF-ooo");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "oooooooF-oo");
     expect_output("older term  no new leader in 60 s: ");
 }
 
@@ -531,7 +535,7 @@ static void a_failed_failover_is_not_awaited_again(void **state)
     (void)state;
     give_put_and_get();
     servers.never_elects = true;
-    play(UINT64_MAX, EXIT_NOT_LIVE, "FFoF----ooo");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "FFooF----oo");
     expect_output("it needs a new leader, and that has failed above");
 }
 
@@ -548,7 +552,7 @@ static void two_candidates_are_claimed_only_if_they_were_seen(void **state)
 {
     (void)state;
     servers.has_rivals = false;
-    play(UINT64_MAX, 0, "oooo----o-o");
+    play(UINT64_MAX, 0, "ooo-o----oo");
     expect_output("no two candidates were seen in one term");
     assert_non_null(strstr(world.commands, "delay=250ms;resume n4,n5,n7,n9;"));
     assert_non_null(strstr(world.commands, "delay=125ms;"));
