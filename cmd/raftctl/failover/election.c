@@ -25,26 +25,43 @@ static void take_failover(struct failover_election *election, const struct raft_
     election->term = failover->new_leader.term;
 }
 
+/* Has the event shown that this node has given up the leader? */
+static bool is_timeout(const struct failover_election *election, const struct raft_shm_event *event,
+                       const struct raft_reading_node *node)
+{
+    if (!election->reports_timeouts) {
+        return node != NULL && raft_reading_begins_campaign(node);
+    }
+
+    return event->type == RAFT_SHM_EVENT_TRACE && (event->trace.code == RAFT_TRACE_TIMEOUT ||
+                                                   event->trace.code == RAFT_TRACE_EARLY_ELECTION);
+}
+
 void failover_election_event(struct failover_election *election, const struct raft_shm_event *event)
 {
     struct raft_succession *succession = &election->succession;
     raft_reading_event(&election->reading, event);
     bool is_election = raft_succession_event(succession, &election->reading, event, event->real);
-    bool changes_role = event->type == RAFT_SHM_EVENT_ROLE && event->role.from != event->role.to;
-    bool is_timeout = election->reports_timeouts
-                          ? event->type == RAFT_SHM_EVENT_TRACE &&
-                                (event->trace.code == RAFT_TRACE_TIMEOUT ||
-                                 event->trace.code == RAFT_TRACE_EARLY_ELECTION)
-                          : changes_role && event->role.to == RAFT_ROLE_CANDIDATE;
+    const struct raft_reading_node *node = raft_reading_find(&election->reading, event->node);
+
     if (event->seq < election->hit_seq) {
-        election->is_spoiled |= changes_role || is_timeout;
-    } else if (event->seq == election->hit_seq) {
-        election->hit_at = event->real;
-    } else if (event->node == election->hit || election->leader != 0) {
+        election->is_spoiled |= node != NULL && raft_reading_has_new_role(node);
+        election->is_spoiled |= is_timeout(election, event, node);
         return;
-    } else if (is_election) {
+    }
+    if (event->seq == election->hit_seq) {
+        election->hit_at = event->real;
+        return;
+    }
+
+    /* The round measures the first election among the other nodes. */
+    if (event->node == election->hit || election->leader != 0) {
+        return;
+    }
+
+    if (is_election) {
         take_failover(election, &succession->last);
-    } else if (is_timeout && election->timeout_at == 0) {
+    } else if (election->timeout_at == 0 && is_timeout(election, event, node)) {
         election->timeout_at = event->real;
     }
 }
@@ -59,6 +76,6 @@ int64_t failover_election_split_votes(const struct failover_election *election, 
     if (election->hit_term == 0 || term < election->hit_term) {
         return -1;
     }
-    int64_t terms = (int64_t)(term - election->hit_term);
-    return has_leader && terms > 0 ? terms - 1 : terms;
+
+    return (int64_t)raft_reading_count_lost_terms(election->hit_term, term, has_leader);
 }

@@ -129,13 +129,14 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     if (knows_voters && elections->voters != 0) {
         voters = elections->voters;
     }
-    /* A split vote: the rivals together got a majority, but no candidate would have had one, even
-     * with its withheld votes. Otherwise refusals or missing votes explain the loss. */
-    bool is_split = rivals > 1 && rival_votes > voters / 2 && most <= voters / 2;
+
+    /* The term is judged as a whole, so no vote is open. */
+    const struct raft_reading_tally tally = {
+        .candidates = rivals, .given = rival_votes, .most = most, .quorum = voters / 2 + 1};
     round->voters = knows_voters ? voters : 0;
     if (is_elected) {
         round->result = RAFT_RESULT_ELECTED;
-    } else if (is_split) {
+    } else if (raft_reading_is_split(&tally)) {
         round->result = RAFT_RESULT_SPLIT;
     } else if (candidates > 0) {
         round->result = RAFT_RESULT_LOST;

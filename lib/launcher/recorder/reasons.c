@@ -202,24 +202,29 @@ static uint32_t count_undecided(const struct present *present)
     return left;
 }
 
-/* The votes are split if no candidate can get a majority, even with all remaining votes. */
 static bool explain_split(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
-    uint32_t most = 0;
     uint32_t votes[RAFT_NODES_MAX];
+    struct raft_reading_tally tally = {
+        .candidates = present->count, .open = count_undecided(present), .quorum = view->quorum};
+
     for (uint32_t i = 0; i < present->count; i++) {
         const struct raft_candidacy *candidacy = present->list[i];
-        votes[i] = count_granted(view, candidacy);
         if (!raft_elections_has_rival(present->elections, candidacy) || candidacy->is_elected ||
             candidacy->term != view->term) {
             return false;
         }
-        most = MAX(most, votes[i]);
+
+        votes[i] = count_granted(view, candidacy);
+        tally.given += votes[i];
+        tally.most = MAX(tally.most, votes[i]);
     }
-    if (present->count < 2 || most + count_undecided(present) >= view->quorum) {
+
+    if (!raft_reading_is_split(&tally)) {
         return false;
     }
+
     reason->kind = RAFT_REASON_SPLIT;
     raft_reasons_split(present->list, votes, present->count, view->quorum, reason->text);
     MORE("Each must try again after a random timeout.");

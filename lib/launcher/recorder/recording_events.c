@@ -8,7 +8,7 @@
  * sentence. An act is recorded with three calls: raft_facts_add(), a change of the scene, and
  * raft_facts_mark_end(). A change without a fact makes no step.
  *
- * A change of role takes one of two ways:
+ * The role that an event shows comes from view/reading.h. Its change takes one of two ways:
  *   - The node's votes are seen. Then its "traces", the events that say why it acts, make most
  *     steps. record_role() adds those that no trace makes.
  *   - Only its state is seen, as for a server that is probed. Then record_bare_role() makes a step
@@ -67,11 +67,25 @@ static void record_probed(struct raft_recording *recording, raft_id id)
     raft_facts_mark_end(recording);
 }
 
+static void read_event(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    /* A simulated restart is one event; the end of the former process has none. */
+    if (recording->is_simulated && event->type == RAFT_SHM_EVENT_PROCESS &&
+        event->process.is_restart) {
+        struct raft_shm_event end = *event;
+        end.process.state = RAFT_SHM_PROCESS_DOWN;
+        raft_reading_event(&recording->reading, &end);
+    }
+
+    raft_reading_event(&recording->reading, event);
+}
+
 void raft_recording_event(struct raft_recording *recording, const struct raft_shm_event *event,
                           uint64_t time)
 {
     raft_recording_advance(recording, time);
     recording->is_whole |= event->seq == 1;
+    read_event(recording, event);
     if (event->type != RAFT_SHM_EVENT_PROCESS &&
         recording->sides_nodes != recording->present.count) {
         raft_recording_update_sides(recording); /* New nodes have started. */
@@ -163,15 +177,27 @@ static void show_whether_role_is_known(struct raft_recording *recording,
     raft_recording_unknown(recording, node->id, node->unknown);
 }
 
-static enum raft_scene_role role_of(uint64_t role)
+enum raft_scene_role raft_recording_role_of(enum raft_reading_role role)
 {
-    if (role == RAFT_ROLE_LEADER) {
+    switch (role) {
+    case RAFT_READING_LEADER:
         return RAFT_SCENE_LEADER;
-    }
-    if (role == RAFT_ROLE_CANDIDATE) {
+    case RAFT_READING_PRE_VOTE:
+    case RAFT_READING_CANDIDATE:
         return RAFT_SCENE_CANDIDATE;
+    case RAFT_READING_UNKNOWN:
+    case RAFT_READING_FOLLOWER:
+    case RAFT_READING_INSTALLING:
+        break;
     }
     return RAFT_SCENE_FOLLOWER;
+}
+
+/* Returns the state of the event's node after it. */
+static const struct raft_reading_state *read_state(const struct raft_recording *recording,
+                                                   const struct raft_shm_event *event)
+{
+    return &raft_reading_find(&recording->reading, event->node)->state;
 }
 
 /* Is it a LEADER event that says that the node's role has become unknown, or is known again? Other
@@ -187,7 +213,7 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    enum raft_scene_role role = role_of(event->role.to);
+    enum raft_scene_role role = raft_recording_role_of(read_state(recording, event)->role);
     raft_term term = event->role.term > node->term ? event->role.term : node->term;
     raft_id vote = term == node->term ? node->vote : 0;
     bool leads = role == RAFT_SCENE_LEADER;
@@ -227,15 +253,9 @@ static void record_bare_role(struct raft_recording *recording, const struct raft
     raft_term term = raft_shm_term_of(event);
     bool names_leader = is_leader_event && event->leader.id != 0;
     bool reports_role = !is_leader_event || is_role_notice(event);
-    bool loses_role = is_leader_event && event->leader.role_news == RAFT_SHM_ROLE_UNKNOWN;
-    enum raft_scene_role role = node->role;
-    if (loses_role) {
-        role = RAFT_SCENE_FOLLOWER; /* The scene has no role "unknown"; lacks_role marks it. */
-    } else if (is_role_notice(event)) {
-        role = role_of(event->leader.role_news - RAFT_SHM_ROLE_BASE);
-    } else if (!is_leader_event) {
-        role = role_of(event->role.to);
-    }
+    enum raft_reading_role read = read_state(recording, event)->role;
+    bool loses_role = reports_role && read == RAFT_READING_UNKNOWN;
+    enum raft_scene_role role = reports_role ? raft_recording_role_of(read) : node->role;
     bool is_known =
         reports_role ? !loses_role : names_leader || raft_scene_knows(node, RAFT_KNOWN_ROLE);
     const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
@@ -290,7 +310,7 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
             raft_facts_end_step_of(recording, node->id);
             raft_recording_set_node(recording, node->id, RAFT_SCENE_FOLLOWER, term, 0);
         }
-        set_role(recording, node->id, leader == node->id ? RAFT_SCENE_LEADER : RAFT_SCENE_FOLLOWER,
+        set_role(recording, node->id, raft_recording_role_of(read_state(recording, event)->role),
                  term);
     }
 }
@@ -331,7 +351,7 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         show_whether_role_is_known(recording, node);
         fact = (struct raft_fact){.kind = RAFT_FACT_START, .node = event->node, .is_watched = 1};
     } else if (is_up && role == RAFT_SCENE_PAUSED) {
-        role = info->paused >= RAFT_SCENE_FOLLOWER ? info->paused : RAFT_SCENE_FOLLOWER;
+        role = raft_recording_role_of(read_state(recording, event)->role);
         fact.process = RAFT_FACT_RESUMES;
     } else if (is_up && role == RAFT_SCENE_DOWN) {
         bool is_first = (recording->is_simulated || recording->is_whole) &&
@@ -347,9 +367,6 @@ static void record_process(struct raft_recording *recording, const struct raft_s
             fact.process = RAFT_FACT_REBOOTS;
         }
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
-        if (role != RAFT_SCENE_PAUSED) {
-            info->paused = role;
-        }
         role = RAFT_SCENE_PAUSED;
         fact.process = RAFT_FACT_PAUSED;
         info->was_stopped = true;

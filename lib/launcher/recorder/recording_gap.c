@@ -13,24 +13,23 @@
 static void load_node(struct raft_recording *recording, struct raft_recording_info *info,
                       const struct raft_view_node *seen)
 {
-    static const enum raft_scene_role roles[] = {[RAFT_ROLE_FOLLOWER] = RAFT_SCENE_FOLLOWER,
-                                                 [RAFT_ROLE_CANDIDATE] = RAFT_SCENE_CANDIDATE,
-                                                 [RAFT_ROLE_LEADER] = RAFT_SCENE_LEADER};
     static const struct raft_view_node removed = {.process = RAFT_SHM_PROCESS_DOWN};
     if (seen == NULL) {
         seen = &removed;
     }
+
+    const struct raft_reading_node *read = raft_reading_find(&recording->reading, info->id);
+    enum raft_scene_role role =
+        raft_recording_role_of(read != NULL ? read->state.role : RAFT_READING_UNKNOWN);
     bool has_role = raft_view_is_current(seen) && raft_view_knows(seen, RAFT_KNOWN_ROLE);
-    enum raft_scene_role role = has_role ? roles[seen->node.role] : RAFT_SCENE_FOLLOWER;
-    *info =
-        (struct raft_recording_info){.id = info->id,
-                                     .input = recording->count,
-                                     .record = info->record,
-                                     .has_traces = info->has_traces && !raft_view_is_polled(seen),
-                                     .was_role_seen = has_role,
-                                     .lacks_role = !has_role && raft_view_is_polled(seen),
-                                     .is_pre_voting = seen->node.substate == RAFT_SUBSTATE_PRE_VOTE,
-                                     .paused = role};
+    *info = (struct raft_recording_info){
+        .id = info->id,
+        .input = recording->count,
+        .record = info->record,
+        .has_traces = info->has_traces && !raft_view_is_polled(seen),
+        .was_role_seen = has_role,
+        .lacks_role = !has_role && raft_view_is_polled(seen),
+        .is_pre_voting = seen->node.substate == RAFT_SUBSTATE_PRE_VOTE};
     if (seen->process == RAFT_SHM_PROCESS_PAUSED) {
         role = RAFT_SCENE_PAUSED;
     }
@@ -89,6 +88,10 @@ void raft_recording_resume(struct raft_recording *recording, const struct raft_a
     recording->sides_nodes = recording->present.count;
     recording->hit = 0;
     load_faults(recording, state);
+
+    /* The scene takes only roles from the reading, and these do not depend on cuts. */
+    raft_reading_gap(&recording->reading);
+    raft_reading_resume(&recording->reading, view, &(struct raft_cuts){.ids = {0}});
     for (uint32_t i = 0; i < recording->present.count; i++) {
         load_node(recording, &recording->infos[i], raft_view_find(view, recording->infos[i].id));
     }

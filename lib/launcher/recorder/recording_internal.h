@@ -11,6 +11,7 @@
 #define RAFT_RECORDER_RECORDING_INTERNAL_H
 
 #include "recorder/recording.h"
+#include "view/reading.h"
 
 #include "archive/archive.h"
 #include "recorder/fact.h"
@@ -117,31 +118,30 @@ struct raft_recording_flight {
  * the nodes of the present scene. */
 struct raft_recording_info {
     raft_id id;
-    size_t input;                /* place of the last input that it got */
-    uint64_t timer;              /* when its election timer ends; 0 = none */
-    uint64_t timer_told;         /* the same, as the last step showed it */
-    struct raft_fact timeout;    /* why it will ask for votes next */
-    struct raft_fact answer;     /* its last answer to a candidate */
-    bool lacks_role;             /* an event has said that its role is not known */
-    bool was_role_seen;          /* an event has shown its role */
-    bool has_traces;             /* it reports why it acts */
-    bool is_probed;              /* probes have taken the place of its messages */
-    bool is_pre_voting;          /* it asks for pre-votes */
-    bool may_lack_vote;          /* it has lost its data, and has not been seen to vote since */
-    bool was_stopped;            /* it was paused or frozen since it last won */
-    const char *disk;            /* see raft_recording_disk() */
-    struct raft_last committed;  /* the last entry that it has ever known as committed */
-    enum raft_scene_role paused; /* its role before a pause */
-    raft_term voted;             /* the last term in which a step has told its vote */
-    raft_term won;               /* the last term that it was seen to win */
-    raft_id append_receiver;     /* a peer that got its append without an election; or 0 */
-    raft_index deleted;          /* the first entry that it was last seen to delete */
-    raft_index config_index;     /* the last entry that has changed its members */
-    struct raft_config config;   /* its members; count 0 = not known */
-    uint64_t commanded;          /* when a person last told it to campaign; 0 = never */
-    uint64_t record;             /* number of the last record from its ring of messages */
-    raft_index acked;            /* it has acknowledged this entry, which the scene lacked; or 0 */
-    uint64_t step_down;          /* 1 + the reason for its last step down; 0 = none */
+    size_t input;               /* place of the last input that it got */
+    uint64_t timer;             /* when its election timer ends; 0 = none */
+    uint64_t timer_told;        /* the same, as the last step showed it */
+    struct raft_fact timeout;   /* why it will ask for votes next */
+    struct raft_fact answer;    /* its last answer to a candidate */
+    bool lacks_role;            /* an event has said that its role is not known */
+    bool was_role_seen;         /* an event has shown its role */
+    bool has_traces;            /* it reports why it acts */
+    bool is_probed;             /* probes have taken the place of its messages */
+    bool is_pre_voting;         /* it asks for pre-votes */
+    bool may_lack_vote;         /* it has lost its data, and has not been seen to vote since */
+    bool was_stopped;           /* it was paused or frozen since it last won */
+    const char *disk;           /* see raft_recording_disk() */
+    struct raft_last committed; /* the last entry that it has ever known as committed */
+    raft_term voted;            /* the last term in which a step has told its vote */
+    raft_term won;              /* the last term that it was seen to win */
+    raft_id append_receiver;    /* a peer that got its append without an election; or 0 */
+    raft_index deleted;         /* the first entry that it was last seen to delete */
+    raft_index config_index;    /* the last entry that has changed its members */
+    struct raft_config config;  /* its members; count 0 = not known */
+    uint64_t commanded;         /* when a person last told it to campaign; 0 = never */
+    uint64_t record;            /* number of the last record from its ring of messages */
+    raft_index acked;           /* it has acknowledged this entry, which the scene lacked; or 0 */
+    uint64_t step_down;         /* 1 + the reason for its last step down; 0 = none */
     struct raft_recording_peer {
         raft_id id;        /* 0 = this element is unused */
         raft_index commit; /* the last commit index sent to the peer */
@@ -193,6 +193,7 @@ struct raft_recording {
     struct raft_scene base; /* before changes[0] */
     struct raft_scene past; /* after changes[told - 1] */
     struct raft_scene present;
+    struct raft_reading reading; /* decides which role an event shows; steps decide when */
     struct raft_recording_info infos[RAFT_NODES_MAX];
     struct raft_recording_facts facts; /* of the open step */
     uint64_t facts_begin;              /* time of the first one */
@@ -238,6 +239,8 @@ struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info
 /* Changes role, term and vote of a node, if they differ. */
 void raft_recording_set_node(struct raft_recording *recording, raft_id id,
                              enum raft_scene_role role, raft_term term, raft_id vote);
+/* Returns the role of a node that runs. The scene has no role "unknown": it shows a follower. */
+enum raft_scene_role raft_recording_role_of(enum raft_reading_role role);
 /* A node that learns of a higher term becomes a follower. */
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term);
 /* Records the end of the nodes that have died while no supervisor runs. */

@@ -204,31 +204,40 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     raft_facts_mark_end(recording);
 }
 
-/* Returns whether no candidate of a term can get a majority with the votes that are left. */
+static uint32_t count_votes_for(const struct raft_scene *scene, raft_term term, raft_id id)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        const struct raft_scene_node *node = &scene->nodes[i];
+        if (node->votes && node->term == term && node->vote == id) {
+            count++;
+        }
+    }
+    return count;
+}
+
 static bool is_split(const struct raft_scene *scene, raft_term term)
 {
-    uint32_t votes[RAFT_NODES_MAX] = {0};
-    uint32_t left = 0; /* voters that may still vote */
-    uint32_t most = 0;
-    uint32_t candidates = 0;
+    struct raft_reading_tally tally = {.quorum = raft_scene_quorum(scene)};
+
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool has_voted = node->term == term && node->vote != 0; /* A later term hides the vote. */
-        if (node->votes && !has_voted) {
-            left++;
+        if (node->votes && has_voted) {
+            tally.given++;
+        } else if (node->votes) {
+            tally.open++;
         }
-        for (uint32_t v = 0; v < scene->count && node->votes && node->term == term; v++) {
-            if (scene->nodes[v].id == node->vote) {
-                votes[v]++;
-            }
-            most = MAX(most, votes[v]);
+
+        if (has_voted && node->vote == node->id && node->role == RAFT_SCENE_CANDIDATE) {
+            tally.candidates++;
         }
-        bool has_own_vote = node->term == term && node->vote == node->id;
-        if (has_own_vote && node->role == RAFT_SCENE_CANDIDATE) {
-            candidates++;
-        }
+
+        uint32_t votes = count_votes_for(scene, term, node->id);
+        tally.most = MAX(tally.most, votes);
     }
-    return candidates > 1 && most + left < raft_scene_quorum(scene) && !scene->is_joint;
+
+    return !scene->is_joint && raft_reading_is_split(&tally);
 }
 
 /* Records that an answer has reached the candidate. Reports a split vote once in each term. */

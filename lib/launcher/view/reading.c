@@ -45,6 +45,23 @@ bool raft_reading_has_changed(const struct raft_reading_node *node)
            now->is_unsure != was->is_unsure;
 }
 
+bool raft_reading_begins_campaign(const struct raft_reading_node *node)
+{
+    return raft_reading_is_candidate(&node->state) && !raft_reading_is_candidate(&node->before);
+}
+
+bool raft_reading_has_new_role(const struct raft_reading_node *node)
+{
+    const struct raft_reading_state *now = &node->state;
+    const struct raft_reading_state *was = &node->before;
+    if (now->role == RAFT_READING_UNKNOWN || was->role == RAFT_READING_UNKNOWN) {
+        return false;
+    }
+
+    return raft_reading_is_candidate(now) != raft_reading_is_candidate(was) ||
+           (now->role == RAFT_READING_LEADER) != (was->role == RAFT_READING_LEADER);
+}
+
 bool raft_reading_is_starting(const struct raft_reading_node *node)
 {
     return !node->has_shown_role &&
@@ -127,6 +144,30 @@ static void set_role(struct raft_reading_node *node, enum raft_reading_role role
     node->is_assumed = false;
     node->has_shown_role = true;
     state->term = term;
+}
+
+/* -- split votes --------------------------------------------------------------------------------*/
+
+bool raft_reading_is_split(const struct raft_reading_tally *tally)
+{
+    if (tally->candidates < 2) {
+        return false;
+    }
+
+    /* Refusals or missing voters explain such a term, and not the rivals. */
+    if (tally->given + tally->open < tally->quorum) {
+        return false;
+    }
+
+    return tally->most + tally->open < tally->quorum;
+}
+
+uint64_t raft_reading_count_lost_terms(raft_term first, raft_term last, bool last_has_leader)
+{
+    if (last <= first) {
+        return 0;
+    }
+    return last_has_leader ? last - first - 1 : last - first;
 }
 
 /* -- which leader counts ------------------------------------------------------------------------*/

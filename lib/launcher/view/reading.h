@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * What the events of a run say about each node: its process, role, term and vote, the members, and
- * the cut links. This is the only place that decides them from events.
+ * the cut links. This is the only place that decides them from events, and the only one that says
+ * what a split vote is.
  *
  * After each event, every node has its `state` and the one `before`. The timeline, the failovers,
  * the elections and the conditions of `wait` collect these changes.
@@ -93,6 +94,12 @@ bool raft_reading_is_starting(const struct raft_reading_node *node);
 
 bool raft_reading_has_changed(const struct raft_reading_node *node);
 
+/* Has the last event changed a known role to another one of follower, candidate and leader? */
+bool raft_reading_has_new_role(const struct raft_reading_node *node);
+
+/* Has the last event made it a candidate? */
+bool raft_reading_begins_campaign(const struct raft_reading_node *node);
+
 /* Is the node neither down nor paused? */
 bool raft_reading_runs(const struct raft_reading_state *state);
 
@@ -109,5 +116,21 @@ bool raft_reading_reach(const struct raft_reading *reading, const struct raft_re
 /* Would the cuts keep this node from a majority, even if all nodes ran? */
 bool raft_reading_is_cut_off(const struct raft_reading *reading,
                              const struct raft_reading_node *node);
+
+/* The votes of one term. */
+struct raft_reading_tally {
+    uint32_t candidates; /* that have asked for votes at the same time */
+    uint32_t given;      /* votes for all of them */
+    uint32_t most;       /* for one of them */
+    uint32_t open;       /* voters that may still vote */
+    uint32_t quorum;
+};
+
+/* Is it a split vote: are there enough votes for a leader, but divided so that none can win? */
+bool raft_reading_is_split(const struct raft_reading_tally *tally);
+
+/* Counts the terms after `first` and up to `last` that got no leader, if no leader was elected
+ * between the two. Most are split votes; the terms are known also where the votes are not seen. */
+uint64_t raft_reading_count_lost_terms(raft_term first, raft_term last, bool last_has_leader);
 
 #endif

@@ -97,8 +97,7 @@ static void update_voter(struct raft_succession *succession, const struct step *
     } else if (did_support) {
         voter->until = step->now;
     }
-    if (raft_reading_is_candidate(&node->state) && !raft_reading_is_candidate(&node->before) &&
-        voter->campaigned_us == 0) {
+    if (raft_reading_begins_campaign(node) && voter->campaigned_us == 0) {
         voter->campaigned_us = step->now.cluster_us;
     } else if (voter->supports && !succession->is_out) {
         voter->campaigned_us = 0;

@@ -58,6 +58,12 @@ static void expect(const char *text, const char *why)
     assert_string_equal(said[1] != NULL ? said[1] : "", why);
 }
 
+static void turn(raft_id id, enum raft_role role, raft_term term)
+{
+    pass((struct raft_shm_event){
+        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term});
+}
+
 /* n1 leads term 1, and has committed index 1, which n2 has too. */
 static void begin(uint32_t unknown)
 {
@@ -71,6 +77,7 @@ static void begin(uint32_t unknown)
     trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 1, 0);
     trace(2, RAFT_TRACE_VOTE_GRANTED, 1, 1, 0);
     trace(1, RAFT_TRACE_WON, 0, 2, 3);
+    turn(1, RAFT_ROLE_LEADER, 1);
     append(1, 1, 1);
     append(2, 1, 1);
     raft_recording_commit(recording, 1, 1, ++now);
@@ -84,12 +91,6 @@ static void begin_read(uint32_t known)
         raft_recording_unknown(recording, id, RAFT_KNOWN_ALL & ~known);
         process(id, RAFT_SHM_PROCESS_UP);
     }
-}
-
-static void turn(raft_id id, enum raft_role role, raft_term term)
-{
-    pass((struct raft_shm_event){
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term});
 }
 
 static void a_state_without_messages_has_no_reason(void **state)

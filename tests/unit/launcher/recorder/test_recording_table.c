@@ -144,6 +144,7 @@ static void start_led(void)
     start(0);
     TELL(TRACE, 4, .trace.code = RAFT_TRACE_ELECTION_STARTED, .trace.term = 2);
     TELL(TRACE, 4, .trace.code = RAFT_TRACE_WON, .trace.votes = 2, .trace.voters = 3);
+    TELL(ROLE, 4, .role.from = RAFT_ROLE_CANDIDATE, .role.to = RAFT_ROLE_LEADER, .role.term = 2);
     NOTE(LOG, 4, .first = 1, .last = 1, .term = 2);
     NOTE(LOG, 4, .first = 2, .last = 3, .term = 2);
     expect("3 nodes start with empty logs. / n4 begins an election for term 2. / n4 becomes the "
