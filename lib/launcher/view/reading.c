@@ -98,6 +98,7 @@ bool raft_reading_reach(const struct raft_reading *reading, const struct raft_re
             (void)raft_config_set(&reach->members, reading->cuts.ids[i], RAFT_MEMBER_VOTER);
         }
     }
+
     return !node->has_other_voters;
 }
 
@@ -117,6 +118,7 @@ static struct raft_reading_node *ensure_node(struct raft_reading *reading, raft_
     if (known != NULL) {
         return &reading->nodes[known - reading->nodes];
     }
+
     uint32_t place = reading->nodes_count < RAFT_NODES_MAX ? reading->nodes_count++ : 0;
     for (uint32_t i = 0; i < RAFT_NODES_MAX && reading->nodes[place].id != 0; i++) {
         if (reading->nodes[i].state.process == RAFT_SHM_PROCESS_DOWN &&
@@ -125,6 +127,7 @@ static struct raft_reading_node *ensure_node(struct raft_reading *reading, raft_
             break;
         }
     }
+
     reading->nodes[place] = (struct raft_reading_node){.id = id};
     return &reading->nodes[place];
 }
@@ -136,9 +139,11 @@ static void set_role(struct raft_reading_node *node, enum raft_reading_role role
     if (!raft_reading_runs(state) || state->process == RAFT_SHM_PROCESS_NONE) {
         state->process = RAFT_SHM_PROCESS_UP;
     }
+
     if (role != state->role) {
         state->is_replaced = false;
     }
+
     state->role = role;
     state->is_silent = false;
     node->is_assumed = false;
@@ -178,6 +183,7 @@ static bool is_followed(const struct raft_reading *reading, const struct raft_re
     struct raft_reach reach;
     bool is_known = raft_reading_reach(reading, leader, &reach);
     raft_reach_enable(&reach, leader->id);
+
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         const struct raft_reading_state *other = &reading->nodes[i].state;
         bool has_chosen = other->leader == leader->id ||
@@ -186,6 +192,7 @@ static bool is_followed(const struct raft_reading *reading, const struct raft_re
             raft_reach_enable(&reach, reading->nodes[i].id);
         }
     }
+
     return is_known && raft_reach_has_majority(&reach, leader->id);
 }
 
@@ -195,6 +202,7 @@ static void take_over(struct raft_reading *reading, const struct raft_reading_no
         struct raft_reading_node *node = &reading->nodes[i];
         node->state.is_replaced = node != leader && node->state.role == RAFT_READING_LEADER;
     }
+
     if (leader->state.term > reading->term) {
         reading->term = leader->state.term;
     }
@@ -220,6 +228,7 @@ static void judge_claim(struct raft_reading *reading, struct raft_reading_node *
     if (state->role != RAFT_READING_LEADER || state->is_replaced || reading->is_watched) {
         return;
     }
+
     bool is_older = state->term != 0 && state->term < reading->term;
     bool is_newer = state->term > reading->term || is_elected_without_term;
     if (is_older ||
@@ -252,6 +261,7 @@ static void take_role(struct raft_reading_node *node, const struct raft_shm_even
     struct raft_reading_state *state = &node->state;
     node->is_undecided =
         event->role.to == RAFT_ROLE_CANDIDATE && state->role != RAFT_READING_CANDIDATE;
+
     state->is_replaced = false;
     state->lacks_majority = false;
     state->is_unsure = false;
@@ -267,12 +277,15 @@ static void take_substate(struct raft_reading_node *node, const struct raft_shm_
         state->role = node->before.role = RAFT_READING_PRE_VOTE;
         node->is_corrected = true;
     }
+
     node->is_undecided = false;
+
     enum raft_reading_role role = raft_reading_role_of(event->substate.role, event->substate.state);
     if (role == RAFT_READING_PRE_VOTE && state->role == RAFT_READING_CANDIDATE &&
         event->substate.state != RAFT_SUBSTATE_PRE_VOTE) {
         role = RAFT_READING_CANDIDATE;
     }
+
     bool has_old_term = raft_reading_is_candidate(state) && state->term > event->substate.term;
     set_role(node, role, has_old_term ? state->term : event->substate.term);
 }
@@ -285,6 +298,7 @@ static void lose_role(struct raft_reading_node *node)
         node->before.is_silent = false;
         node->is_corrected = true;
     }
+
     node->is_assumed = false;
     node->state.is_silent = false;
     if (raft_reading_runs(&node->state)) {
@@ -298,6 +312,7 @@ static void take_leader(struct raft_reading_node *node, const struct raft_shm_ev
     struct raft_reading_state *state = &node->state;
     uint64_t news = event->leader.role_news;
     enum raft_reading_role role = RAFT_READING_UNKNOWN; /* that the event shows */
+
     if (news == RAFT_SHM_ROLE_SAME) {
         state->leader = (raft_id)event->leader.id;
         bool shows_role = state->leader != 0 || (state->is_silent && event->leader.term != 0);
@@ -311,10 +326,12 @@ static void take_leader(struct raft_reading_node *node, const struct raft_shm_ev
         node->lacks_role = false;
         role = raft_reading_role_of(news - RAFT_SHM_ROLE_BASE, RAFT_SUBSTATE_VOTING);
     }
+
     raft_term term = event->leader.lacks_term ? state->term : event->leader.term;
     if (event->leader.lacks_term && role == RAFT_READING_LEADER && state->role != role) {
         term = 0; /* A new leader has another term than before. */
     }
+
     if (role != RAFT_READING_UNKNOWN && raft_reading_runs(state)) {
         set_role(node, role, term);
     } else {
@@ -363,24 +380,27 @@ static void take_process(const struct raft_reading *reading, struct raft_reading
     struct raft_reading_state *state = &node->state;
     enum raft_shm_process process = (enum raft_shm_process)event->process.state;
     bool starts = process == RAFT_SHM_PROCESS_UP || process == RAFT_SHM_PROCESS_STARTING;
+
     if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* The process only probes the node. */
         if (process != RAFT_SHM_PROCESS_UP) {
             state->role = RAFT_READING_UNKNOWN;
         }
         return;
     }
+
     if (raft_shm_has_ended(event)) {
         *state = (struct raft_reading_state){.process = RAFT_SHM_PROCESS_DOWN,
                                              .term = state->term,
-
                                              .is_frozen = state->is_frozen};
         node->lacks_role = node->has_shown_role = node->is_assumed = node->is_undecided = false;
         return;
     }
+
     if (starts &&
         (state->process == RAFT_SHM_PROCESS_DOWN || state->process == RAFT_SHM_PROCESS_NONE)) {
         take_start(reading, node);
     }
+
     if (process != RAFT_SHM_PROCESS_STOPPING || raft_reading_runs(state)) {
         state->process = process;
     }
@@ -455,6 +475,7 @@ static void take_node_event(struct raft_reading *reading, struct raft_reading_no
     default:
         return;
     }
+
     judge_claim(reading, node, event->type == RAFT_SHM_EVENT_ROLE && event->role.lacks_term);
     restore_followed_leader(reading);
 }
@@ -469,6 +490,7 @@ static void keep_states(struct raft_reading *reading)
         node->is_corrected = false;
         is_all_down &= node->state.process == RAFT_SHM_PROCESS_DOWN;
     }
+
     if (is_all_down) {
         reading->term = 0; /* All may lose their data and terms. */
     }
@@ -478,7 +500,9 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
 {
     uint32_t change = event->data.change;
     keep_states(reading);
+
     reading->is_watched |= change == RAFT_SHM_CHANGE_WATCHER || change == RAFT_SHM_CHANGE_ANEW;
+
     /* The links of a replaced fault do not work before the next one is made. */
     if ((event->type == RAFT_SHM_EVENT_FAULT && change != RAFT_SHM_CHANGE_REPLACED) ||
         change == RAFT_SHM_CHANGE_EXTENDED) {
@@ -488,6 +512,7 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
     } else if (change == RAFT_SHM_CHANGE_BEGUN) {
         reading->members = raft_shm_members_of(event);
     }
+
     if (event->node != 0) {
         take_node_event(reading, ensure_node(reading, event->node), event);
     }
@@ -510,6 +535,7 @@ void raft_reading_gap(struct raft_reading *reading)
     reading->term = 0;
     reading->members.count = 0;
     reading->cuts = (struct raft_cuts){.ids = {0}};
+
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         struct raft_reading_node *node = &reading->nodes[i];
         *node = (struct raft_reading_node){.id = node->id, .before = node->before};
@@ -523,6 +549,7 @@ struct raft_reading_state raft_reading_state_of(const struct raft_view_node *see
     if (raft_view_knows(seen, RAFT_KNOWN_TERM)) {
         state.term = record->term;
     }
+
     if (seen->is_silent) {
         state.process = RAFT_SHM_PROCESS_NONE;
     } else if (raft_view_is_down(seen) || seen->process == RAFT_SHM_PROCESS_NONE) {
@@ -533,6 +560,7 @@ struct raft_reading_state raft_reading_state_of(const struct raft_view_node *see
                                           has_substate ? record->substate : RAFT_SUBSTATE_VOTING);
         state.leader = record->leader;
     }
+
     if (seen->stale_leader && state.role != RAFT_READING_UNKNOWN) {
         state.role = RAFT_READING_LEADER;
         state.lacks_majority = true;
@@ -548,13 +576,16 @@ static void fill_node(struct raft_reading *reading, const struct raft_view *view
     if (node->state.role != RAFT_READING_UNKNOWN) {
         return;
     }
+
     node->state = raft_reading_state_of(seen);
     if (!raft_view_is_current(seen)) {
         node->state.role = RAFT_READING_UNKNOWN;
     }
+
     node->state.is_frozen = seen->frozen && !view->frozen;
     /* Only a probed server reports when it is followed again. For the others the terms decide. */
     node->state.lacks_majority &= raft_view_is_polled(seen);
+
     node->has_shown_role = node->state.role != RAFT_READING_UNKNOWN;
     judge_claim(reading, node, false);
 }
@@ -566,11 +597,13 @@ void raft_reading_resume(struct raft_reading *reading, const struct raft_view *v
     reading->is_complete = true;
     reading->members = view->config;
     reading->cuts = *cuts;
+
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         if (raft_view_find(view, reading->nodes[i].id) == NULL) { /* It was removed. */
             reading->nodes[i].state = (struct raft_reading_state){.process = RAFT_SHM_PROCESS_DOWN};
         }
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_reading_node *node = raft_reading_find(reading, view->nodes[i].id);
         if (node == NULL || raft_reading_runs(&node->state)) {

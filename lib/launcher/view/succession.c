@@ -52,6 +52,7 @@ static bool is_new_leader(const struct raft_succession *succession,
     if (!raft_reading_leads(&node->state)) {
         return false;
     }
+
     return node->id != old->id || (old->term != 0 && node->state.term > old->term) ||
            succession->has_left;
 }
@@ -65,6 +66,7 @@ static bool supports(const struct raft_succession *succession, const struct step
         return raft_reading_leads(state) && !is_new_leader(succession, node) && !state->is_frozen &&
                !succession->is_transferring && state->process != RAFT_SHM_PROCESS_STOPPING;
     }
+
     /* Some programs do not show that they follow after a lost election. */
     bool has_lost = succession->voters[node - step->reading->nodes].has_lost;
     bool wants_to_lead = raft_reading_is_candidate(state) || state->role == RAFT_READING_LEADER;
@@ -83,9 +85,11 @@ static void update_voter(struct raft_succession *succession, const struct step *
     bool did_support = voter->supports;
     bool is_its_act = step->event->node == node->id && raft_shm_is_own_act(step->event);
     uint32_t ago_us = is_its_act ? step->event->data.heard_ago_us : 0;
+
     if (node->state.role != node->before.role || node->state.term != node->before.term) {
         voter->has_lost = false;
     }
+
     voter->supports = supports(succession, step, node);
     if (voter->supports) {
         voter->has_contact = false;
@@ -97,6 +101,7 @@ static void update_voter(struct raft_succession *succession, const struct step *
     } else if (did_support) {
         voter->until = step->now;
     }
+
     if (raft_reading_begins_campaign(node) && voter->campaigned_us == 0) {
         voter->campaigned_us = step->now.cluster_us;
     } else if (voter->supports && !succession->is_out) {
@@ -111,6 +116,7 @@ static bool has_worked_since(const struct raft_succession *succession, const str
     struct raft_reach reach;
     bool knows_voters = raft_reading_reach(step->reading, step->leader, &reach);
     reach.cuts = (struct raft_cuts){.ids = {0}}; /* A voter behind a cut does not support it. */
+
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         const struct raft_reading_node *node = &step->reading->nodes[i];
         const struct raft_succession_voter *voter = &succession->voters[i];
@@ -120,6 +126,7 @@ static bool has_worked_since(const struct raft_succession *succession, const str
             return false;
         }
     }
+
     return !knows_voters || raft_reach_has_majority(&reach, step->leader->id);
 }
 
@@ -148,9 +155,12 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     const struct raft_shm_event *event = step->event;
     const struct raft_reading_state *leader = &step->leader->state;
     bool is_process = event->type == RAFT_SHM_EVENT_PROCESS;
+
+    /* Its true end is earlier, and has no event. */
     if (is_process && raft_shm_has_ended(event) && raft_shm_is_found_dead(event)) {
         return RAFT_FAILOVER_UNKNOWN;
     }
+
     if (leader->process == RAFT_SHM_PROCESS_PAUSED) {
         return RAFT_FAILOVER_PAUSED;
     }
@@ -166,6 +176,7 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     if (succession->is_transferring) {
         return RAFT_FAILOVER_TRANSFER;
     }
+
     if (event->type == RAFT_SHM_EVENT_FAULT || event->data.change == RAFT_SHM_CHANGE_EXTENDED) {
         return RAFT_FAILOVER_CUT_OFF;
     }
@@ -218,6 +229,7 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
     struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
     raft_time timeout = step->reading->election_timeout;
     struct raft_failover whole = succession->interruption;
+
     for (uint32_t i = succession->repairs_count; i-- > 0;) {
         const struct raft_repair *repair = &succession->repairs[i];
         bool has_act = whole.cause != RAFT_FAILOVER_UNKNOWN;
@@ -229,6 +241,7 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
         if (has_lasted || !(is_unheard || may_be_unheard)) {
             break;
         }
+
         uint64_t later_us = whole.no_majority_us;
         whole = repair->interruption;
         whole.no_majority_us += later_us;
@@ -236,6 +249,7 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
             whole.timing = RAFT_FAILOVER_APPROXIMATE;
         }
     }
+
     if (whole.cause == RAFT_FAILOVER_UNKNOWN && contact.cluster_us < whole.begin.cluster_us) {
         whole.begin = keep_in_term(succession, contact);
     }
@@ -253,6 +267,7 @@ static void end_interruption(struct raft_succession *succession,
         succession->repairs_count = 0;
         return;
     }
+
     if (succession->repairs_count == RAFT_REPAIRS_MAX) {
         memmove(succession->repairs, succession->repairs + 1,
                 --succession->repairs_count * sizeof succession->repairs[0]);
@@ -276,6 +291,7 @@ static void note_leader_event(struct raft_succession *succession, const struct s
     const struct raft_shm_event *event = step->event;
     const struct raft_reading_state *state = &step->leader->state;
     struct raft_failover *interruption = &succession->interruption;
+
     if (is_trace(event, RAFT_TRACE_TRANSFER_STARTED)) {
         succession->is_transferring = true;
         succession->transferee = (raft_id)event->trace.peer;
@@ -297,10 +313,12 @@ static void note_leader_event(struct raft_succession *succession, const struct s
     } else if (event->data.change == RAFT_SHM_CHANGE_UNSTALLED) {
         succession->is_stalled = false;
     }
+
     bool is_down = state->process == RAFT_SHM_PROCESS_DOWN;
     if (is_down && !succession->has_left && interruption->cause == RAFT_FAILOVER_NO_QUORUM) {
         interruption->cause = RAFT_FAILOVER_DOWN; /* After `kill all` the nodes end in any order. */
     }
+
     succession->has_left |=
         is_down || (state->role != RAFT_READING_LEADER && state->role != RAFT_READING_UNKNOWN);
 }
@@ -330,6 +348,7 @@ static void count_no_majority(struct raft_succession *succession, const struct s
     } else if (succession->majority == RAFT_MAJORITY_STARTING) {
         succession->starting_us += us;
     }
+
     if (!succession->is_out || can_elect(step, false)) {
         succession->majority = RAFT_MAJORITY_UP;
         succession->interruption.no_majority_us += succession->starting_us;
@@ -348,9 +367,11 @@ static void watch_leader(struct raft_succession *succession, const struct step *
     } else if (is_trace(step->event, RAFT_TRACE_TRANSFER_ASKED)) {
         succession->transferee = step->event->node;
     }
+
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         update_voter(succession, step, &step->reading->nodes[i], &succession->voters[i]);
     }
+
     bool works = has_worked_since(succession, step, UINT64_MAX);
     if (works && succession->is_out) {
         end_interruption(succession, &before, step);
@@ -358,6 +379,7 @@ static void watch_leader(struct raft_succession *succession, const struct step *
         begin_interruption(succession, step);
     }
     succession->is_out = !works;
+
     count_no_majority(succession, step);
 }
 
@@ -387,6 +409,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     if (succession->is_out) {
         failover = find_whole_interruption(succession, step);
     }
+
     enum raft_shm_process process = step->leader->state.process;
     bool is_before_timeout =
         measure_us(failover.begin.cluster_us, end.cluster_us) < step->reading->election_timeout;
@@ -398,9 +421,11 @@ static struct raft_failover make_failover(const struct raft_succession *successi
                is_before_timeout) {
         failover.cause = RAFT_FAILOVER_TRANSFER; /* A server does not report that it hands over. */
     }
+
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
     failover.end = end;
+
     if (failover.timing == RAFT_FAILOVER_UNTIMED) {
         failover.no_majority_us = 0;
     } else {
@@ -420,9 +445,11 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     uint32_t ago_us = is_its_role ? step->event->data.elected_ago_us : 0;
     struct raft_instant elected =
         keep_in_term(succession, raft_succession_go_back(step->now, ago_us));
+
     if (has_predecessor) {
         succession->last = make_failover(succession, step, leader, elected);
     }
+
     *succession = (struct raft_succession){.leader = leader,
                                            .elected = elected,
                                            .counted_us = step->now.cluster_us,
@@ -432,10 +459,12 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                                            .recovery = succession->recovery,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command};
+
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         succession->voters[i].has_lost =
             step->reading->nodes[i].state.role != RAFT_READING_PRE_VOTE;
     }
+
     step->leader = winner;
     watch_leader(succession, step);
     return has_predecessor;
@@ -458,6 +487,7 @@ static void find_hit(struct raft_succession *succession, const struct step *step
     bool cuts = event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made &&
                 (raft_reading_is_cut_off(step->reading, step->leader) ||
                  event->data.lossy_node == succession->leader.id);
+
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         succession->at_command = succession->leader;
     } else if (cuts || (halts && event->node == succession->leader.id)) {
@@ -487,6 +517,7 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
         find_hit(succession, &step);
         watch_leader(succession, &step);
     }
+
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         const struct raft_reading_node *node = &reading->nodes[i];
         bool is_shown = !raft_reading_leads(&node->before) ||
@@ -506,7 +537,6 @@ void raft_succession_gap(struct raft_succession *succession)
                                            .has_left = succession->has_left,
                                            .interruption.timing = RAFT_FAILOVER_UNTIMED,
                                            .last = succession->last,
-
                                            .hit = succession->hit};
 }
 
@@ -515,6 +545,7 @@ bool raft_succession_resume(struct raft_succession *succession, const struct raf
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .time = now.cluster_us};
     bool has_ended = raft_succession_event(succession, reading, &event, now.ns);
+
     if (succession->is_out) {
         succession->interruption = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
     }
@@ -539,11 +570,13 @@ bool raft_succession_is_done(struct raft_succession *succession, const struct ra
             note_hit(succession, leadership_of(node));
         }
     }
+
     const struct raft_view_node *node = raft_view_find(view, view->leader);
     const struct raft_leadership *hit = &succession->hit;
     if (node == NULL || hit->id == 0 || raft_view_is_cut_off(view, node->id)) {
         return false;
     }
+
     struct raft_leadership leader = leadership_of(node);
     return leader.term != 0 && hit->term != 0 ? leader.term > hit->term : leader.id != hit->id;
 }
