@@ -337,42 +337,78 @@ static void read_advice(const struct raft_shm *shm, struct raft_view_node *node)
     raft_json_free(&note);
 }
 
-/* The "note" is a JSON text in the status table; cmd/raftserver/probes.c writes it. The cause is
- * the first of these: the one that the note gives, the trouble of a probe, an unknown leader. */
+static void set_cause(struct raft_view_node *node, enum raft_shm_cause_kind kind, const char *text)
+{
+    node->cause.kind = kind;
+    snprintf(node->cause.text, sizeof node->cause.text, "%s", text);
+}
+
+/* For a server whose probe has no usable answer. */
+static void explain_silence(const struct raft_json *note, struct raft_view_node *node)
+{
+    const char *cause = raft_json_string(note, "cause", "");
+    const char *trouble = raft_json_string(note, "trouble", "");
+
+    if (cause[0] != 0) {
+        set_cause(node, RAFT_SHM_CAUSE_SILENT, cause);
+    } else if (trouble[0] != 0) {
+        snprintf(node->cause.text, sizeof node->cause.text, "%s; its values are old", trouble);
+    }
+}
+
+/* The cause is the first of these: the one that the note gives, the trouble of a probe, an unknown
+ * leader. */
+static void explain_answer(const struct raft_json *note, struct raft_view_node *node)
+{
+    const char *cause = raft_json_string(note, "cause", "");
+    if (cause[0] != 0) {
+        set_cause(node, RAFT_SHM_CAUSE_TOLD, cause);
+        return;
+    }
+
+    const char *trouble = raft_json_string(note, "trouble", "");
+    if (trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+        set_cause(node, RAFT_SHM_CAUSE_APART, trouble);
+        return;
+    }
+
+    const char *other = raft_json_string(note, "other_leader", "");
+    if (other[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_LEADER)) {
+        char name[80];
+        raft_text_escape((struct raft_span){other, strlen(other)}, name, sizeof name);
+        node->names_other = true;
+        node->cause.kind = RAFT_SHM_CAUSE_APART;
+        snprintf(
+            node->cause.text, sizeof node->cause.text,
+            "it names the leader \"%s\", which is not the self, given name or address of a node",
+            name);
+    }
+}
+
+/* The "note" is a JSON text in the status table; cmd/raftserver/probes.c writes it. */
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
-    bool is_silent = node->cause.kind == RAFT_SHM_CAUSE_SILENT;
-    if (raft_view_is_polled(node) && node->cause.kind == RAFT_SHM_CAUSE_NO_VOTE) {
-        read_advice(shm, node);
-    } else if (raft_view_is_polled(node) &&
-               (node->cause.kind == RAFT_SHM_CAUSE_NONE || is_silent)) {
-        struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
-        if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
-            node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
-        }
-
-        const char *cause = raft_json_string(note, "cause", "");
-        const char *trouble = raft_json_string(note, "trouble", "");
-        const char *other = raft_json_string(note, "other_leader", "");
-        if (cause[0] != 0) {
-            node->cause.kind = is_silent ? RAFT_SHM_CAUSE_SILENT : RAFT_SHM_CAUSE_TOLD;
-            snprintf(node->cause.text, sizeof node->cause.text, "%s", cause);
-        } else if (trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE) && !is_silent) {
-            node->cause.kind = RAFT_SHM_CAUSE_APART;
-            snprintf(node->cause.text, sizeof node->cause.text, "%s", trouble);
-        } else if (trouble[0] != 0 && is_silent) {
-            snprintf(node->cause.text, sizeof node->cause.text, "%s; its values are old", trouble);
-        } else if (!is_silent && !raft_view_knows(node, RAFT_KNOWN_LEADER) && other[0] != 0) {
-            char name[80];
-            raft_text_escape((struct raft_span){other, strlen(other)}, name, sizeof name);
-            node->names_other = true;
-            node->cause.kind = RAFT_SHM_CAUSE_APART;
-            snprintf(node->cause.text, sizeof node->cause.text,
-                     "it names the leader \"%s\", which is not the self, given name or address of "
-                     "a node",
-                     name);
-        }
-
-        raft_json_free(&note);
+    enum raft_shm_cause_kind kind = node->cause.kind;
+    if (!raft_view_is_polled(node)) {
+        return;
     }
+    if (kind == RAFT_SHM_CAUSE_NO_VOTE) {
+        read_advice(shm, node);
+        return;
+    }
+    if (kind != RAFT_SHM_CAUSE_NONE && kind != RAFT_SHM_CAUSE_SILENT) {
+        return;
+    }
+
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
+    if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
+        node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
+    }
+
+    if (kind == RAFT_SHM_CAUSE_SILENT) {
+        explain_silence(note, node);
+    } else {
+        explain_answer(note, node);
+    }
+    raft_json_free(&note);
 }

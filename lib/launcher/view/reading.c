@@ -306,6 +306,24 @@ static void lose_role(struct raft_reading_node *node)
     }
 }
 
+/* Returns the role that a node of unknown role shows by naming its leader; UNKNOWN = none. */
+static enum raft_reading_role infer_role(const struct raft_reading_node *node,
+                                         const struct raft_shm_event *event)
+{
+    const struct raft_reading_state *state = &node->state;
+    if (state->role != RAFT_READING_UNKNOWN) {
+        return RAFT_READING_UNKNOWN;
+    }
+
+    if (state->leader != 0) {
+        return state->leader == node->id ? RAFT_READING_LEADER : RAFT_READING_FOLLOWER;
+    }
+
+    /* A restarted program is known not to lead, so it is a follower once it shows a term. */
+    return state->is_silent && event->leader.term != 0 ? RAFT_READING_FOLLOWER
+                                                       : RAFT_READING_UNKNOWN;
+}
+
 /* An event LEADER names the node's leader, or says that its role is lost or known again. */
 static void take_leader(struct raft_reading_node *node, const struct raft_shm_event *event)
 {
@@ -315,10 +333,7 @@ static void take_leader(struct raft_reading_node *node, const struct raft_shm_ev
 
     if (news == RAFT_SHM_ROLE_SAME) {
         state->leader = (raft_id)event->leader.id;
-        bool shows_role = state->leader != 0 || (state->is_silent && event->leader.term != 0);
-        if (shows_role && state->role == RAFT_READING_UNKNOWN) {
-            role = state->leader == node->id ? RAFT_READING_LEADER : RAFT_READING_FOLLOWER;
-        }
+        role = infer_role(node, event);
     } else if (news == RAFT_SHM_ROLE_UNKNOWN) {
         node->lacks_role = true;
         lose_role(node);
@@ -389,9 +404,8 @@ static void take_process(const struct raft_reading *reading, struct raft_reading
     }
 
     if (raft_shm_has_ended(event)) {
-        *state = (struct raft_reading_state){.process = RAFT_SHM_PROCESS_DOWN,
-                                             .term = state->term,
-                                             .is_frozen = state->is_frozen};
+        *state = (struct raft_reading_state){
+            .process = RAFT_SHM_PROCESS_DOWN, .term = state->term, .is_frozen = state->is_frozen};
         node->lacks_role = node->has_shown_role = node->is_assumed = node->is_undecided = false;
         return;
     }

@@ -220,6 +220,31 @@ static void begin_interruption(struct raft_succession *succession, const struct 
     succession->starting_us = 0;
 }
 
+/* Has a majority heard the leader between a repair and the next interruption? */
+enum hearing { HEARD, UNHEARD, MAYBE_UNHEARD };
+
+/* `voter` is the deciding one, or NULL; `contact` is when it last supported the leader. */
+static enum hearing judge_repair(const struct raft_repair *repair, const struct raft_failover *next,
+                                 const struct raft_succession_voter *voter, raft_time contact,
+                                 raft_time timeout)
+{
+    /* Voters that had heard nothing for a whole timeout would have left before the next act. */
+    bool has_act = next->cause != RAFT_FAILOVER_UNKNOWN;
+    if (has_act && timeout != 0 && next->begin.cluster_us > repair->at_us + timeout) {
+        return HEARD;
+    }
+
+    if (contact < repair->at_us) {
+        return UNHEARD;
+    }
+    if (has_act || voter == NULL || voter->has_contact) {
+        return HEARD;
+    }
+
+    /* The voter reports no contact, so `contact` is only the time at which it has left. */
+    return contact <= repair->at_us + LATE_TIMEOUTS * timeout ? MAYBE_UNHEARD : HEARD;
+}
+
 /* Returns the present interruption from its true beginning. Most voters tell their last contact
  * only during the election, so this is known only at its end. */
 static struct raft_failover find_whole_interruption(const struct raft_succession *succession,
@@ -227,25 +252,20 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
 {
     const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
     struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
-    raft_time timeout = step->reading->election_timeout;
     struct raft_failover whole = succession->interruption;
 
     for (uint32_t i = succession->repairs_count; i-- > 0;) {
         const struct raft_repair *repair = &succession->repairs[i];
-        bool has_act = whole.cause != RAFT_FAILOVER_UNKNOWN;
-        bool is_unheard = contact.cluster_us < repair->at_us;
-        bool may_be_unheard = !has_act && voter != NULL && !voter->has_contact &&
-                              contact.cluster_us <= repair->at_us + LATE_TIMEOUTS * timeout;
-        bool has_lasted =
-            has_act && timeout != 0 && whole.begin.cluster_us > repair->at_us + timeout;
-        if (has_lasted || !(is_unheard || may_be_unheard)) {
+        enum hearing hearing = judge_repair(repair, &whole, voter, contact.cluster_us,
+                                            step->reading->election_timeout);
+        if (hearing == HEARD) {
             break;
         }
 
         uint64_t later_us = whole.no_majority_us;
         whole = repair->interruption;
         whole.no_majority_us += later_us;
-        if (!is_unheard && whole.timing == RAFT_FAILOVER_EXACT) {
+        if (hearing == MAYBE_UNHEARD && whole.timing == RAFT_FAILOVER_EXACT) {
             whole.timing = RAFT_FAILOVER_APPROXIMATE;
         }
     }

@@ -424,40 +424,66 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
     }
 }
 
-/* Sets for each node whether it is a stale leader, how far its commit index lags behind, and when
- * it last heard a leader. For the two numbers, -1 = not known. */
+static bool is_stale_leader(const struct raft_view *view, const struct raft_view_node *node)
+{
+    if (!raft_view_has_role(node, RAFT_ROLE_LEADER) || node->id == view->leader) {
+        return false;
+    }
+    if (raft_view_is_contested(view)) {
+        return false;
+    }
+    if (raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL)) {
+        return true;
+    }
+
+    /* A leader of the highest term is not stale while nodes of unknown role may follow it. */
+    return (view->unknown & RAFT_KNOWN_LEADER) == 0 || node->node.term != view->term;
+}
+
+/* Returns how far the node's commit index is behind the highest one; -1 = not known. */
+static int64_t find_lag(const struct raft_view *view, const struct raft_view_node *node)
+{
+    /* The record of a server that does not answer is old. */
+    if (!raft_view_knows(node, RAFT_KNOWN_COMMIT) || (node->node.unknown & RAFT_SHM_SILENT) != 0) {
+        return -1;
+    }
+    if (may_be_foreign(view, node)) {
+        return -1;
+    }
+
+    return (int64_t)(view->commit - node->node.commit);
+}
+
+/* A program has `heard` an append when it is passed to it, even if it never answers. */
+static void judge_heartbeat(const struct raft_view *view, struct raft_view_node *node)
+{
+    node->heartbeat_age_ms = -1;
+    if (raft_view_has_role(node, RAFT_ROLE_LEADER) || !raft_view_is_current(node)) {
+        return;
+    }
+    if (node->node.heard == 0 || !raft_view_knows(node, RAFT_KNOWN_LEADER)) {
+        return;
+    }
+
+    raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;
+    node->heartbeat_age_ms = (int64_t)(age / 1000);
+    node->overdue = raft_view_is_up(node) && age > view->patience;
+}
+
 static void judge_nodes(struct raft_view *view)
 {
     find_highest(view);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
-        bool leads = raft_view_has_role(node, RAFT_ROLE_LEADER);
         set_cause_if_apart(view, node);
+        node->stale_leader = is_stale_leader(view, node);
+        node->lag = find_lag(view, node);
+        judge_heartbeat(view, node);
 
-        /* A leader of the highest term is not stale while nodes of unknown role may follow it. */
-        bool may_lead = (view->unknown & RAFT_KNOWN_LEADER) != 0 && node->node.term == view->term &&
-                        (!raft_view_is_polled(node) || !raft_view_can(view, RAFT_CAN_CONTROL));
-        node->stale_leader =
-            leads && node->id != view->leader && !may_lead && !raft_view_is_contested(view);
-
-        bool is_outdated = (node->node.unknown & RAFT_SHM_SILENT) != 0;
-        node->lag =
-            raft_view_knows(node, RAFT_KNOWN_COMMIT) && !is_outdated && !may_be_foreign(view, node)
-                ? (int64_t)(view->commit - node->node.commit)
-                : -1;
-
-        node->heartbeat_age_ms = -1;
-        /* A program has `heard` an append when it is passed to it, even if it never answers. */
-        if (!leads && raft_view_is_current(node) && node->node.heard != 0 &&
-            raft_view_knows(node, RAFT_KNOWN_LEADER)) {
-            raft_time age = view->now > node->node.heard ? view->now - node->node.heard : 0;
-            node->heartbeat_age_ms = (int64_t)(age / 1000);
-            node->overdue = raft_view_is_up(node) && age > view->patience;
-        }
-
-        if (view->leader != 0 && raft_view_is_up(node) &&
-            (node->lag != 0 || node->node.applied != node->node.commit)) {
-            /* The next heartbeat carries the commit index there. */
+        /* The next heartbeat carries the commit index there. */
+        bool is_behind = node->lag != 0 || node->node.applied != node->node.commit;
+        if (view->leader != 0 && raft_view_is_up(node) && is_behind) {
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);
         }
     }
