@@ -25,7 +25,7 @@ assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
   wait_for "event $old cause .*committed nothing" --after "$seq"
   holds 'o["cause"] == "disks_hang" and len(o["nodes"]) == 2 and o["ending"] == "lasts"'
   run -0 raftctl timeline
-  assert_line --regexp '^  at [0-9.]+ s +[0-9.]+ s  writes waited: the disks of n. and n. hang; it still lasts$'
+  assert_line --regexp '^  at [0-9.]+ s +[0-9.]+ s  writes waited: the disks of n. and n. hang; it still'
   run -0 raftctl top -n 1
   assert_output --regexp 'outage [0-9.]+ s.*longest outage [0-9.]+ s: the disks of n. and n. hang'
 

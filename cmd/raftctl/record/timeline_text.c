@@ -270,7 +270,8 @@ static void print_outage(const struct raft_outage *outage, uint64_t run_begin, i
     raft_outage_describe(outage, text);
 
     uint64_t at_ns = MAX(outage->begin.ns, run_begin) - run_begin;
-    printf("  at %*.1f s %8s  %s\n", at_columns, (double)at_ns / 1e9, duration, text);
+    int indent = printf("  at %*.1f s %8s  ", at_columns, (double)at_ns / 1e9, duration);
+    print_wrapped(text, indent);
 }
 
 static void print_outage_rows(const struct call *call, const struct raft_outage_list *list,
@@ -317,7 +318,6 @@ void timeline_print_outages(const struct call *call, const struct raft_timeline 
 
     if (timeline->outages.has_unseen_waits) {
         (void)fflush(stdout); /* The note goes to stderr. A failed write is reported at the end. */
-        say(call, "Waiting writes are not seen in this run: only times without a working leader\n"
-                  "count as outages.");
+        say(call, "Waiting writes are not seen in this run. Only times without a leader count.");
     }
 }
