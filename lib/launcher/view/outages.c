@@ -160,10 +160,16 @@ static bool make_present_part(const struct raft_outages *outages,
 static void take_recovery(struct raft_outages *outages, const struct raft_succession *succession,
                           const struct raft_reading *reading)
 {
-    const struct raft_reading_node *leader = raft_reading_find(reading, outages->leader.id);
-    bool was_unseen = leader != NULL && may_lead_unseen(&leader->before);
-    if (succession->recovery.cause == RAFT_FAILOVER_UNKNOWN && was_unseen) {
-        return;
+    if (succession->recovery.cause == RAFT_FAILOVER_UNKNOWN) {
+        const struct raft_reading_node *leader = raft_reading_find(reading, outages->leader.id);
+        if (leader != NULL && may_lead_unseen(&leader->before)) {
+            return;
+        }
+
+        /* The first leader may commit before the supervisor reports that its voters are up. */
+        if (!outages->has_worked) {
+            return;
+        }
     }
 
     struct raft_outage part;
@@ -289,10 +295,11 @@ static void note_service(struct raft_outages *outages, struct raft_instant at, b
     }
 
     /* After a mere repair, it may turn out that the leader has not worked again. */
-    if (has_committed || !outages->has_served) {
+    if (has_committed || !outages->has_worked) {
         outages->served = at;
     }
     outages->has_served = true;
+    outages->has_worked = true;
 }
 
 void raft_outages_event(struct raft_outages *outages, const struct raft_succession *succession,
@@ -330,6 +337,9 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
 
     if (!succession->is_out && outages->is_ready && !outages->is_stalled) {
         note_service(outages, succession->is_new ? succession->elected : now, has_committed);
+    } else if (has_committed && !outages->has_served) {
+        outages->has_served = true;
+        outages->served = now;
     }
 }
 
@@ -354,6 +364,7 @@ void raft_outages_resume(struct raft_outages *outages, const struct raft_success
     }
 
     outages->has_served |= succession->leader.id != 0;
+    outages->has_worked = outages->has_served;
     outages->served = now;
     outages->last = now;
 }

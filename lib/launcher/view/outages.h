@@ -67,7 +67,8 @@ struct raft_outages {
     bool is_stalled;
     bool was_killed;
 
-    bool has_served;            /* the start of the run is over */
+    bool has_worked;            /* some leader has worked and been ready at the same time */
+    bool has_served;            /* that, or one has committed: the start of the run is over */
     struct raft_instant served; /* no outage begins before this */
     bool has_unseen_waits;      /* some leader has not shown whether writes wait */
     bool is_going_down;         /* an event has said that the run ends */

@@ -83,8 +83,13 @@ raft_time raft_shm_last_contact(const struct raft_shm_node *record)
         return is_own ? MAX(record->heard, 1) : record->heard;
     }
 
-    if (!is_own || has_heard_majority(record, UINT64_MAX)) { /* A lone voter needs no reply. */
+    if (!is_own) {
         return 0;
+    }
+
+    /* A lone voter needs no reply. A leader's `heard` is the time of its last step. */
+    if (has_heard_majority(record, UINT64_MAX)) {
+        return record->heard;
     }
 
     raft_time last = 1;

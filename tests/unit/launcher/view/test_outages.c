@@ -238,6 +238,22 @@ static void the_end_of_a_run_is_no_outage_but_ends_one(void **state)
     }
 }
 
+static void the_start_of_a_run_ends_with_its_first_commit(void **state)
+{
+    (void)state;
+    raft_timeline_free(&timeline);
+    for (raft_id id = 1; id <= 3; id++) {
+        process(0, id, RAFT_SHM_PROCESS_UP);
+    }
+    elect(10, 1);
+    isolate(20, 1);
+    expect_list("");
+
+    commit(30, 1, RAFT_SHM_CHANGE_READY);
+    view.now += 2000000;
+    expect_list("[2000 ms: n1 was cut off; it still lasts]");
+}
+
 static void without_reports_an_outage_ends_at_the_election(void **state)
 {
     (void)state;
@@ -287,6 +303,7 @@ int main(void)
         TEST(only_a_transfer_that_fails_is_an_outage),
         TEST(the_stall_of_a_replaced_leader_is_no_outage),
         TEST(the_end_of_a_run_is_no_outage_but_ends_one),
+        TEST(the_start_of_a_run_ends_with_its_first_commit),
         TEST(without_reports_an_outage_ends_at_the_election),
         TEST(a_role_that_a_probe_has_missed_is_no_outage),
         TEST(an_outage_ends_where_events_are_missing),

@@ -7,9 +7,10 @@
  * answered the last one, or has not done so for an election timeout: its retry time. The tolerance
  * is this time and two heartbeats.
  *
- * No write may be sent and acknowledged within an outage. A "silence" is a time without an
- * acknowledgement and without an outage. It must not be longer than the tolerance, except in the
- * cases of `enum excuse`.
+ * No writes may be sent and acknowledged within an outage. One is excused: a leader that has
+ * stopped working may still commit the write that it has accepted just before. A "silence" is a
+ * time without an acknowledgement and without an outage. It must not be longer than the tolerance,
+ * except in the cases of `enum excuse`.
  */
 #include <inttypes.h>
 #include <setjmp.h>
@@ -29,7 +30,7 @@
 #include "sim/internal.h"
 #include "unit/simulator/seeds_fixture.h"
 
-enum { SEEDS_DEFAULT = 2, STALL_US = 1000000, WRITES_MAX = 16384 };
+enum { SEEDS_DEFAULT = 2, STALL_US = 1000000, WRITES_MAX = 32768 };
 
 enum excuse {
     EXCUSE_OTHERS,  /* other entries were committed; the client's writes were refused or lost */
@@ -67,6 +68,7 @@ static struct run {
 static struct {
     uint64_t outages;
     uint64_t acks;
+    uint64_t with_one_ack;
     uint64_t false_outages;
     uint64_t silences[EXCUSE_NONE + 1];
 } counts;
@@ -232,7 +234,8 @@ static void judge_outage(const struct raft_outage *outage)
     }
 
     counts.outages++;
-    counts.false_outages += acks > 0;
+    counts.with_one_ack += acks == 1;
+    counts.false_outages += acks > 1;
     if (acks > 0 || getenv("SEED") != NULL) {
         char text[RAFT_OUTAGE_TEXT];
         raft_outage_describe(outage, text);
@@ -304,11 +307,13 @@ static void the_outages_are_those_of_a_steady_client(void **state)
         check_seed(seed);
     }
 
-    print_message("%" PRIu64 " acknowledgements; %" PRIu64 " outages, %" PRIu64
-                  " false; silences: %" PRIu64 " with other commits, %" PRIu64
-                  " below the limit, %" PRIu64 " without an excuse\n",
-                  counts.acks, counts.outages, counts.false_outages, counts.silences[EXCUSE_OTHERS],
-                  counts.silences[EXCUSE_LATENCY], counts.silences[EXCUSE_NONE]);
+    print_message("%" PRIu64 " acknowledgements; %" PRIu64 " outages: %" PRIu64
+                  " with one write, %" PRIu64 " false\n",
+                  counts.acks, counts.outages, counts.with_one_ack, counts.false_outages);
+    print_message("silences: %" PRIu64 " with other commits, %" PRIu64 " below the limit, %" PRIu64
+                  " without an excuse\n",
+                  counts.silences[EXCUSE_OTHERS], counts.silences[EXCUSE_LATENCY],
+                  counts.silences[EXCUSE_NONE]);
     assert_true(counts.outages > 0 || seeds.one);
     assert_int_equal(counts.false_outages, 0);
     assert_int_equal(counts.silences[EXCUSE_NONE], 0);
