@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include "archive/segments.h"
+#include "archive/tail.h"
 #include "archive/writer.h"
 #include "base/random.h"
 #include "recorder/recording_table.h"
@@ -278,6 +279,29 @@ static void the_commit_index_is_flat_while_only_a_stale_leader_writes(void **sta
     raft_archive_close(&archive);
 }
 
+/* The last point is older than the history, so nothing shows that the index was flat since then. */
+static void the_commit_index_follows_a_log_that_has_begun_again(void **state)
+{
+    static const uint64_t history[] = {90, 1, 2, 3};
+    static const uint64_t points[][2] = {{1, 90}, {3, 90}, {4, 3}};
+    const uint64_t column_ns = UINT64_C(1000000) * RAFT_SHM_HISTORY_MS;
+    uint64_t first = raft_shm_wall(shm) / column_ns - 10;
+    struct raft_archive_position position = {.commit_real = (first - RAFT_SHM_HISTORY) * column_ns,
+                                             .commit = 80};
+    (void)state;
+    for (uint64_t i = 0; i < 4; i++) {
+        shm->table->history[(first + i) % RAFT_SHM_HISTORY][0] = first + i;
+        shm->table->history[(first + i) % RAFT_SHM_HISTORY][1] = history[i];
+    }
+
+    for (size_t i = 0; i < 3; i++) {
+        assert_true(raft_archive_tail_commit(shm, &position, false, &item));
+        assert_int_equal(item.real, (first + points[i][0]) * column_ns);
+        assert_int_equal(item.commit, points[i][1]);
+    }
+    assert_false(raft_archive_tail_commit(shm, &position, false, &item));
+}
+
 static void a_verdict_outlasts_its_table(void **state)
 {
     const struct raft_shm_event verdict = {
@@ -323,6 +347,7 @@ int main(void)
         TEST(damage_costs_only_the_frames_that_it_hits),
         TEST(at_the_limit_routine_events_go_first),
         TEST(the_commit_index_is_flat_while_only_a_stale_leader_writes),
+        TEST(the_commit_index_follows_a_log_that_has_begun_again),
         TEST(a_verdict_outlasts_its_table),
         TEST(the_player_has_the_steps_before_a_gap_and_the_state_after_it),
     };

@@ -3,6 +3,7 @@
  * The location of files: cluster names, environment variables, and directories that belong to the
  * user.
  */
+#include <fcntl.h>
 #include <pwd.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -185,6 +186,47 @@ static void refuses_a_link_to_an_open_folder_and_a_file(void **state)
     write_file(place->paths.runs, "");
     assert_int_not_equal(make_directories(place), RAFT_OK);
     assert_non_null(strstr(place->message, place->paths.runs));
+    assert_non_null(strstr(place->message, "it is a file"));
+
+    snprintf(target, sizeof target, "%s/file", place->root);
+    assert_int_equal(rename(place->paths.runs, target), 0);
+    assert_int_equal(symlink(target, place->paths.runs), 0);
+    assert_int_equal(make_directories(place), RAFT_PERMISSION);
+    assert_non_null(strstr(place->message, "a symbolic link of another user, or to a file"));
+}
+
+/* Root can open any directory, so as root the test takes the id of another user. */
+static void says_why_it_cannot_open_a_directory(void **state)
+{
+    enum { NOBODY = 65534 };
+    struct place *place = *state;
+    uid_t self = geteuid();
+    uid_t user = self == 0 ? NOBODY : self;
+    setenv("RAFTCTL_HOME", place->root, 1);
+    assert_int_equal(find(place, "demo"), RAFT_OK);
+    assert_int_equal(mkdir(place->paths.runs, 0), 0);
+    if (chown(place->root, user, (gid_t)-1) != 0 || seteuid(user) != 0) {
+        skip(); /* a user namespace with one id */
+    }
+    bool is_reachable = faccessat(AT_FDCWD, place->root, X_OK, AT_EACCESS) == 0;
+    enum raft_error error = make_directories(place);
+    assert_int_equal(seteuid(self), 0);
+    if (!is_reachable) {
+        skip(); /* TMPDIR is closed to that user. */
+    }
+
+    assert_int_equal(error, RAFT_PERMISSION);
+    if (self == 0) {
+        assert_non_null(strstr(place->message, "belongs to user 0, root: run this as"));
+        assert_int_equal(chown(place->paths.runs, user, (gid_t)-1), 0);
+        assert_int_equal(seteuid(user), 0);
+        error = make_directories(place);
+        assert_int_equal(seteuid(self), 0);
+    }
+
+    assert_int_equal(rmdir(place->paths.runs), 0);
+    assert_int_equal(error, RAFT_PERMISSION);
+    assert_non_null(strstr(place->message, "cannot be used: Permission denied"));
 }
 
 /* The link may lead to a shared disk: only the folder that is created there is closed to other
@@ -317,6 +359,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(follows_xdg_and_falls_back, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(refuses_bad_names_and_long_homes, enter_place, leave_place),
         cmocka_unit_test_setup_teardown(makes_private_directories, enter_place, leave_place),
+        cmocka_unit_test_setup_teardown(says_why_it_cannot_open_a_directory, enter_place,
+                                        leave_place),
         cmocka_unit_test_setup_teardown(refuses_a_link_to_an_open_folder_and_a_file, enter_place,
                                         leave_place),
         cmocka_unit_test_setup_teardown(follows_a_link_of_the_same_user, enter_place, leave_place),

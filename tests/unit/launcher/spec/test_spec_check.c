@@ -54,6 +54,61 @@ static void the_timing_has_limits(void **state)
     }
 }
 
+static void the_longest_election_timeout_is_at_most_twice_the_shortest(void **state)
+{
+    static const raft_time cases[][2] = {/* the longest, is valid */
+                                         {499999, 0},
+                                         {500000, 1},
+                                         {1000000, 1},
+                                         {1000001, 0}};
+    (void)state;
+    spec.election_timeout = 500000;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        spec.election_timeout_max = cases[i][0];
+        expect(cases[i][1] ? "" : "election_timeout_max_ms");
+    }
+}
+
+static void fast_failover_needs_pre_vote_and_raftnode(void **state)
+{
+    struct raft_spec_options options = {.name = "demo", .nodes = 2, .fast_failover = true};
+    char message[256];
+    (void)state;
+    spec.fast_failover = true;
+    expect("");
+
+    options.paper = true;
+    assert_int_equal(raft_spec_fill(&options, &spec, message, sizeof message), RAFT_OK);
+    expect("fast_failover: needs pre_vote");
+    snprintf(spec.program, sizeof spec.program, "env");
+    expect("fast_failover: only");
+}
+
+static void the_name_the_size_and_the_timing_must_be_valid(void **state)
+{
+    const struct raft_spec_options options = {.name = "demo", .nodes = 2, .timing = "quick"};
+    char message[256];
+    (void)state;
+    spec.nodes_count = RAFT_NODES_MAX + 1;
+    expect("nodes:");
+    spec.name[0] = '-';
+    expect("name:");
+    assert_int_equal(raft_spec_fill(&options, &spec, message, sizeof message), RAFT_INVALID);
+    assert_non_null(strstr(message, "quick"));
+}
+
+static void only_remote_raftnodes_have_a_recipe_and_any_app(void **state)
+{
+    (void)state;
+    snprintf(spec.app, sizeof spec.app, "bank");
+    snprintf(spec.recipe, sizeof spec.recipe, "{}");
+    expect("app: a server");
+    snprintf(spec.recipe, sizeof spec.recipe, "{\"rest\": true}");
+    expect("");
+    spec.lease_reads = true;
+    expect("lease_reads: a server");
+}
+
 static void leases_need_check_quorum_and_raftnode(void **state)
 {
     (void)state;
@@ -177,6 +232,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_timing_has_limits, make_two_nodes),
+        cmocka_unit_test_setup(the_longest_election_timeout_is_at_most_twice_the_shortest,
+                               make_two_nodes),
+        cmocka_unit_test_setup(fast_failover_needs_pre_vote_and_raftnode, make_two_nodes),
+        cmocka_unit_test_setup(the_name_the_size_and_the_timing_must_be_valid, make_two_nodes),
+        cmocka_unit_test_setup(only_remote_raftnodes_have_a_recipe_and_any_app, make_two_nodes),
         cmocka_unit_test_setup(leases_need_check_quorum_and_raftnode, make_two_nodes),
         cmocka_unit_test_setup(a_server_has_no_options_of_the_core, make_two_nodes),
         cmocka_unit_test_setup(http_beyond_the_loopback_needs_a_token, make_two_nodes),

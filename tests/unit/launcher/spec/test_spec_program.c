@@ -172,6 +172,23 @@ static void a_folder_in_the_path_is_no_program(void **state)
     assert_int_equal(of_link, RAFT_OK);
 }
 
+static void a_program_in_sbin_is_found_without_the_path(void **state)
+{
+    static char former[65536];
+    (void)state;
+    if (access("/usr/sbin/nologin", X_OK) != 0) {
+        skip();
+    }
+
+    snprintf(former, sizeof former, "%s", getenv("PATH"));
+    assert_int_equal(setenv("PATH", folder, 1), 0);
+    enum raft_error error = settle(".", "nologin nologin");
+    assert_int_equal(setenv("PATH", former, 1), 0);
+    assert_int_equal(error, RAFT_OK);
+    assert_non_null(strstr(line, "bin/nologin nologin")); /* /usr/sbin may be a link to bin */
+    assert_int_equal(line[0], '/');
+}
+
 static void one_word_may_fill_the_line(void **state)
 {
     (void)state;
@@ -200,6 +217,7 @@ int main(void)
         cmocka_unit_test(a_program_in_the_path_comes_before_a_file_that_cannot_run),
         cmocka_unit_test(a_word_with_a_line_break_or_a_typographic_dash_is_refused),
         cmocka_unit_test(a_folder_in_the_path_is_no_program),
+        cmocka_unit_test(a_program_in_sbin_is_found_without_the_path),
         cmocka_unit_test(one_word_may_fill_the_line),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);

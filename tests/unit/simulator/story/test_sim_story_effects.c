@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "story/play.h"
+#include "story/story.h"
 
 /* n1 leads term 1 at 120 ms, and all nodes have committed its first entry. */
 #define LED(options) "nodes " options "\nstart all\nrun to 120ms\nexpect converged n1 leader\n"
@@ -110,6 +111,7 @@ static void faults_decide_where_an_entry_gets(void **state)
         {WRITE("disk n2 full --for 5ms", "300ms"), "n2 durable=2", "n2 durable=1"},
         {WRITE("disk n2 hold", "9ms\nkill n2"), "n2 log=1", "n2 log=1,1"},
         {WRITE("disk n2 hold", "9ms\nkill n2 keep=1"), "n2 log=1,1", "n2 log=1"},
+        {WRITE("disk n2 hold", "9ms\nkill n2 keep=4294967296"), "n2 log=1,1", "n2 log=1"},
         {WRITE("disk n2 hold", "9ms\nkill -15 n2"), "n2 log=1,1", "n2 log=1"},
         {WRITE("disk n2 hold", "9ms\nkill -sterm n2"), "n2 log=1,1", "n2 log=1"},
         {WRITE("disk n2 hold", "9ms\nkill --signal=KILL n2"), "n2 log=1", "n2 log=1,1"},
@@ -275,6 +277,7 @@ static void a_failure_says_what_was_seen(void **state)
         {LED("3") "ask n2 write" STEP "put 1 1" STEP "verify",
          "; but n2 had refused the write of 1 at 120 ms"},
         {LED("3") "kill n2\nask n2 write\nput 1 1" STEP "verify", "linearizability: no order"},
+        {LED("3") "ask n2 write key=2" STEP "put 1 1" STEP "verify", "linearizability: no order"},
         {LED("3") "put 1 0" STEP "verify", "linearizability: no order"},
         {LED("3") "poke n2 term=2\nrun for 500ms\nput 1 7" STEP "verify",
          "linearizability: no order"},
@@ -309,6 +312,16 @@ static void a_story_that_ends_its_checks_says_so(void **state)
     assert_string_equal(message, "safety was not checked after poke: a lost write would pass");
     assert_int_equal(play(LED("3"), "poke", "n2 term=2", message), 0);
     assert_string_equal(message, "");
+}
+
+static void verify_all_does_not_check_catching_up_after_a_wipe(void **state)
+{
+    static struct raft_story story;
+    (void)state;
+    raft_story_init(&story);
+    assert_true(raft_story_play_lines(&story, LED("3") "wipe n2\nverify all"));
+    assert_non_null(strstr(story.warning, "catching up is not checked"));
+    raft_story_finish(&story);
 }
 
 static void waits_and_peers_have_their_exact_effect(void **state)
@@ -390,6 +403,7 @@ int main(void)
         cmocka_unit_test(a_short_trial_is_not_judged_for_liveness),
         cmocka_unit_test(a_failure_says_what_was_seen),
         cmocka_unit_test(a_story_that_ends_its_checks_says_so),
+        cmocka_unit_test(verify_all_does_not_check_catching_up_after_a_wipe),
         cmocka_unit_test(waits_and_peers_have_their_exact_effect),
         cmocka_unit_test(a_last_command_without_steps_left_fails_the_story),
     };

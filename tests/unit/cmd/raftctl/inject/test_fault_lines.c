@@ -244,6 +244,38 @@ static void a_story_warns_of_links_that_a_command_leaves_out(void **state)
     assert_non_null(strstr(story.warning, "among n3,n4"));
 }
 
+static void a_wrong_line_is_refused_with_its_reason(void **state)
+{
+    static const struct {
+        const char *command;
+        uint32_t count;
+        const char *words[3];
+        const char *why;
+    } rows[] = {{"link", 0, {""}, "too few arguments"},
+                {"link", RAFT_FAULT_WORDS_MAX + 1, {""}, "too many arguments"},
+                {"link", 1, {"loss=1%"}, "which links?"},
+                {"link", 1, {"n1"}, "it would change nothing"},
+                {"link", 2, {"n1", "luck=1"}, "no quality \"luck\" (there is: "},
+                {"link", 2, {"n1", "loss=x"}, "loss: expected "},
+                {"link", 3, {"n1", "loss=1%", "loss=2%"}, "loss is given twice"},
+                {"disk", 2, {"n1", "melt"}, "expected one of "},
+                {"disk", 2, {"n1", "partition"}, "expected one of "},
+                {"disk", 2, {"n1", "full=1s"}, "expected one of "},
+                {"disk", 2, {"n1", "sync"}, "sync is done at once"},
+                {"disk", 2, {"n1", "slow=x"}, "delay: expected "},
+                {"disk", 2, {"n1", "delay=0ms"}, "delay=0ms would change nothing"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_fault_site site = {.place = RAFT_FAULT_IN_NODES};
+        struct raft_fault_line line = {.duration = 1000};
+        assert_false(
+            raft_fault_line_read(&site, rows[i].command, rows[i].count, rows[i].words, &line));
+        if (strncmp(site.why, rows[i].why, strlen(rows[i].why)) != 0) {
+            fail_msg("expected \"%s\", got \"%s\"", rows[i].why, site.why);
+        }
+    }
+}
+
 static void a_printed_time_is_read_back(void **state)
 {
     (void)state;
@@ -280,6 +312,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(heal_warns_of_a_held_disk, begin, end),
         cmocka_unit_test_setup_teardown(a_story_warns_of_links_that_a_command_leaves_out, begin,
                                         end),
+        cmocka_unit_test(a_wrong_line_is_refused_with_its_reason),
         cmocka_unit_test(a_printed_time_is_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
