@@ -21,6 +21,9 @@ enum {
     MAKE_TRIES = 16      /* a supervisor that ends may remove empty directories at the same time */
 };
 
+/* The permissions of all users except the owner. */
+enum { OTHERS_WRITE = S_IWGRP | S_IWOTH, OTHERS_ANY = S_IRWXG | S_IRWXO };
+
 static bool join_path(char *path, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static const char *read_variable(const char *name);
 static enum raft_error check_home(const char *home, char *message, size_t message_bytes);
@@ -440,43 +443,66 @@ static int open_directory(const char *path, bool *is_link)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | (is_trusted ? 0 : O_NOFOLLOW));
 }
 
+static enum raft_error refuse_owner(const char *path, uid_t user, char *message, size_t bytes)
+{
+    const struct passwd *owner = getpwuid(user);
+    return raft_text_fail(message, bytes, RAFT_PERMISSION,
+                          "%s belongs to user %u%s%s: run this as that user, or let RAFTCTL_HOME "
+                          "name another folder",
+                          path, user, owner != NULL ? ", " : "",
+                          owner != NULL ? owner->pw_name : "");
+}
+
+/* cause: the errno of open_directory(). */
+static enum raft_error explain_failed_open(const char *path, int cause, bool is_link, char *message,
+                                           size_t bytes)
+{
+    /* A directory of another user has the mode 0700, so it cannot be opened to read its owner. */
+    struct stat status;
+    if (cause == EACCES && stat(path, &status) == 0 && status.st_uid != geteuid()) {
+        return refuse_owner(path, status.st_uid, message, bytes);
+    }
+
+    /* These errors come from O_NOFOLLOW and O_DIRECTORY. */
+    if (cause == ELOOP || cause == ENOTDIR) {
+        return raft_text_fail(message, bytes, RAFT_PERMISSION, "%s cannot be used: %s", path,
+                              is_link ? "it is a symbolic link of another user, or to a file"
+                                      : "it is a file");
+    }
+
+    return raft_text_fail(message, bytes, raft_error_of_errno(cause), "%s cannot be used: %s", path,
+                          strerror(cause));
+}
+
 /* Refuses a directory or link of another user, and removes the permissions of group and others.
  * is_shared: the folder may have other purposes too. Then only the write permissions are removed,
  * and none at all if the path is a link. */
 static enum raft_error secure_directory(const char *path, bool is_shared, char *message,
                                         size_t bytes)
 {
-    const mode_t forbidden = is_shared ? 022 : 077;
+    /* The checks and the change use one descriptor, so that they apply to the same directory. */
     bool is_link = false;
-    int fd = open_directory(path, &is_link);
     struct stat status;
+    int fd = open_directory(path, &is_link);
+    if (fd < 0 || fstat(fd, &status) != 0) {
+        int cause = errno;
+        raft_file_close(&fd);
+        return explain_failed_open(path, cause, is_link, message, bytes);
+    }
+
+    const mode_t forbidden = is_shared ? OTHERS_WRITE : OTHERS_ANY;
     enum raft_error error = RAFT_OK;
-    bool is_open = fd >= 0 && fstat(fd, &status) == 0;
-    int cause = errno;
-    bool has_status = is_open || (cause == EACCES && stat(path, &status) == 0);
-    if (has_status && status.st_uid != geteuid()) {
-        const struct passwd *owner = getpwuid(status.st_uid);
-        snprintf(message, bytes,
-                 "%s belongs to user %u%s%s: run this as that user, or let RAFTCTL_HOME name "
-                 "another folder",
-                 path, status.st_uid, owner != NULL ? ", " : "",
-                 owner != NULL ? owner->pw_name : "");
-        error = RAFT_PERMISSION;
-    } else if (!is_open) {
-        bool is_no_directory = cause == ELOOP || cause == ENOTDIR;
-        const char *found =
-            is_link ? "it is a symbolic link of another user, or to a file" : "it is a file";
-        snprintf(message, bytes, "%s cannot be used: %s", path,
-                 is_no_directory ? found : strerror(cause));
-        error = is_no_directory ? RAFT_PERMISSION : raft_error_of_errno(cause);
-    } else if (is_link && (status.st_mode & 022) != 0) {
-        snprintf(message, bytes, "%s is a symbolic link to a folder that other users can write to",
-                 path);
-        error = RAFT_PERMISSION;
-    } else if (!(is_link && is_shared) && (status.st_mode & forbidden) != 0 &&
-               fchmod(fd, status.st_mode & 07777 & ~forbidden) != 0) {
+    if (status.st_uid != geteuid()) {
+        error = refuse_owner(path, status.st_uid, message, bytes);
+    } else if (is_link && (status.st_mode & OTHERS_WRITE) != 0) {
+        error =
+            raft_text_fail(message, bytes, RAFT_PERMISSION,
+                           "%s is a symbolic link to a folder that other users can write to", path);
+    } else if ((status.st_mode & forbidden) != 0 &&
+               fchmod(fd, status.st_mode & ALLPERMS & ~forbidden) != 0) {
         error = raft_paths_fail("set the mode of", path, message, bytes);
     }
+
     raft_file_close(&fd);
     return error;
 }

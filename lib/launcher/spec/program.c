@@ -106,40 +106,78 @@ enum raft_error raft_spec_program_make(char *const *words, size_t count, const c
     return raft_spec_program_extend(words, count, base_dir, line, message, message_bytes);
 }
 
+/* What a word of a command line names. */
+struct found_word {
+    bool is_file;      /* a regular file, at `path` */
+    bool is_installed; /* a program that PATH has */
+    char path[PATH_MAX];
+};
+
+/* Looks further for the first word, which must be a program. */
+static enum raft_error find_program(const char *word, struct found_word *found, char *message,
+                                    size_t message_bytes)
+{
+    /* As in a shell, only a name without a slash is looked up. */
+    bool is_bare = strchr(word, '/') == NULL;
+    if (is_bare && raft_spec_program_is_installed(word)) {
+        found->is_installed = true;
+        return RAFT_OK;
+    }
+
+    /* Debian has some servers in a folder that only the PATH of root lists. */
+    if (is_bare && !found->is_file) {
+        found->is_file = raft_spec_find_file("/usr/sbin", word, found->path);
+    }
+
+    /* A word such as ~/raft or DEBUG=1 was meant for a shell. */
+    if (!found->is_file) {
+        return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
+                              "there is no program \"%s\"%s", word,
+                              strpbrk(word, "~$= ") != NULL ? "; " NO_SHELL : "");
+    }
+
+    if (access(found->path, X_OK) != 0) {
+        return raft_text_fail(message, message_bytes, RAFT_PERMISSION,
+                              "%s is no program: make it executable (chmod +x), or name its "
+                              "interpreter first, such as python3",
+                              word);
+    }
+    return RAFT_OK;
+}
+
+static bool has_wrong_character(const char *word, const struct found_word *found)
+{
+    if (strpbrk(word, "\n\r\t") != NULL) {
+        return true;
+    }
+
+    /* A typographic dash or quote is taken for a mistake, unless a file really has this name. */
+    return !found->is_file && raft_text_find_lookalike(word) != NULL;
+}
+
 enum raft_error raft_spec_program_extend(char *const *words, size_t count, const char *base_dir,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
                                          size_t message_bytes)
 {
     for (size_t i = 0; i < count; i++) {
-        bool is_program = line[0] == 0;
-        char path[PATH_MAX];
-        bool is_file = raft_spec_find_file(base_dir, words[i], path);
-        bool is_bare_program = is_program && strchr(words[0], '/') == NULL;
-        bool is_in_path = is_bare_program && raft_spec_program_is_installed(words[0]);
-        /* Debian has some servers in a folder that only the PATH of root lists. */
-        is_file = is_file || (is_bare_program && !is_in_path &&
-                              raft_spec_find_file("/usr/sbin", words[0], path));
-        if (is_program && !is_file && !is_in_path) {
-            snprintf(message, message_bytes, "there is no program \"%s\"%s", words[0],
-                     strpbrk(words[0], "~$= ") != NULL ? "; " NO_SHELL : "");
-            return RAFT_NOT_FOUND;
+        struct found_word found = {.is_installed = false};
+        found.is_file = raft_spec_find_file(base_dir, words[i], found.path);
+        if (line[0] == 0) {
+            enum raft_error error = find_program(words[i], &found, message, message_bytes);
+            if (error != RAFT_OK) {
+                return error;
+            }
         }
-        if (is_program && !is_in_path && access(path, X_OK) != 0) {
-            snprintf(message, message_bytes,
-                     "%s is no program: make it executable (chmod +x), or name its interpreter "
-                     "first, such as python3",
-                     words[0]);
-            return RAFT_PERMISSION;
+
+        if (has_wrong_character(words[i], &found)) {
+            return raft_text_fail(
+                message, message_bytes, RAFT_INVALID,
+                "word %zu has a line break, a tab or a typographic character: use a script", i + 1);
         }
-        if (strpbrk(words[i], "\n\r\t") != NULL ||
-            (!is_file && raft_text_find_lookalike(words[i]) != NULL)) {
-            snprintf(message, message_bytes,
-                     "word %zu has a line break, a tab or a typographic character: use a script",
-                     i + 1);
-            return RAFT_INVALID;
-        }
-        if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES,
-                                      is_file && !is_in_path ? path : words[i])) {
+
+        /* Each node runs in another folder, so a file needs its absolute path. */
+        const char *stored = found.is_file && !found.is_installed ? found.path : words[i];
+        if (!raft_spec_program_append(line, RAFT_SPEC_PROGRAM_BYTES, stored)) {
             return raft_text_fail(
                 message, message_bytes, RAFT_TOO_LARGE,
                 "the command line of the program is too long (at most %d bytes): use a script",

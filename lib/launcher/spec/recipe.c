@@ -107,35 +107,72 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
     raft_words_finish(&words);
 }
 
-/* Checks that the keys of a step fit its source, and that the step has its rule (read_step). */
+/* Checks that a key of a step fits its source. */
+static void check_source(struct raft_fields *fields, const struct raft_tree *item,
+                         enum raft_recipe_source source)
+{
+    if (source == RAFT_RECIPE_TCP) {
+        return;
+    }
+
+    if (strcmp(item->key, "send") == 0 || strcmp(item->key, "until") == 0) {
+        raft_fields_complain(fields, item, "it needs tcp");
+    } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP) {
+        raft_fields_complain(fields, item, "it needs http or tcp");
+    }
+}
+
+/* Checks the placeholders in the texts that make up the request. */
+static void check_request_words(struct raft_fields *fields, const struct raft_tree *item,
+                                const struct raft_recipe_step *step, unsigned form)
+{
+    /* Only put, get and cas have a {key} and a {value}. */
+    enum raft_recipe_place place = RAFT_RECIPE_IN_NODE;
+    if (form == IN_CLIENT) {
+        place |= RAFT_RECIPE_IN_CLIENT;
+    }
+
+    bool is_target = strcmp(item->text, step->target) == 0; /* http, tcp, command or file */
+    if (strcmp(item->key, "send") == 0) {
+        raft_recipe_check_value(fields, item, place | RAFT_RECIPE_IN_SEND);
+    } else if (strcmp(item->key, "body") == 0 || is_target) {
+        raft_recipe_check_value(fields, item, place);
+    }
+}
+
+static bool has_any_rule(const struct raft_recipe_step *step)
+{
+    for (int i = 0; i < RAFT_RECIPE_RULES; i++) {
+        if (step->rules[i][0] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void complain_of_missing_rule(struct raft_fields *fields, const struct raft_tree *map,
+                                     const char *rule)
+{
+    raft_fields_complain(fields, map,
+                         "%s is missing: expected a JSON path or a regular "
+                         "expression that finds it in the answer",
+                         rule);
+}
+
+/* Checks the keys of a step, and that it has its rule (read_step). */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
                        const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
-    bool is_tcp = step->source == RAFT_RECIPE_TCP;
-    bool has_rule = false;
-    for (const struct raft_tree *at = map->first; at != NULL; at = at->next) {
-        bool is_body = strcmp(at->key, "body") == 0;
-        bool is_send = strcmp(at->key, "send") == 0;
-        if ((is_body && !is_tcp && step->source != RAFT_RECIPE_HTTP) ||
-            ((is_send || strcmp(at->key, "until") == 0) && !is_tcp)) {
-            raft_fields_complain(fields, at, "it needs %stcp", is_body ? "http or " : "");
-        }
-        bool is_target = strcmp(at->text, step->target) == 0; /* http, tcp, command or file */
-        if (is_body || is_send || is_target) {
-            bool is_client_request = form == IN_CLIENT;
-            raft_recipe_check_value(fields, at,
-                                    (is_client_request ? RAFT_RECIPE_IN_CLIENT : 0) |
-                                        (is_send ? RAFT_RECIPE_IN_SEND : 0) | RAFT_RECIPE_IN_NODE);
-        }
+    for (const struct raft_tree *item = map->first; item != NULL; item = item->next) {
+        check_source(fields, item, step->source);
+        check_request_words(fields, item, step, form);
     }
-    for (int i = 0; i < RAFT_RECIPE_RULES; i++) {
-        has_rule |= step->rules[i][0] != 0;
+
+    if (needed_rule == NULL && !has_any_rule(step)) {
+        complain_of_missing_rule(fields, map, "role, term, leader or commit");
     }
-    if (needed_rule != NULL ? raft_tree_find(map, needed_rule) == NULL : !has_rule) {
-        raft_fields_complain(fields, map,
-                             "%s is missing: expected a JSON path or a regular "
-                             "expression that finds it in the answer",
-                             needed_rule != NULL ? needed_rule : "role, term, leader or commit");
+    if (needed_rule != NULL && raft_tree_find(map, needed_rule) == NULL) {
+        complain_of_missing_rule(fields, map, needed_rule);
     }
 }
 

@@ -12,6 +12,8 @@
 #include "spec/paths.h"
 #include "spec/recipe.h"
 
+enum { HEARTBEAT_MIN_US = 1000, ELECTION_TIMEOUT_MAX_US = 600 * 1000 * 1000 };
+
 /* The named timings, in microseconds. */
 static const struct {
     const char *name;
@@ -198,7 +200,86 @@ static bool are_founders_ascending(const struct raft_spec *spec)
     return spec->founders_count >= 1; /* An empty list is invalid too. */
 }
 
-/* Returns what is wrong with the settings; NULL if nothing. */
+static const char *find_timing_problem(const struct raft_spec *spec)
+{
+    if (spec->heartbeat_interval < HEARTBEAT_MIN_US ||
+        spec->election_timeout > ELECTION_TIMEOUT_MAX_US ||
+        spec->election_timeout < 2 * spec->heartbeat_interval) {
+        return "election_timeout_ms: expected at least twice heartbeat_ms and at most 600000, and "
+               "heartbeat_ms at least 1";
+    }
+
+    if (spec->election_timeout_max == 0) { /* not set */
+        return NULL;
+    }
+    if (spec->election_timeout_max < spec->election_timeout ||
+        spec->election_timeout_max > 2 * spec->election_timeout) {
+        return "election_timeout_max_ms: expected 1 to 2 times election_timeout_ms";
+    }
+    return NULL;
+}
+
+/* Finds an option of Raft that lacks something which it depends on. */
+static const char *find_option_problem(const struct raft_spec *spec)
+{
+    if (spec->fast_failover && raft_spec_is_foreign(spec)) {
+        return "fast_failover: only raftctl's own nodes have it; leave it out";
+    }
+    if (spec->fast_failover && !spec->pre_vote) {
+        return "fast_failover: needs pre_vote, which --paper and pre_vote: false turn off";
+    }
+    if (spec->lease_reads && !spec->check_quorum) {
+        return "lease_reads: needs check_quorum: a leader without a majority must step down";
+    }
+    return NULL;
+}
+
+/* For a cluster of a user's program. */
+static const char *find_program_problem(const struct raft_spec *spec)
+{
+    if (strcmp(spec->app, "kv") != 0) {
+        return "app: a program of your own has the app kv: read, write and cas";
+    }
+    if (spec->lease_reads) {
+        return "lease_reads: a program of your own decides itself how it reads";
+    }
+    return NULL;
+}
+
+/* For a cluster with a recipe: servers that raftctl starts, or remote ones (`connect`). */
+static const char *find_server_problem(const struct raft_spec *spec)
+{
+    bool is_remote = raft_spec_is_watched(spec);
+
+    /* Remote raftnodes may run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
+    bool has_any_app = is_remote && (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
+    if (!has_any_app && strcmp(spec->app, "kv") != 0) {
+        return "app: a server has the app kv";
+    }
+
+    if (spec->lease_reads) {
+        return "lease_reads: a server decides itself how it reads";
+    }
+
+    bool sets_core_options = !spec->pre_vote || !spec->check_quorum || spec->snapshot_every != 0 ||
+                             spec->append_max != 0;
+    if (!is_remote && sets_core_options) {
+        return "raftctl cannot set a server's pre-vote, check of the quorum, snapshots and "
+               "appends: give the server's own options in run";
+    }
+    return NULL;
+}
+
+/* Finds a setting that this kind of node cannot have. Built-in nodes can have all. */
+static const char *find_kind_problem(const struct raft_spec *spec)
+{
+    if (spec->recipe[0] != 0) {
+        return find_server_problem(spec);
+    }
+    return spec->program[0] != 0 ? find_program_problem(spec) : NULL;
+}
+
+/* Returns the first thing that is wrong with the settings; NULL if nothing. */
 static const char *find_settings_problem(const struct raft_spec *spec)
 {
     if (!raft_paths_is_name(spec->name)) {
@@ -210,44 +291,18 @@ static const char *find_settings_problem(const struct raft_spec *spec)
     if (!raft_app_exists(spec->app)) {
         return "app: expected one of " RAFT_APP_NAMES;
     }
-    if (spec->heartbeat_interval < 1000 || spec->election_timeout > 600000000 ||
-        spec->election_timeout < 2 * spec->heartbeat_interval) {
-        return "election_timeout_ms: expected at least twice heartbeat_ms and at most 600000, and "
-               "heartbeat_ms at least 1";
+
+    const char *problem = find_timing_problem(spec);
+    if (problem == NULL) {
+        problem = find_option_problem(spec);
     }
-    if (spec->election_timeout_max != 0 &&
-        (spec->election_timeout_max < spec->election_timeout ||
-         spec->election_timeout_max > 2 * spec->election_timeout)) {
-        return "election_timeout_max_ms: expected 1 to 2 times election_timeout_ms";
+    if (problem == NULL) {
+        problem = find_kind_problem(spec);
     }
-    if (spec->fast_failover && raft_spec_is_foreign(spec)) {
-        return "fast_failover: only raftctl's own nodes have it; leave it out";
+    if (problem != NULL) {
+        return problem;
     }
-    if (spec->fast_failover && !spec->pre_vote) {
-        return "fast_failover: needs pre_vote, which --paper and pre_vote: false turn off";
-    }
-    if (spec->lease_reads && !spec->check_quorum) {
-        return "lease_reads: needs check_quorum: a leader without a majority must step down";
-    }
-    /* Programs and servers need the app kv. Remote raftnodes (`connect`) have a recipe too, but may
-     * run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
-    if (strcmp(spec->app, "kv") != 0 &&
-        (spec->program[0] != 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) != 0)) {
-        return spec->recipe[0] != 0
-                   ? "app: a server has the app kv"
-                   : "app: a program of your own has the app kv: read, write and cas";
-    }
-    if (raft_spec_is_foreign(spec) && spec->lease_reads) {
-        return spec->recipe[0] != 0
-                   ? "lease_reads: a server decides itself how it reads"
-                   : "lease_reads: a program of your own decides itself how it reads";
-    }
-    if (spec->recipe[0] != 0 && spec->program[0] != 0 &&
-        (!spec->pre_vote || !spec->check_quorum || spec->snapshot_every != 0 ||
-         spec->append_max != 0)) {
-        return "raftctl cannot set a server's pre-vote, check of the quorum, snapshots and "
-               "appends: give the server's own options in run";
-    }
+
     if (spec->http_open && spec->http_token[0] != 0) {
         return "http_open: contradicts http_token, which every request must contain";
     }

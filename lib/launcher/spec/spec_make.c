@@ -31,17 +31,22 @@ static void make_nodes(struct raft_spec *spec, uint32_t count)
     }
 }
 
+static bool lists_nodes(const struct raft_spec_file *file)
+{
+    return file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
+}
+
 /* Refuses options that contradict each other or the file. */
 static enum raft_error check_options(const struct raft_spec_options *options, char *message,
                                      size_t message_bytes)
 {
     const struct raft_spec_file *file = options->file;
-    bool lists_nodes = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
     const char *app = file != NULL && file->spec.app[0] != 0 ? file->spec.app : APP_DEFAULT;
     if (options->nodes > RAFT_NODES_MAX || (options->nodes == 0 && file == NULL)) {
         snprintf(message, message_bytes, "%u nodes: a cluster has 1 to %d", options->nodes,
                  RAFT_NODES_MAX);
-    } else if (lists_nodes && options->nodes != 0 && options->nodes != file->spec.nodes_count) {
+    } else if (lists_nodes(file) && options->nodes != 0 &&
+               options->nodes != file->spec.nodes_count) {
         snprintf(message, message_bytes, "the file lists %u node%s; leave the number %u out",
                  file->spec.nodes_count, file->spec.nodes_count == 1 ? "" : "s", options->nodes);
     } else if (file != NULL && file->has_starts && options->app != NULL &&
@@ -99,54 +104,72 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     }
 }
 
-enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
-                               char *message, size_t message_bytes)
+static enum raft_error choose_timing(const struct raft_spec_options *options,
+                                     struct raft_spec *spec, char *message, size_t message_bytes)
 {
-    const struct raft_spec_file *file = options->file;
-    bool lists_nodes = file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
-    enum raft_error error = check_options(options, message, message_bytes);
-    memset(spec, 0, sizeof *spec);
-    if (error != RAFT_OK) {
-        return error;
+    if (options->timing != NULL) {
+        return raft_timing_read(options->timing, spec, message, message_bytes);
     }
-    spec->pre_vote = true;
-    spec->check_quorum = true;
-    if (file != NULL) {
-        *spec = file->spec;
-        spec->file = file->digest;
+    if (spec->timing[0] == 0) {
+        return raft_timing_read(TIMING_DEFAULT, spec, message, message_bytes);
     }
-    choose_transport(options, spec);
-    if (options->timing != NULL || spec->timing[0] == 0) {
-        const char *name = options->timing != NULL ? options->timing : TIMING_DEFAULT;
-        if (raft_timing_read(name, spec, message, message_bytes) != RAFT_OK) {
-            return RAFT_INVALID;
-        }
+    return RAFT_OK;
+}
+
+static void choose_nodes(const struct raft_spec_options *options, struct raft_spec *spec)
+{
+    /* Listed nodes keep their settings. check_options() has refused another number. */
+    if (lists_nodes(options->file)) {
+        return;
     }
-    if (!lists_nodes && (options->nodes != 0 || spec->nodes_count == 0)) {
-        make_nodes(spec, options->nodes != 0 ? options->nodes : NODES_DEFAULT);
+
+    if (options->nodes != 0) {
+        make_nodes(spec, options->nodes);
+    } else if (spec->nodes_count == 0) {
+        make_nodes(spec, NODES_DEFAULT);
     }
-    if (options->app != NULL || spec->app[0] == 0) {
-        snprintf(spec->app, sizeof spec->app, "%s",
-                 options->app != NULL ? options->app : APP_DEFAULT);
+}
+
+static void choose_app(const struct raft_spec_options *options, struct raft_spec *spec)
+{
+    if (options->app != NULL) {
+        snprintf(spec->app, sizeof spec->app, "%s", options->app);
+    } else if (spec->app[0] == 0) {
+        snprintf(spec->app, sizeof spec->app, "%s", APP_DEFAULT);
     }
-    choose_program(options, spec);
-    snprintf(spec->name, sizeof spec->name, "%s", options->name);
-    spec->cluster = raft_random_system();
+}
+
+static void choose_settings(const struct raft_spec_options *options, struct raft_spec *spec)
+{
     spec->restart_crash = options->restart_crash;
-    spec->lease_reads = options->lease_reads || spec->lease_reads;
-    spec->fast_failover = options->fast_failover || spec->fast_failover;
-    spec->pre_vote = spec->pre_vote && !options->paper; /* The Raft paper has neither. */
-    spec->check_quorum = spec->check_quorum && !options->paper;
-    spec->http_open = options->http_open || spec->http_open;
+
+    /* These are on if the file or an option turns them on. */
+    spec->lease_reads |= options->lease_reads;
+    spec->fast_failover |= options->fast_failover;
+    spec->http_open |= options->http_open;
+
+    /* The Raft paper has neither. */
+    if (options->paper) {
+        spec->pre_vote = false;
+        spec->check_quorum = false;
+    }
+
+    /* In these numbers, 0 means "not set". */
     if (options->snapshot_every != 0) {
         spec->snapshot_every = options->snapshot_every;
     }
     if (options->seed != 0) {
         spec->seed = options->seed;
     }
-    while (spec->seed == 0) { /* 0 means "not set" */
+    while (spec->seed == 0) {
         spec->seed = raft_random_system();
     }
+}
+
+/* Refuses a fault of the file that this kind of node cannot have, such as loss on TCP streams. */
+static enum raft_error check_link_qualities(const struct raft_spec *spec, char *message,
+                                            size_t message_bytes)
+{
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         const char *why = raft_link_refusal(&spec->faults[i].link,
                                             raft_spec_fault_place(raft_recipe_lacks(spec)));
@@ -154,7 +177,41 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "faults[%u]: %s", i, why);
         }
     }
-    return raft_spec_check_faults(spec, message, message_bytes);
+    return RAFT_OK;
+}
+
+enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
+                               char *message, size_t message_bytes)
+{
+    enum raft_error error = check_options(options, message, message_bytes);
+    memset(spec, 0, sizeof *spec);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    if (options->file != NULL) {
+        *spec = options->file->spec;
+        spec->file = options->file->digest;
+    } else {
+        spec->pre_vote = true;
+        spec->check_quorum = true;
+    }
+
+    choose_transport(options, spec);
+    if (choose_timing(options, spec, message, message_bytes) != RAFT_OK) {
+        return RAFT_INVALID;
+    }
+
+    choose_nodes(options, spec);
+    choose_app(options, spec);
+    choose_program(options, spec); /* after the nodes: it gives each one a server's host */
+    snprintf(spec->name, sizeof spec->name, "%s", options->name);
+    spec->cluster = raft_random_system();
+    choose_settings(options, spec);
+
+    /* The faults come last: options may have changed the number and the kind of the nodes. */
+    error = check_link_qualities(spec, message, message_bytes);
+    return error == RAFT_OK ? raft_spec_check_faults(spec, message, message_bytes) : error;
 }
 
 enum raft_error raft_spec_make(const struct raft_spec_options *options, struct raft_spec *spec,
