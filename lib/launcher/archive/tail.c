@@ -4,6 +4,8 @@
  */
 #include "archive/tail.h"
 
+#include <sys/param.h>
+
 #include "shm/event_text.h"
 #include "shm/history.h"
 
@@ -52,40 +54,70 @@ bool raft_archive_tail_event(const struct raft_shm *shm, struct raft_archive_pos
     return true;
 }
 
+/* Has the index risen twice in a row, up to sample i? */
+static bool keeps_rising(const struct raft_shm_commit_sample *samples, uint32_t i)
+{
+    return i >= 2 && samples[i - 2].commit < samples[i - 1].commit &&
+           samples[i - 1].commit < samples[i].commit;
+}
+
+/* Is it known that the index stayed the same from the last point until `begin`? */
+static bool was_flat(const struct raft_archive_position *position, uint64_t begin, uint64_t now)
+{
+    if (position->commit_real == 0 || begin <= position->commit_real) {
+        return false;
+    }
+
+    /* The history is a ring. If it was last read too long ago, it may have lost a change. */
+    uint64_t seen = MAX(position->flat_until, position->commit_real);
+    return seen + (RAFT_SHM_HISTORY - 1) * COLUMN_NS > now;
+}
+
 bool raft_archive_tail_commit(const struct raft_shm *shm, struct raft_archive_position *position,
                               bool is_last, struct raft_archive_item *item)
 {
     struct raft_shm_commit_sample samples[RAFT_SHM_HISTORY];
     uint64_t now = raft_shm_wall(shm);
     uint32_t count = raft_shm_history_read(shm, samples);
+
     for (uint32_t i = 0; i < count; i++) {
         uint64_t begin = samples[i].column * COLUMN_NS;
         uint64_t end = begin + COLUMN_NS;
-        /* A leader whose commit index is not known writes 0. */
-        if (end <= position->commit_real || (end > now && !is_last) || samples[i].commit == 0) {
+        if (end <= position->commit_real) { /* already returned */
             continue;
         }
+
+        /* The sample of the present half second may still change. */
+        if (end > now && !is_last) {
+            continue;
+        }
+
+        /* A leader whose commit index is not known writes 0. */
+        if (samples[i].commit == 0) {
+            continue;
+        }
+
         /* A stale leader shows a lower index. If that keeps rising, the log has begun again. */
-        bool keeps_rising = i >= 2 && samples[i - 2].commit < samples[i - 1].commit &&
-                            samples[i - 1].commit < samples[i].commit;
-        if (samples[i].commit <= position->commit && !keeps_rising) {
+        if (samples[i].commit <= position->commit && !keeps_rising(samples, i)) {
             position->flat_until = end;
             continue;
         }
-        /* The index was the same until `begin`, unless the history has lost that time. */
-        uint64_t seen = position->flat_until > position->commit_real ? position->flat_until
-                                                                     : position->commit_real;
-        bool was_flat = position->commit_real != 0 && begin > position->commit_real &&
-                        seen + (RAFT_SHM_HISTORY - 1) * COLUMN_NS > now;
-        position->commit_real = was_flat ? begin : end;
-        if (!was_flat) {
+
+        /* A flat stretch first gets a point at its end. The next call then returns this sample. */
+        if (was_flat(position, begin, now)) {
+            position->commit_real = begin;
+        } else {
+            position->commit_real = end;
             position->commit = samples[i].commit;
         }
+
         item->kind = RAFT_ARCHIVE_COMMIT;
-        item->real = position->commit_real < now ? position->commit_real : now;
+        item->real = MIN(position->commit_real, now);
         item->commit = position->commit;
         return true;
     }
+
+    /* No finished half second has a new index. */
     if (position->commit_real != 0) {
         position->flat_until = now - now % COLUMN_NS;
     }
