@@ -1,14 +1,20 @@
-/* SPDX-License-Identifier: MIT */
-/* Reads and writes the words of a fault. line_make.c finds its nodes and links. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Reads the words of a fault (line.h), and separates its effect from its nodes or links.
+ * line_make.c then looks up those, and line_write.c writes a line.
+ */
 #include "faults/line.h"
 
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/text.h"
-#include "faults/split.h"
 
-enum { NAME_BYTES = 32 };
+/* A word that names an effect: "loss=20%", "hold". */
+struct effect {
+    char name[32];             /* in its usual spelling: "dup" for "twice" */
+    const char *value;         /* after the "="; NULL = there is none */
+    enum raft_fault_kind kind; /* RAFT_FAULT_KINDS = no kind has this name */
+};
 
 bool raft_fault_site_fail(struct raft_fault_site *site, const char *format, ...)
 {
@@ -19,57 +25,81 @@ bool raft_fault_site_fail(struct raft_fault_site *site, const char *format, ...)
     return false;
 }
 
-/* Finds the kind of "NAME" or "NAME=VALUE". `name` gets the usual spelling of NAME. */
-static enum raft_fault_kind read_name(const char *word, char name[NAME_BYTES])
+/* Stories allow some lines that commands refuse (line.h). */
+static bool is_story(const struct raft_fault_site *site)
 {
-    (void)snprintf(name, NAME_BYTES, "%.*s", (int)strcspn(word, "="), word);
-    enum raft_fault_kind kind = raft_fault_kind_named(name);
-    if (kind != RAFT_FAULT_KINDS) {
-        (void)snprintf(name, NAME_BYTES, "%s", raft_fault_row(kind)->names[0]);
-    }
-    return kind;
+    return (site->place & RAFT_FAULT_IN_SIM) != 0;
 }
 
-/* "loss=20%" */
-static bool read_quality(struct raft_fault_site *site, const char *word, struct raft_link *link)
+static struct effect decode_effect(const char *word)
+{
+    struct effect effect = {.value = NULL};
+    size_t name_bytes = strcspn(word, "=");
+    (void)snprintf(effect.name, sizeof effect.name, "%.*s", (int)name_bytes, word);
+    if (word[name_bytes] == '=') {
+        effect.value = word + name_bytes + 1;
+    }
+
+    /* A kind may have several names. The first is the usual one. */
+    effect.kind = raft_fault_kind_named(effect.name);
+    if (effect.kind != RAFT_FAULT_KINDS) {
+        (void)snprintf(effect.name, sizeof effect.name, "%s",
+                       raft_fault_row(effect.kind)->names[0]);
+    }
+    return effect;
+}
+
+static bool refuse_unknown_quality(struct raft_fault_site *site, const char *name)
+{
+    char names[RAFT_LINK_TEXT] = "";
+    for (enum raft_link_quality quality = 0; quality < RAFT_LINK_QUALITY_COUNT; quality++) {
+        raft_text_append(names, sizeof names, "%s%s", quality == 0 ? "" : ", ",
+                         raft_link_quality_name(quality));
+    }
+    return raft_fault_site_fail(site, "no quality \"%s\" (there is: %s)", name, names);
+}
+
+/* Sets one quality of the link from an effect with a value: "loss=20%". */
+static bool read_quality(struct raft_fault_site *site, const struct effect *effect,
+                         struct raft_link *link)
 {
     enum raft_link_quality quality;
-    char name[NAME_BYTES];
-    const char *value = strchr(word, '=') + 1;
-    (void)read_name(word, name); /* Some qualities are no kinds. */
-    if (!raft_link_quality_parse(name, &quality)) {
-        char names[RAFT_LINK_TEXT] = "";
-        for (quality = 0; quality < RAFT_LINK_QUALITY_COUNT; quality++) {
-            raft_text_append(names, sizeof names, "%s%s", quality == 0 ? "" : ", ",
-                             raft_link_quality_name(quality));
-        }
-        return raft_fault_site_fail(site, "no quality \"%s\" (there is: %s)", name, names);
+    if (!raft_link_quality_parse(effect->name, &quality)) {
+        return refuse_unknown_quality(site, effect->name);
     }
-    if (link->quality[quality] != 0 && (site->place & RAFT_FAULT_IN_SIM) == 0) {
-        return raft_fault_site_fail(site, "%s is given twice", name);
+
+    /* In a story the last value counts. */
+    if (link->quality[quality] != 0 && !is_story(site)) {
+        return raft_fault_site_fail(site, "%s is given twice", effect->name);
     }
-    if (!raft_link_read(link, quality, value)) {
-        return raft_fault_site_fail(site, "%s: expected %s, got \"%s\"", name,
-                                    raft_link_quality_wanted(quality), value);
+
+    if (!raft_link_read(link, quality, effect->value)) {
+        return raft_fault_site_fail(site, "%s: expected %s, got \"%s\"", effect->name,
+                                    raft_link_quality_wanted(quality), effect->value);
     }
     return true;
 }
 
-/* Takes the qualities out of the words. */
+/* "n1:n2 loss=20% n3 delay=80ms": moves the qualities to line->link. The links stay as words. */
 static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line)
 {
-    uint32_t count = line->count;
-    line->count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (strchr(line->words[i], '=') == NULL) {
-            line->words[line->count++] = line->words[i];
-        } else if (!read_quality(site, line->words[i], &line->link)) {
+    uint32_t links_count = 0;
+    for (uint32_t i = 0; i < line->count; i++) {
+        const struct effect effect = decode_effect(line->words[i]);
+        if (effect.value == NULL) {
+            line->words[links_count++] = line->words[i];
+        } else if (!read_quality(site, &effect, &line->link)) {
             return false;
         }
     }
-    if (line->count == 0 && (site->place & RAFT_FAULT_IN_SIM) == 0) {
+    line->count = links_count;
+
+    /* A story only warns of this (story_faults.c). */
+    if (links_count == 0 && !is_story(site)) {
         return raft_fault_site_fail(site, "which links? n1:n2, n1-n2, n2, leader:all, or all");
     }
+
+    /* A fault whose qualities are all 0 would cut its links (faults.h). */
     if (!raft_link_is_shaped(&line->link)) {
         return raft_fault_site_fail(site,
                                     "it would change nothing: add a quality, such as loss=20%% "
@@ -78,26 +108,41 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
     return true;
 }
 
-/* Takes the kind from the end of the words. */
+/* Is it a fault of disks, with a value exactly if that kind takes a time? */
+static bool is_disk_effect(const struct effect *effect)
+{
+    if (effect->kind == RAFT_FAULT_KINDS) {
+        return false;
+    }
+
+    const struct raft_fault_row *row = raft_fault_row(effect->kind);
+    return row->scope == RAFT_FAULT_OF_DISKS && row->takes_time == (effect->value != NULL);
+}
+
+/* "n1 n2 hold", "n1 delay=30ms": takes the kind from the last word. The nodes stay as words. */
 static bool read_disk(struct raft_fault_site *site, struct raft_fault_line *line)
 {
-    char name[NAME_BYTES];
     const char *word = line->words[--line->count];
-    bool has_time = strchr(word, '=') != NULL;
-    line->kind = read_name(word, name);
-    if (line->kind == RAFT_FAULT_KINDS ||
-        raft_fault_row(line->kind)->scope != RAFT_FAULT_OF_DISKS ||
-        raft_fault_row(line->kind)->takes_time != has_time) {
+    const struct effect effect = decode_effect(word);
+    line->kind = effect.kind;
+    if (!is_disk_effect(&effect)) {
         return raft_fault_site_fail(site, "expected one of %s at the end, got \"%s\"",
                                     RAFT_DISK_FAULTS(RAFT_DISK_USAGE, ", "), word);
     }
+
     if (line->kind == RAFT_FAULT_SYNC && line->duration != 0) {
         return raft_fault_site_fail(site, "sync is done at once: leave out --for");
     }
-    if (has_time && !read_quality(site, word, &line->link)) {
+
+    if (effect.value == NULL) {
+        return true;
+    }
+
+    /* A fault stores the delay of a disk like that of a link. */
+    if (!read_quality(site, &effect, &line->link)) {
         return false;
     }
-    if (has_time && !raft_link_is_shaped(&line->link)) {
+    if (!raft_link_is_shaped(&line->link)) {
         return raft_fault_site_fail(site, "%s would change nothing (heal ends a delay)", word);
     }
     return true;
@@ -111,92 +156,16 @@ bool raft_fault_line_read(struct raft_fault_site *site, const char *command, uin
     }
     memcpy(line->words, arguments, count * sizeof *arguments);
     line->count = count;
+
+    /* "disk" has several kinds. The other commands are named like their one kind. */
     if (strcmp(command, "disk") == 0) {
         return read_disk(site, line);
     }
     line->kind = raft_fault_kind_named(command);
-    return line->kind != RAFT_FAULT_LINK || read_link(site, line);
-}
+    if (line->kind == RAFT_FAULT_LINK) {
+        return read_link(site, line);
+    }
 
-void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_t bytes)
-{
-    const struct raft_fault_row *row = raft_fault_row(line->kind);
-    char qualities[RAFT_LINK_TEXT];
-    (void)snprintf(text, bytes, "%s", row->command);
-    if (line->adds && line->kind == RAFT_FAULT_PARTITION) {
-        raft_text_append(text, bytes, " --add");
-    }
-    if (line->duration != 0) {
-        raft_text_append(text, bytes, " --for %s", raft_duration_text(line->duration).text);
-    }
-    for (uint32_t i = 0; i < line->count; i++) {
-        raft_text_append(text, bytes, " %s", line->words[i]);
-    }
-    raft_link_text(&line->link, qualities, sizeof qualities);
-    if (qualities[0] != '\0') {
-        raft_text_append(text, bytes, " %s", qualities);
-        return;
-    }
-    switch (row->scope) {
-    case RAFT_FAULT_OF_DISKS:
-        raft_text_append(text, bytes, " %s", row->names[0]);
-        break;
-    case RAFT_FAULT_OF_LINKS:
-    case RAFT_FAULT_OF_PROCESSES:
-        break; /* The command names the kind. */
-    }
-}
-
-void raft_fault_print(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
-                      raft_time now, FILE *out)
-{
-    struct raft_fault_line line = {raft_fault_kind_of(fault), fault->link,
-                                   .duration = fault->until != 0 ? fault->until - now : 0,
-                                   .adds = true};
-    uint64_t nodes = ~raft_fault_client_slots(fault, ids) & ~RAFT_FAULT_LATER_BIT;
-    struct raft_fault_nodes word = raft_fault_nodes(ids, raft_fault_slots(fault));
-    char text[sizeof word + RAFT_FAULT_LINE];
-    if (line.kind == RAFT_FAULT_PARTITION) {
-        line.words[line.count++] = raft_partition_name(RAFT_PARTITION_ONE_WAY);
-    }
-    line.words[line.count++] = word.text;
-    switch (raft_fault_row(line.kind)->scope) {
-    case RAFT_FAULT_OF_DISKS:
-    case RAFT_FAULT_OF_PROCESSES:
-        if (word.text[0] != '\0') {
-            raft_fault_line_write(&line, text, sizeof text);
-            (void)fprintf(out, "%s\n", text);
-        }
-        return;
-    case RAFT_FAULT_OF_LINKS:
-        break;
-    }
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint64_t receivers = fault->row[slot] & nodes & ~(UINT64_C(1) << slot);
-        if (ids[slot] != 0 && receivers != 0) {
-            raft_text_format(word.text, sizeof word.text, "n%u>%s", ids[slot],
-                             raft_fault_nodes(ids, receivers).text);
-            raft_fault_line_write(&line, text, sizeof text);
-            (void)fprintf(out, "%s\n", text);
-        }
-    }
-}
-
-struct raft_fault_nodes raft_fault_nodes(const raft_id ids[RAFT_NODES_MAX], uint64_t slots)
-{
-    struct raft_fault_nodes nodes = {""};
-    uint32_t order[RAFT_NODES_MAX];
-    uint32_t count = raft_sides_order(ids, order);
-    bool has_later = (slots & RAFT_FAULT_LATER_BIT) != 0;
-    uint64_t listed = has_later ? ~slots : slots;
-    for (uint32_t i = 0; i < count; i++) {
-        if ((listed >> order[i] & 1) != 0) {
-            raft_text_append(nodes.text, sizeof nodes.text, "%s%sn%u",
-                             nodes.text[0] == '\0' ? "" : ",", has_later ? "!" : "", ids[order[i]]);
-        }
-    }
-    if (has_later && nodes.text[0] == '\0') {
-        return (struct raft_fault_nodes){"all"};
-    }
-    return nodes;
+    /* A partition has only a shape and nodes, which raft_fault_line_make() reads. */
+    return true;
 }

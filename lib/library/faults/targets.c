@@ -139,47 +139,104 @@ static uint64_t find_nodes(const struct raft_roster *roster, struct raft_target_
     return nodes;
 }
 
+static bool is_role(enum raft_target_word word)
+{
+    return word == RAFT_TARGET_LEADER || word == RAFT_TARGET_FOLLOWERS ||
+           word == RAFT_TARGET_FOLLOWER || word == RAFT_TARGET_CANDIDATE;
+}
+
+/* Returns the problem of an item that has no nodes; RAFT_TARGET_FINE if it may have none. */
+static enum raft_target_problem judge_empty(const struct raft_roster *roster,
+                                            enum raft_target_word word, bool removes)
+{
+    /* A node whose role is not known may have this one. */
+    if (roster->lacks_roles && is_role(word)) {
+        return RAFT_TARGET_NO_ROLES;
+    }
+
+    /* In a story, "start down" is valid when all nodes are up. Only the leader must exist. */
+    if (roster->is_story) {
+        return word == RAFT_TARGET_LEADER ? RAFT_TARGET_NO_MATCH : RAFT_TARGET_FINE;
+    }
+
+    /* "!paused" means all nodes if none is paused. */
+    return removes ? RAFT_TARGET_FINE : RAFT_TARGET_NO_MATCH;
+}
+
+/* Adds the nodes of a parsed item to the set, or removes them. */
+static void apply_nodes(const struct raft_roster *roster, const struct raft_target_item *item,
+                        bool removes, struct raft_target_set *set)
+{
+    uint64_t nodes = find_nodes(roster, *item, set);
+    if (nodes == 0) {
+        enum raft_target_problem problem = judge_empty(roster, item->word, removes);
+        if (problem != RAFT_TARGET_FINE) {
+            note_problem(set, problem, item);
+        }
+    }
+
+    set->nodes = removes ? set->nodes & ~nodes : set->nodes | nodes;
+
+    /* Only "all" includes nodes that are added later. */
+    if (item->word == RAFT_TARGET_ALL) {
+        set->later = !removes;
+    }
+}
+
+/* Applies the item in the first `bytes` of the text, such as "!leader". False: its syntax is wrong.
+ * The set then contains only this problem, which comes before all others. */
+static bool apply_item(const struct raft_roster *roster, const char *text, size_t bytes,
+                       struct raft_target_set *set)
+{
+    struct raft_target_item item = {.first = 0};
+    bool removes = text[0] == '!';
+    if (removes) {
+        text++;
+        bytes--;
+    }
+    memcpy(item.text, text, MIN(bytes, sizeof item.text - 1));
+
+    uint64_t client =
+        roster->find_client != NULL ? roster->find_client(roster->context, item.text) : 0;
+    if (client != 0) {
+        set->clients = removes ? set->clients & ~client : set->clients | client;
+        return true;
+    }
+
+    if (bytes == 0 || bytes >= sizeof item.text || !read_item(roster, &item)) {
+        *set = (struct raft_target_set){.problem = RAFT_TARGET_MALFORMED, .wrong = item};
+        return false;
+    }
+    if (item.last < item.first) {
+        *set = (struct raft_target_set){.problem = RAFT_TARGET_BACKWARDS, .wrong = item};
+        return false;
+    }
+
+    apply_nodes(roster, &item, removes, set);
+    return true;
+}
+
 struct raft_target_set raft_target_read(const char *text, const struct raft_roster *roster)
 {
-    struct raft_target_set set = {.later = text[0] == '!'};
-    if (set.later) {
+    /* "!n2" means "all,!n2". */
+    struct raft_target_set set = {.nodes = 0};
+    if (text[0] == '!') {
         set.nodes = find_ids(roster, 0, UINT32_MAX);
+        set.later = true;
     }
-    do {
-        struct raft_target_item item = {.first = 0};
-        bool removes = *text == '!';
-        const char *begin = removes ? text + 1 : text;
-        size_t bytes = strcspn(begin, ",");
-        text = begin + bytes;
-        memcpy(item.text, begin, MIN(bytes, sizeof item.text - 1));
-        uint64_t client =
-            roster->find_client != NULL ? roster->find_client(roster->context, item.text) : 0;
-        if (client != 0) {
-            set.clients = removes ? set.clients & ~client : set.clients | client;
-            continue;
+
+    for (;;) {
+        size_t bytes = strcspn(text, ",");
+        if (!apply_item(roster, text, bytes, &set) || text[bytes] == '\0') {
+            return set;
         }
-        if (bytes == 0 || bytes >= sizeof item.text || !read_item(roster, &item)) {
-            return (struct raft_target_set){.problem = RAFT_TARGET_MALFORMED, .wrong = item};
+        text += bytes + 1;
+
+        /* A story allows a comma at the end. Elsewhere an empty item follows, which is wrong. */
+        if (roster->is_story && text[0] == '\0') {
+            return set;
         }
-        if (item.last < item.first) {
-            return (struct raft_target_set){.problem = RAFT_TARGET_BACKWARDS, .wrong = item};
-        }
-        uint64_t nodes = find_nodes(roster, item, &set);
-        bool is_role = item.word == RAFT_TARGET_LEADER || item.word == RAFT_TARGET_FOLLOWERS ||
-                       item.word == RAFT_TARGET_FOLLOWER || item.word == RAFT_TARGET_CANDIDATE;
-        if (nodes == 0 && is_role && roster->lacks_roles) {
-            note_problem(&set, RAFT_TARGET_NO_ROLES, &item);
-        }
-        bool may_be_empty = roster->is_story ? item.word != RAFT_TARGET_LEADER : removes;
-        if (nodes == 0 && !may_be_empty) {
-            note_problem(&set, RAFT_TARGET_NO_MATCH, &item);
-        }
-        set.nodes = removes ? set.nodes & ~nodes : set.nodes | nodes;
-        if (item.word == RAFT_TARGET_ALL) {
-            set.later = !removes;
-        }
-    } while (*text++ == ',' && (*text != '\0' || !roster->is_story));
-    return set;
+    }
 }
 
 bool raft_target_join(int argc, const char *const *argv, char *text, size_t bytes)
