@@ -44,6 +44,16 @@ struct asked_request {
     char result[VALUE_TEXT]; /* "7", "nothing", "ok", a refusal; empty = none yet */
 };
 
+enum outcome { OUTCOME_DONE, OUTCOME_REFUSED, OUTCOME_UNKNOWN };
+
+/* A node's reply to a request. */
+struct answer {
+    enum outcome outcome;
+    const char *name;             /* for the trace: that of its status, or "error" */
+    struct raft_kv_result result; /* with OUTCOME_DONE */
+    struct raft_span error;       /* otherwise: the text of a program's error */
+};
+
 struct raft_story_asks {
     struct raft_story_asked asked;
     struct raft_history *history;
@@ -284,6 +294,11 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
     }
 }
 
+static struct raft_history_operation *find_operation(const struct asked_request *request)
+{
+    return raft_history_at(request->asks->history, request->number - 1);
+}
+
 static bool is_result(const struct asked_request *request, const struct raft_kv_result *result)
 {
     /* A missing key is a result for a read or a cas. A plain write cannot have it. */
@@ -295,96 +310,191 @@ static bool is_result(const struct asked_request *request, const struct raft_kv_
            (result->status == RAFT_KV_MISMATCH && request->expected != 0);
 }
 
-/* A request has a result (is_done), was refused, or has an unknown outcome. A refused one did
- * nothing, so it becomes a read without a result. An unknown one may take effect later. */
+static struct answer decode_answer(const struct asked_request *request,
+                                   enum raft_reply_status status, struct raft_span bytes)
+{
+    struct answer answer = {
+        .name = raft_reply_status_name(status), .result = {.status = RAFT_KV_BAD}, .error = bytes};
+
+    if (status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED) {
+        answer.outcome = OUTCOME_UNKNOWN;
+    } else if (status != RAFT_REPLY_OK) {
+        answer.outcome = OUTCOME_REFUSED;
+    } else if (raft_kv_result(bytes, &answer.result) && is_result(request, &answer.result)) {
+        answer.outcome = OUTCOME_DONE;
+    } else {
+        /* An error of the app does not show whether the request had an effect. */
+        answer.outcome = OUTCOME_UNKNOWN;
+        answer.name = "error";
+        answer.error = answer.result.value;
+    }
+    return answer;
+}
+
+/* Records an answer in its request and in the history. */
+static void record_answer(struct asked_request *request, const struct answer *answer,
+                          struct raft_history_operation *operation)
+{
+    request->answer = ++request->asks->moment;
+    request->answered = request->process->sim->elapsed;
+    (void)snprintf(request->result, sizeof request->result, "%s", answer->name);
+
+    switch (answer->outcome) {
+    case OUTCOME_DONE:
+        operation->done = request->answer;
+        record_result(request, &answer->result, operation);
+        break;
+    case OUTCOME_REFUSED: /* It did nothing, so it becomes a read without a result. */
+        operation->action = RAFT_HISTORY_GET;
+        operation->done = RAFT_HISTORY_NEVER;
+        break;
+    case OUTCOME_UNKNOWN: /* It may take effect at any later time. */
+        operation->done = RAFT_HISTORY_NEVER;
+        break;
+    }
+}
+
+/* Notes what later messages say about a node's replies. */
+static void note_reply(const struct asked_request *request, const struct answer *answer)
+{
+    struct raft_story_asked *asked = &request->asks->asked;
+    const struct raft_sim_process *process = request->process;
+    if (answer->outcome != OUTCOME_DONE && process->sim->guest != NULL) {
+        count_error(&asked->errors[request->is_read], process, answer->error);
+    }
+
+    /* A program that runs alone sends no message that would show its role. */
+    if (process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(process->sim) == 1) {
+        asked->has_leader_answered = true;
+    }
+}
+
 static void on_answer(void *context, enum raft_reply_status status, raft_index index,
                       struct raft_span bytes)
 {
     struct asked_request *request = context;
-    struct raft_story_asks *asks = request->asks;
     struct raft_sim *sim = request->process->sim;
-    struct raft_history_operation *operation = raft_history_at(asks->history, request->number - 1);
-    struct raft_kv_result result = {.status = RAFT_KV_BAD};
-    char what[64] = "";
     (void)index;
+
+    /* A dead process sends nothing more, so no client would get this answer. */
     if (request->process->dead) {
         return;
     }
-    bool is_done =
-        status == RAFT_REPLY_OK && raft_kv_result(bytes, &result) && is_result(request, &result);
-    bool is_refused =
-        status != RAFT_REPLY_OK && status != RAFT_REPLY_UNKNOWN && status != RAFT_REPLY_EXPIRED;
-    request->answer = ++asks->moment;
-    request->answered = sim->elapsed;
-    if (is_refused) {
-        operation->action = RAFT_HISTORY_GET;
+
+    const struct answer answer = decode_answer(request, status, bytes);
+    struct raft_history_operation *operation = find_operation(request);
+    record_answer(request, &answer, operation);
+    if (bytes.bytes > 0) {
+        note_reply(request, &answer);
     }
-    operation->done = is_done ? request->answer : RAFT_HISTORY_NEVER;
-    (void)snprintf(request->result, sizeof request->result, "%s",
-                   is_done || status != RAFT_REPLY_OK ? raft_reply_status_name(status) : "error");
-    if (is_done) {
-        record_result(request, &result, operation);
-    } else if (sim->guest != NULL && bytes.bytes > 0) {
-        count_error(&asks->asked.errors[request->is_read], request->process,
-                    status == RAFT_REPLY_OK ? result.value : bytes);
-    }
-    bool leads = request->process->facts->role == RAFT_ROLE_LEADER || raft_sim_nodes(sim) == 1;
-    asks->asked.has_leader_answered |= leads && bytes.bytes > 0;
+
+    char what[64] = "";
     describe(request, what, sizeof what);
     raft_sim_trace(sim, RAFT_SIM_ANSWERS, request->process->id, "answers %s: %s", what,
                    request->result);
-    bool shows_value = request->is_read || request->expected != 0;
-    if (is_done && shows_value && !sim->has_forgotten) { /* no wipe or edit lost data */
+
+    /* After a wipe or an edit has lost data, even a correct Raft may lose a write. */
+    if (sim->has_forgotten) {
+        return;
+    }
+
+    /* Only the result of a read or a cas shows a value. */
+    if (answer.outcome == OUTCOME_DONE && (request->is_read || request->expected != 0)) {
         check_new_key(request, operation->result);
         check_key(request);
     }
 }
 
+/* Appends " n1 got the read of key 1", or "; then n1 .." if there is a request before it. */
+static void begin_phrase(const struct asked_request *request, const struct asked_request *before,
+                         const char *verb, char *text, size_t bytes)
+{
+    raft_text_append(text, bytes, "%s n%u %s ", before != NULL ? "; then" : "",
+                     request->process->id, verb);
+    describe(request, text, bytes);
+}
+
+static void describe_answer(const struct asked_request *request, const struct asked_request *before,
+                            char *text, size_t bytes)
+{
+    /* An answer right after its own call continues that phrase: "n1 got .. and answered ..". */
+    if (request == before) {
+        raft_text_append(text, bytes, " and answered ");
+    } else {
+        begin_phrase(request, before, "answered", text, bytes);
+        raft_text_append(text, bytes, " with ");
+    }
+    raft_text_append(text, bytes, "%s at %" PRIu64 " ms", request->result,
+                     request->answered / 1000);
+}
+
+/* Lists the calls and answers of a conflict by their moments, since times in ms may be equal. */
+static void describe_conflict(const struct raft_story_asks *asks,
+                              const struct raft_history_report *report, char *text, size_t bytes)
+{
+    uint32_t unlisted = raft_history_unlisted(report);
+    uint32_t listed = report->conflict_count - unlisted;
+    const struct asked_request *before = NULL;
+
+    for (uint64_t moment = 1; moment <= asks->moment; moment++) {
+        for (uint32_t i = 0; i < listed; i++) {
+            const struct asked_request *request = &asks->requests[report->conflict[i]];
+            if (request->call == moment) {
+                begin_phrase(request, before, "got", text, bytes);
+                raft_text_append(text, bytes, " at %" PRIu64 " ms", request->sent / 1000);
+                before = request;
+            } else if (request->answer == moment) {
+                describe_answer(request, before, text, bytes);
+                before = request;
+            }
+        }
+    }
+
+    raft_text_append_more(text, bytes, "; ", unlisted);
+}
+
+/* Returns the write whose value the read has seen, if a node has refused that write; else NULL. */
+static const struct asked_request *find_refused_write(const struct asked_request *read)
+{
+    /* The value of a write is its number. A wrong node may return any value. */
+    uint64_t value = find_operation(read)->result;
+    if (value == 0 || value > read->asks->asked.count) {
+        return NULL;
+    }
+
+    const struct asked_request *write = &read->asks->requests[value - 1];
+    if (write->is_read || write->key != read->key) {
+        return NULL;
+    }
+
+    /* In the history, a write is a GET if it was refused, or if no node got it. */
+    bool is_refused = write->answer != 0 && find_operation(write)->action == RAFT_HISTORY_GET;
+    return is_refused ? write : NULL;
+}
+
 /* Fails the run if the answers for the key are not linearizable; not if the search gives up. */
 static void check_key(const struct asked_request *read)
 {
-    struct raft_sim *sim = read->process->sim;
     struct raft_history_report report;
-    char text[sizeof sim->audit->failure] = "";
     raft_history_search(read->asks->history, read->key, STATES_MAX, &report);
     if (report.verdict != RAFT_HISTORY_ILLEGAL) {
         return;
     }
+
+    struct raft_sim *sim = read->process->sim;
+    char text[sizeof sim->audit->failure] = "";
     sim->has_wrong_cas = read->expected != 0;
-    /* Lists the calls and answers of the conflict by their moments, since times in ms may be equal.
-     * An answer right after its own call continues that phrase: "n1 got .. and answered ..". */
-    const struct asked_request *before = NULL;
-    for (uint64_t moment = 1; moment <= read->asks->moment; moment++) {
-        for (uint32_t i = 0; i < report.conflict_count && i < RAFT_HISTORY_CONFLICT_MAX; i++) {
-            const struct asked_request *request = &read->asks->requests[report.conflict[i]];
-            bool is_call = request->call == moment;
-            if (!is_call && request->answer != moment) {
-                continue;
-            }
-            const char *link_word = request == before ? " and answered " : " with ";
-            if (request != before) {
-                raft_text_append(text, sizeof text, "%s n%u %s ", before != NULL ? "; then" : "",
-                                 request->process->id, is_call ? "got" : "answered");
-                describe(request, text, sizeof text);
-            }
-            raft_text_append(text, sizeof text, "%s%s at %" PRIu64 " ms", is_call ? "" : link_word,
-                             is_call ? "" : request->result,
-                             (is_call ? request->sent : request->answered) / 1000);
-            before = request;
-        }
-    }
-    raft_text_append_more(text, sizeof text, "; ", raft_history_unlisted(&report));
-    /* Adds a remark if the value is that of a refused write, which the history has as a GET. */
-    uint64_t value = raft_history_at(read->asks->history, read->number - 1)->result;
-    const struct asked_request *write =
-        value != 0 && value <= read->asks->asked.count ? &read->asks->requests[value - 1] : NULL;
-    if (write != NULL && !write->is_read && write->key == read->key && write->answer != 0 &&
-        raft_history_at(read->asks->history, write->number - 1)->action == RAFT_HISTORY_GET) {
+    describe_conflict(read->asks, &report, text, sizeof text);
+
+    /* The history has no such write, so the conflict does not show where the value came from. */
+    const struct asked_request *write = find_refused_write(read);
+    if (write != NULL) {
         sim->has_read_refused = true;
         raft_text_append(text, sizeof text,
                          "; but n%u had refused the write of %u at %" PRIu64 " ms",
                          write->process->id, write->number, write->answered / 1000);
     }
+
     raft_sim_fail(sim, &raft_check_linear, "no order of the requests explains these answers:%s",
                   text);
 }

@@ -3,6 +3,7 @@
  * The commands of a story for processes, for leadership and for changes of the members.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "node/change.h"
@@ -164,50 +165,85 @@ bool raft_story_kill(struct raft_story *story)
     return raft_story_sets(story, 1, &set) && kill_set(story, set);
 }
 
-/* "kill n1 keep=2": the first two unfinished writes reach its disk. "kill -TERM n1": all do. */
-static bool kill_set(struct raft_story *story, raft_story_set set)
+/* Reads how many unfinished writes reach the disk; UINT32_MAX = all. "kill n1 keep=2": the first
+ * two do. "kill -TERM n1": all do. */
+static bool read_kept_writes(struct raft_story *story, uint32_t *kept)
 {
-    const char *signal = raft_story_value(story, "signal");
     uint64_t keep = 0;
     if (!raft_story_number_option(story, "keep", &keep)) {
         return false;
     }
-    if (signal != NULL && strncasecmp(signal, "SIG", 3) == 0) {
-        signal = signal + 3;
+    *kept = (uint32_t)MIN(keep, UINT32_MAX);
+
+    const char *signal = raft_story_value(story, "signal");
+    if (signal == NULL) {
+        return true;
     }
-    bool is_term = signal != NULL && (strcasecmp(signal, "TERM") == 0 || strcmp(signal, "15") == 0);
-    if (signal != NULL && !is_term && strcasecmp(signal, "KILL") != 0 && strcmp(signal, "9") != 0) {
-        return raft_story_fail(story, "the simulator has the signals KILL and TERM, not %s",
-                               signal);
+
+    /* "SIGTERM", "term" and "15" are the same signal. */
+    if (strncasecmp(signal, "SIG", 3) == 0) {
+        signal += 3;
     }
-    if (is_term || keep > UINT32_MAX) {
-        keep = UINT32_MAX; /* UINT32_MAX = all writes */
+    if (strcasecmp(signal, "TERM") == 0 || strcmp(signal, "15") == 0) {
+        *kept = UINT32_MAX;
+        return true;
     }
-    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) { /* such as --power */
+    if (strcasecmp(signal, "KILL") == 0 || strcmp(signal, "9") == 0) {
+        return true;
+    }
+    return raft_story_fail(story, "the simulator has the signals KILL and TERM, not %s", signal);
+}
+
+/* Refuses an option that names a fault which these nodes cannot have, such as --torn. */
+static bool check_fault_options(struct raft_story *story)
+{
+    for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         const char *refusal = raft_fault_refusal(kind, raft_story_place(story));
         if (refusal != NULL && raft_story_value(story, raft_fault_row(kind)->names[0]) != NULL) {
             return raft_story_fail(story, "%s", refusal);
         }
     }
+    return true;
+}
+
+static void cut_power(struct raft_story *story, raft_id id, enum raft_fault_kind kind)
+{
+    /* This is set before the crash, which would tell the other nodes that the port is closed. */
+    struct raft_sim *sim = raft_story_world(story);
+    raft_sim_process(sim, id)->lacks_power = true;
+    raft_sim_crash(sim, id, 0);
+
+    /* Only a program has files. Our Raft loses its unfinished writes at each crash. */
+    const struct raft_sim_guest *guest = story->guest;
+    if (guest != NULL && guest->cut_power != NULL) {
+        guest->cut_power(guest->maker.context, id, kind == RAFT_FAULT_TORN);
+    }
+}
+
+static bool kill_set(struct raft_story *story, raft_story_set set)
+{
+    uint32_t kept = 0;
+    if (!read_kept_writes(story, &kept) || !check_fault_options(story)) {
+        return false;
+    }
+
     enum raft_fault_kind kind = read_crash_kind(story);
-    if (kind != RAFT_FAULT_CRASH && keep != 0) {
+    if (kind != RAFT_FAULT_CRASH && kept != 0) {
         return raft_story_fail(story, "--power keeps nothing: leave out keep= and the signal");
     }
+
     if (is_planned(story)) {
         return plan_crashes(story, set);
     }
-    const struct raft_sim_guest *guest = story->guest;
+
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if ((set >> (id - 1) & 1) == 0) {
             continue;
         }
-        if (kind != RAFT_FAULT_CRASH) {
-            raft_sim_process(raft_story_world(story), id)->lacks_power = true;
-        }
-        raft_sim_crash(raft_story_world(story), id, (uint32_t)keep);
-        /* Our Raft loses its unfinished writes at each crash. */
-        if (kind != RAFT_FAULT_CRASH && guest != NULL && guest->cut_power != NULL) {
-            guest->cut_power(guest->maker.context, id, kind == RAFT_FAULT_TORN);
+        if (kind == RAFT_FAULT_CRASH) {
+            raft_sim_crash(raft_story_world(story), id, kept);
+        } else {
+            cut_power(story, id, kind);
         }
     }
     return true;

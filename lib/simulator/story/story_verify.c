@@ -188,38 +188,79 @@ static void fail_demand(struct raft_story *story, bool is_read, unsigned key, ra
                   describe_faults(story->sim), seen);
 }
 
-/* Reads or writes a key until that succeeds, and fails the run if `time` is not enough. Every
- * second try goes to the leader, the others to each node in turn.
- *
- * A program may answer the read of a missing key with any error. So after errors the key is written
- * before the read. A key with a confirmed write is not: that would hide the loss of the write. */
+/* Every second try goes to the leader, the others to each node in turn. */
+static raft_id choose_node(struct raft_story *story, uint32_t tries)
+{
+    raft_id leader = tries % 2 == 0 ? raft_sim_leader(story->sim) : 0;
+    return leader != 0 ? leader : 1 + tries / 2 % story->options.nodes;
+}
+
+/* A program may answer the read of a missing key with any error. Should the key be written first?
+ */
+static bool needs_value(const struct raft_story_asked *asked, unsigned key, uint32_t tries)
+{
+    /* A new write would hide the loss of a confirmed one. */
+    if (asked->written[key] != 0) {
+        return false;
+    }
+
+    /* The error of another node may only mean that it does not lead, so it counts later. */
+    const struct raft_story_errors *errors = &asked->errors[true]; /* of reads */
+    return errors->count > 0 && (errors->leader != 0 || tries >= QUICK_READS);
+}
+
+static bool send_try(struct raft_story *story, bool is_read, unsigned key, uint32_t tries)
+{
+    raft_id id = choose_node(story, tries);
+    if (!is_read) {
+        return raft_story_do(story, "ask n%u write key=%u", id, key);
+    }
+
+    if (needs_value(raft_story_asked(story), key, tries) &&
+        !raft_story_do(story, "ask n%u write key=%u", id, key)) {
+        return false;
+    }
+    return raft_story_do(story, "ask n%u read key=%u", id, key);
+}
+
+/* Reads or writes a key until that succeeds, and fails the run if `time` is not enough. */
 static bool demand_success(struct raft_story *story, bool is_read, unsigned key, raft_time time)
 {
+    /* Requests are numbered. One of ours has succeeded when *last_success exceeds `before`. */
     struct raft_story_asked *asked = raft_story_asked(story);
-    struct raft_story_errors *errors = &asked->errors[is_read];
-    const uint32_t *last_success = &(is_read ? asked->answered : asked->written)[key];
-    uint32_t before = asked->count; /* Requests are numbered; ours get higher numbers. */
+    const uint32_t *last_success = is_read ? &asked->answered[key] : &asked->written[key];
+    uint32_t before = asked->count;
+
     raft_time pause = 2 * story->options.heartbeat_interval + raft_story_round_trip(story);
-    raft_time until = raft_sim_now(story->sim) + time;
-    *errors = (struct raft_story_errors){.count = 0};
-    for (uint32_t i = 0; *last_success <= before; i++) {
-        raft_id leader = i % 2 == 0 ? raft_sim_leader(story->sim) : 0;
-        raft_id id = leader != 0 ? leader : 1 + i / 2 % story->options.nodes;
-        raft_time next = raft_sim_now(story->sim) + pause + (i < QUICK_READS ? 0 : time / 100);
-        bool may_be_missing = asked->written[key] == 0 && errors->count > 0 &&
-                              (errors->leader != 0 || i >= QUICK_READS);
-        bool writes = !is_read || may_be_missing;
-        if (next > until || (writes && !raft_story_do(story, "ask n%u write key=%u", id, key)) ||
-            (is_read && !raft_story_do(story, "ask n%u read key=%u", id, key))) {
+    raft_time began = raft_sim_now(story->sim);
+    asked->errors[is_read] = (struct raft_story_errors){.count = 0};
+
+    for (uint32_t tries = 0;; tries++) {
+        /* The longer pause limits the number of requests: at most 100 more tries follow. */
+        raft_time next = raft_sim_now(story->sim) + pause;
+        if (tries >= QUICK_READS) {
+            next += time / 100;
+        }
+        if (next > began + time || !send_try(story, is_read, key, tries)) {
             break;
         }
+
         while (*last_success <= before && raft_story_step(story, next)) {
         }
+        if (*last_success > before) {
+            break;
+        }
     }
-    if (*last_success <= before && story->why[0] == '\0') {
-        fail_demand(story, is_read, key, raft_sim_now(story->sim) + time - until);
+
+    if (*last_success > before) {
+        return true;
     }
-    return *last_success > before;
+
+    /* If a command or a check has failed meanwhile, its message stays. */
+    if (story->why[0] == '\0') {
+        fail_demand(story, is_read, key, raft_sim_now(story->sim) - began);
+    }
+    return false;
 }
 
 /* Reads the keys that were written once. story_ask.c judges the answers. A key without an answer
@@ -231,12 +272,11 @@ static void read_new_keys(struct raft_story *story)
     raft_time until = raft_sim_now(story->sim) + READS_US;
     raft_acked_begin(&asked->acked, 0);
 
-    /* As in demand_success(), every second try goes to the leader, and the others to each node in
-     * turn. The wait grows with each try that got no answer. */
+    /* The wait grows with each try that got no answer. */
     for (uint32_t failures = 0; failures < 2 * story->options.nodes;) {
         size_t unread = raft_acked_count(&asked->acked, RAFT_ACKED_UNREAD);
         size_t count = MIN(unread, READS_AT_ONCE);
-        raft_id leader = failures % 2 == 0 ? raft_sim_leader(story->sim) : 0;
+        raft_id id = choose_node(story, failures);
         raft_time next = raft_sim_now(story->sim) + pause * (1 + failures);
         uint32_t before = asked->reread;
 
@@ -247,8 +287,7 @@ static void read_new_keys(struct raft_story *story)
         for (size_t i = 0; i < count; i++) {
             const struct raft_acked_write *write = raft_acked_next(&asked->acked);
             if (write == NULL ||
-                !raft_story_do(story, "ask n%u read key=%" PRIu64,
-                               leader != 0 ? leader : 1 + failures / 2, write->key)) {
+                !raft_story_do(story, "ask n%u read key=%" PRIu64, id, write->key)) {
                 return;
             }
         }
@@ -261,36 +300,82 @@ static void read_new_keys(struct raft_story *story)
     }
 }
 
-/* Reads key 1 and each key that the story has used. A program must also write key 1 and read it. */
+/* Returns the time limit for one request, and for catching up. */
+static raft_time find_time_limit(struct raft_story *story)
+{
+    raft_time beat = story->options.heartbeat_interval;
+    raft_time exchange = MAX(2 * beat, raft_story_round_trip(story));
+    raft_time slowest = MAX(story->options.election_timeout, exchange);
+
+    /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
+    return VERIFY_TIMEOUTS * slowest + 3 * beat * raft_story_asked(story)->count;
+}
+
+/* Reads key 1 and each key that the story has used. */
+static bool demand_reads(struct raft_story *story, raft_time time)
+{
+    for (unsigned key = 1; key <= RAFT_STORY_KEYS; key++) {
+        if (key > 1 && raft_story_asked(story)->newest[key] == 0) {
+            continue;
+        }
+        if (!demand_success(story, true, key, time)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void check_catching_up(struct raft_story *story, raft_time time)
+{
+    /* In these cases a correct node may stay behind. */
+    if (find_fault(story->sim) != NULL || story->sim->has_forgotten) {
+        raft_story_warn(story, "catching up is not checked: a fault remains, or data was lost");
+        return;
+    }
+    raft_story_catch_up(story, time);
+}
+
+/* Stops at the first step that fails. */
+static void verify(struct raft_story *story, bool is_all)
+{
+    raft_time time = find_time_limit(story);
+    if (!end_faults(story)) {
+        return;
+    }
+
+    /* Held messages would keep a node behind. A plain verify leaves them, as saved stories expect.
+     */
+    if (is_all && has_faulty_link(story->sim) && !raft_story_do(story, "release *>*")) {
+        return;
+    }
+
+    if (!demand_reads(story, time)) {
+        return;
+    }
+
+    /* A program must also write key 1 and read it. With `all`, each node must reach this write. */
+    if (is_all || story->guest != NULL) {
+        if (!demand_success(story, false, 1, time) || !demand_success(story, true, 1, time)) {
+            return;
+        }
+    }
+
+    if (is_all) {
+        check_catching_up(story, time);
+    }
+    read_new_keys(story);
+}
+
 bool raft_story_verify(struct raft_story *story)
 {
     bool is_all = story->words_count > 1;
     if (is_all && strcmp(story->words[1], "all") != 0) {
         return raft_story_fail(story, "verify or verify all, not %s", story->words[1]);
     }
+
     (void)raft_story_world(story); /* It creates the world. */
-    const struct raft_story_asked *asked = raft_story_asked(story);
-    raft_time beat = story->options.heartbeat_interval;
-    raft_time timeout = story->options.election_timeout;
-    raft_time slowest = MAX(timeout, MAX(2 * beat, raft_story_round_trip(story)));
-    /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
-    raft_time time = VERIFY_TIMEOUTS * slowest + 3 * beat * asked->count;
-    bool good = end_faults(story) &&
-                (!is_all || !has_faulty_link(story->sim) || raft_story_do(story, "release *>*"));
-    for (unsigned key = 1; good && key <= RAFT_STORY_KEYS; key++) {
-        bool is_unused = key > 1 && asked->newest[key] == 0;
-        good = is_unused || demand_success(story, true, key, time);
-    }
-    if (good && (is_all || story->guest != NULL)) {
-        good = demand_success(story, false, 1, time) && demand_success(story, true, 1, time);
-    }
-    if (good && is_all && find_fault(story->sim) == NULL && !story->sim->has_forgotten) {
-        raft_story_catch_up(story, time);
-    } else if (good && is_all) {
-        raft_story_warn(story, "catching up is not checked: a fault remains, or data was lost");
-    }
-    if (good) {
-        read_new_keys(story);
-    }
+    verify(story, is_all);
+
+    /* A step that fails is no error if the story has turned its check off: without=liveness. */
     return story->why[0] == '\0';
 }
