@@ -7,6 +7,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,11 +16,17 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "log/image.h"
 #include "log/table_state.h"
 
 enum {
     PAGES_SLACK = 64, /* pages of a transaction besides its records */
     RECORD_SLACK = 64 /* key and header of a record */
+};
+
+enum {
+    FREE_LIST = 0, /* the handle of the database in which LMDB lists its free pages */
+    RUN_PIECES = 4 /* a run of free pages holds so many pieces of an image, or a command of 1 MiB */
 };
 
 /* A large record has its own pages; of the others, at least two fit on a page. */
@@ -114,6 +122,7 @@ void raft_table_note_used(struct raft_table *table, uint64_t bytes)
         raft_lock(&table->space_mutex);
         table->end_bytes = (info.me_last_pgno + 1) * table->environment->page_bytes;
         table->used_bytes = MIN(bytes, table->end_bytes);
+        table->has_counted_runs = false;
         raft_unlock(&table->space_mutex);
     }
 }
@@ -131,15 +140,100 @@ struct raft_table_size raft_table_measure(struct raft_table *table)
     return size;
 }
 
-bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max)
+/* Sets the bit of each free page below `pages`. A record of the list is a count, followed by so
+ * many page numbers; `mdb_stat -ff` reads it in the same way. */
+static void mark_free_pages(MDB_txn *txn, uint8_t *bits, size_t pages)
+{
+    MDB_cursor *cursor;
+    if (mdb_cursor_open(txn, FREE_LIST, &cursor) != 0) {
+        return;
+    }
+
+    MDB_val key;
+    MDB_val record;
+    while (mdb_cursor_get(cursor, &key, &record, MDB_NEXT) == 0) {
+        const char *numbers = record.mv_data;
+        size_t count = 0;
+        memcpy(&count, numbers, MIN(sizeof count, record.mv_size));
+        for (size_t i = 1; i <= count && i < record.mv_size / sizeof(size_t); i++) {
+            size_t page;
+            memcpy(&page, numbers + i * sizeof page, sizeof page);
+            if (page < pages) {
+                bits[page / 8] |= (uint8_t)(1U << page % 8);
+            }
+        }
+    }
+    mdb_cursor_close(cursor);
+}
+
+/* Returns the bytes of the free pages that lie in whole runs. After an error it finds too few. */
+static uint64_t count_free_runs(struct raft_environment *environment, uint64_t end_bytes)
+{
+    const size_t pages = end_bytes / environment->page_bytes;
+    uint8_t *bits = raft_calloc(pages / 8 + 1, 1);
+    MDB_txn *txn;
+
+    raft_environment_enter(environment);
+    raft_environment_count_use(1);
+    if (mdb_txn_begin(environment->env, NULL, MDB_RDONLY, &txn) == 0) {
+        mark_free_pages(txn, bits, pages);
+        mdb_txn_abort(txn);
+    }
+    raft_environment_count_use(-1);
+    raft_environment_leave(environment);
+
+    const size_t run_pages = RUN_PIECES * (RAFT_IMAGE_PIECE_BYTES / environment->page_bytes + 1);
+    uint64_t runs = 0;
+    size_t length = 0;
+    for (size_t page = 0; page < pages; page++) {
+        length = (bits[page / 8] >> page % 8 & 1) != 0 ? length + 1 : 0;
+        if (length == run_pages) {
+            runs++;
+            length = 0;
+        }
+    }
+
+    free(bits);
+    return runs * run_pages * environment->page_bytes;
+}
+
+/* Updates run_bytes, once after each commit. It counts without space_mutex, which a commit needs.
+ */
+static void update_free_runs(struct raft_table *table)
+{
+    raft_lock(&table->space_mutex);
+    const bool is_known = table->has_counted_runs;
+    const uint64_t end_bytes = table->end_bytes;
+    table->has_counted_runs = true;
+    raft_unlock(&table->space_mutex);
+
+    if (!is_known) {
+        table->run_bytes = count_free_runs(table->environment, end_bytes);
+    }
+}
+
+static bool try_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max,
+                          uint64_t run_bytes)
 {
     raft_lock(&table->space_mutex);
     uint64_t wanted = bytes + MIN(table->used_bytes, again_max);
-    uint64_t end = table->end_bytes + count_growth(table, wanted);
+    uint64_t growth = MIN(count_growth(table, wanted), wanted - MIN(wanted, run_bytes));
+    uint64_t end = table->end_bytes + growth;
     bool has_room = raft_directory_reserve_ahead(&table->space, table->environment->file_fd, end);
     table->is_map_short = end > table->space.bytes_max;
     raft_unlock(&table->space_mutex);
     return has_room;
+}
+
+bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t again_max)
+{
+    if (try_keep_room(table, bytes, again_max, 0)) {
+        return true;
+    }
+
+    /* The estimate of count_growth() would keep a node full whose deletes have freed enough. */
+    update_free_runs(table);
+    return try_keep_room(table, bytes, again_max, table->run_bytes);
 }
 
 uint64_t raft_table_short_map_bytes(struct raft_table *table)
@@ -250,6 +344,7 @@ enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *
         table->space = copy->space;
         table->end_bytes = copy->end_bytes;
         table->used_bytes = copy->used_bytes;
+        table->has_counted_runs = false;
         table->is_bounded = copy->is_bounded;
     }
     raft_unlock(&table->space_mutex);

@@ -20,12 +20,14 @@ struct raft_table {
     bool is_bounded;                  /* uses only the disk space that the file already has */
     bool is_broken;                   /* the outcome of a commit is unknown: refuse writes */
     atomic_bool has_failed_for_space; /* that commit found the disk full */
+    _Atomic uint64_t run_bytes;       /* of the free pages that large records can use */
 
     pthread_mutex_t space_mutex; /* guards the rest, and the length of the file */
     struct raft_directory_space space;
-    uint64_t end_bytes;  /* where the last page ends */
-    uint64_t used_bytes; /* of the pages with records; the others before the end are free */
-    bool is_map_short;   /* the last raft_table_keep_room() needed more than the memory map has */
+    uint64_t end_bytes;    /* where the last page ends */
+    uint64_t used_bytes;   /* of the pages with records; the others before the end are free */
+    bool is_map_short;     /* the last raft_table_keep_room() needed more than the memory map has */
+    bool has_counted_runs; /* run_bytes is that of the last commit */
 };
 
 /* Adds a record of this size to the disk space that the open transaction needs. */

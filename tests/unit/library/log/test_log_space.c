@@ -507,6 +507,57 @@ static void a_snapshot_does_not_ask_for_its_room_again(void **state)
     check_child(keep_reserve_during_image, *state);
 }
 
+/* Appends entry `index`, and replaces the log up to it by an image. */
+static bool store_image(struct fixture *fixture, raft_index index, uint64_t bytes)
+{
+    const struct raft_snapshot snapshot = {.index = index, .term = 1, .bytes = bytes};
+    char *image = calloc(1, bytes);
+    bool is_stored = image != NULL && append_one(fixture->log, index, 1, BYTES) == RAFT_OK &&
+                     commit(fixture->log, index) == RAFT_OK;
+    for (uint64_t done = 0; is_stored && done < bytes;) {
+        is_stored = raft_log_prepare(fixture->log, &snapshot, image, &done) == RAFT_OK;
+    }
+
+    is_stored = is_stored && raft_log_compact(fixture->log, &snapshot, image, index + 1) == RAFT_OK;
+    free(image);
+    return is_stored;
+}
+
+/* The next image fits only if it takes nearly all pages of a former one. */
+static int reuse_former_image(struct fixture *fixture)
+{
+    enum { FORMER_BYTES = 32 * MEGABYTE, NEXT_BYTES = 42 * MEGABYTE };
+    if (!mount_disk(fixture, "size=60m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture) || !store_image(fixture, 1, FORMER_BYTES) ||
+        !raft_log_renew_reserve(fixture->log)) {
+        return 1;
+    }
+
+    (void)open_ballast(fixture->directory);
+    if (!store_image(fixture, 2, 1)) {
+        return 2;
+    }
+
+    /* The first call frees the former image. */
+    raft_log_set_reserve(fixture->log, 2 * (uint64_t)FORMER_BYTES);
+    if (raft_log_renew_reserve(fixture->log)) {
+        return 3;
+    }
+
+    raft_log_set_snapshot_room(fixture->log, NEXT_BYTES, true);
+    if (!raft_log_renew_reserve(fixture->log) || raft_log_lacks_snapshot_room(fixture->log)) {
+        return 4;
+    }
+    return store_image(fixture, 3, NEXT_BYTES) ? 0 : 5;
+}
+
+static void the_pages_of_a_former_snapshot_count_as_room(void **state)
+{
+    check_child(reuse_former_image, *state);
+}
+
 static bool reopen_with_state(struct fixture *fixture, uint64_t bytes, bool is_loaded)
 {
     raft_log_close(&fixture->log);
@@ -568,6 +619,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_log_has_a_reserve_to_empty_itself, setup_journal,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_start_on_a_full_disk_uses_the_reserve, setup_journal,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_pages_of_a_former_snapshot_count_as_room, setup_journal,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_fits_into_the_reserve, setup_journal, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_does_not_ask_for_its_room_again, setup_journal,
