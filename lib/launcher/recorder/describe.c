@@ -13,14 +13,19 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     uint64_t places = 0;
     *out = recording->verdict;
+
+    /* Our own leader has counted its votes itself, and a joint configuration has no single
+     * quorum. */
     if (leader == NULL || scene->is_joint || raft_scene_is_own(leader) ||
         (uint32_t)__builtin_popcountll(leader->counted_votes) >= raft_scene_quorum(scene)) {
         return;
     }
+
     for (uint32_t i = 0; i < scene->count; i++) {
         bool has_voted = scene->nodes[i].term == leader->term && scene->nodes[i].vote == leader->id;
         places |= ((uint64_t)has_voted << i) & ~leader->counted_votes;
     }
+
     struct raft_scene_group uncounted = raft_scene_group(scene, places);
     if (uncounted.count > 0) {
         WHY(uncounted.count == 1 ? " The vote of %s was not seen to reach n%u."
@@ -48,6 +53,7 @@ static void describe_drop(const struct raft_recording *recording, struct raft_de
     } else {
         SAY("A held message from n%u to n%u is dropped.", fact->peer, fact->node);
     }
+
     WHY("A network may lose any message, and does not tell its sender.");
 }
 
@@ -85,11 +91,15 @@ static void describe_source(const struct raft_recording *recording, struct raft_
                         kind == RAFT_FACT_LOSS || kind == RAFT_FACT_STORE ||
                         kind == RAFT_FACT_COMMIT || kind == RAFT_FACT_LEARN ||
                         kind == RAFT_FACT_BUSY;
+
     if (is_about_log && !raft_scene_is_own(node)) {
         const char *source = (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages";
         SAY("According to the %s, ", source);
         WHY("Only %s are seen, not what a node does or when. ", source);
     }
+
+    /* A log that is reported late may be longer than the picture shows. A late step says so in its
+     * own reason. */
     bool is_late = false;
     for (uint32_t i = 0; i < recording->past.count; i++) {
         is_late |= recording->past.nodes[i].is_late;
@@ -129,9 +139,13 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_CLOCK] = describe_clock,
         [RAFT_FACT_GAP] = describe_gap,
     };
+
     *out = (struct raft_describe){.text = ""};
+
+    /* The source begins the sentence, so it comes first. */
     describe_source(recording, out);
     functions[recording->facts.list[0].kind](recording, out);
+
     raft_text_mark_cut(out->text, sizeof out->text);
     raft_text_mark_cut(out->why.text, sizeof out->why.text);
     return out->text[0] != '\0';

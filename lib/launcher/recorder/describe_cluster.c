@@ -16,10 +16,15 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool are_logs_equal = true;
     bool are_logs_known = true;
+
+    /* Nodes that run elsewhere have not started at this moment, so nothing is said about their
+     * logs. */
     if (recording->facts.list[0].is_watched) {
         SAY("raftctl begins to watch %s.", group.names);
         return;
     }
+
+    /* Logs are compared only if each node reports its own. */
     for (uint64_t left = group.places; left != 0; left &= left - 1) {
         int i = __builtin_ctzll(left);
         const struct raft_terms *other = &recording->past.nodes[i].log;
@@ -27,12 +32,14 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
         are_logs_equal &=
             other->last == log->last && raft_scene_common(log, other, log->last) == log->last;
     }
+
     const char *logs = "";
     if (are_logs_known && group.count != 1) {
         const char *equal = log->last == 0 ? " with empty logs" : " with equal logs";
         logs = are_logs_equal ? equal : " with different logs";
     }
     SAY("%u node%s%s.", group.count, group.count == 1 ? " starts" : "s start", logs);
+
     if (are_logs_known && raft_scene_leader(&recording->past) == NULL) {
         WHY("There is no leader yet. A node that hears no heartbeat for a random time asks for "
             "votes.");
@@ -66,9 +73,12 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
         [RAFT_FACT_DOWN] = {"goes down", "go down"},
         [RAFT_FACT_KILLED] = {"is killed", "are killed"},
         [RAFT_FACT_FOUND_DOWN] = {"is found down", "are found down"}};
+
     uint32_t process = recording->facts.list[0].process;
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool has_led = false;
+
+    /* Only the first error is quoted. A text that fills its field was probably cut. */
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         has_led |= fact->has_led != 0;
@@ -77,6 +87,7 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
                 strlen(fact->text) + 1 == sizeof fact->text ? ".." : "");
         }
     }
+
     SAY("%s %s.", group.names, verbs[process][group.count > 1]);
     if (process == RAFT_FACT_RESTARTS || process == RAFT_FACT_REBOOTS) {
         WHY("A node must keep its term, its vote and its log on its disk. ");
@@ -85,6 +96,7 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     } else if (has_led && raft_scene_leader(&recording->past) == NULL) {
         WHY("The heartbeats of the leader end. ");
     }
+
     explain_majority(recording, out);
 }
 
@@ -107,11 +119,14 @@ static uint64_t find_down(const struct raft_scene *scene, bool skips_members)
 void raft_describe_network(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *split = NULL;
+
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         if (fact->text[0] == '\0') {
             split = fact;
         }
+
+        /* Faults of disks are facts of the kind NETWORK too. */
         if (fact->disk == RAFT_FACT_DISK_LOSS) {
             SAY("%sOn n%u %s.", out->text[0] != '\0' ? " " : "", fact->node, fact->text);
         } else if (fact->disk == RAFT_FACT_DISK_FAULT) {
@@ -122,14 +137,17 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
                 fact->has_ended ? "A fault of the network ends" : "The network gets a fault",
                 fact->text);
         }
+
         if (fact->text[0] != '\0' && fact->has_hidden_cuts && out->why.text[0] == '\0') {
             WHY("Single links are cut, which the picture does not show: a node may reach "
                 "only some of the others. man raftctl-faults explains each kind. ");
         }
     }
+
     if (split == NULL) {
         return;
     }
+
     SAY("%s", out->text[0] != '\0' ? " " : "");
     const struct raft_scene *scene = &recording->past;
     uint32_t count = 0;
@@ -143,6 +161,7 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
             raft_text_append(sides, sizeof sides, "%s%s", count++ == 0 ? "" : " | ", side.names);
         }
     }
+
     if (count > 1) {
         SAY("The network is split: %s.%s", sides,
             split->has_hidden_cuts ? " More links are cut within a side." : "");
@@ -152,6 +171,7 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
         SAY(scene->has_bad_links ? "The split ends, but the network has other faults."
                                  : "The network is whole again.");
     }
+
     explain_majority(recording, out);
 }
 
@@ -186,8 +206,10 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
             learning |= UINT64_C(1) << i;
         }
     }
+
     struct raft_scene_group voters = raft_scene_group(&recording->past, voting);
     struct raft_scene_group learners = raft_scene_group(&recording->past, learning);
+
     if (fact->member > 0) { /* The facts are about single nodes. */
         describe_each_member(recording, out);
         if (!recording->past.is_joint) {
@@ -197,12 +219,14 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
         }
         return;
     }
+
     if (recording->past.is_joint) {
         SAY("n%u begins a change of the members, at index %" PRIu64 ".", fact->node, fact->first);
         WHY("Until it is complete, an election or a commit needs two majorities: a majority of the "
             "old voters and a majority of the new voters.");
         return;
     }
+
     SAY("n%u uses the members of index %" PRIu64 ": %s %s.", fact->node, fact->first, voters.names,
         voters.count == 1 ? "votes" : "vote");
     if (learners.count > 0) {
@@ -219,13 +243,16 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
     for (uint32_t i = 0; i < recording->past.count; i++) {
         frozen += recording->past.nodes[i].is_frozen;
     }
+
     /* Are all nodes frozen after this step, or does it thaw all of them? */
     bool is_all = (fact->is_frozen ? frozen : group.count) == recording->past.count;
     group = raft_scene_group(&recording->past, group.places & ~find_down(&recording->past, false));
     bool is_one = group.count == 1;
+
     if (!is_all && group.count == 0) {
         return;
     }
+
     if (is_all) {
         SAY(fact->is_frozen ? "Time stops for all nodes." : "Time goes on.");
     } else if (fact->is_frozen) {
@@ -234,9 +261,11 @@ void raft_describe_time(const struct raft_recording *recording, struct raft_desc
         SAY("%s %s on.", group.names, is_one ? "goes" : "go");
         WHY("%s frozen.", is_one ? "It was" : "They were");
     }
+
     if (fact->breakpoint != 0) {
         WHY("Breakpoint b%" PRIu64 " has stopped it. ", fact->breakpoint);
     }
+
     if (fact->is_frozen) {
         const char *timers = "Their timers do not fire";
         if (is_all) {

@@ -23,15 +23,18 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *rival = raft_scene_find(&recording->past, fact->peer);
+
     bool is_race =
         rival != NULL && rival->side == raft_scene_find(&recording->past, fact->node)->side;
     for (uint32_t i = 0; i < recording->past.count && is_race; i++) {
         const struct raft_scene_node *node = &recording->past.nodes[i];
         is_race = node->role != RAFT_SCENE_LEADER || node->side != rival->side;
     }
+
     if (fact->silence_ms > 0) {
         WHY("It had heard no heartbeat for %" PRIu64 " ms. ", fact->silence_ms);
     }
+
     if (fact->earlier_candidate != 0) {
         WHY("It had timed out before n%" PRIu64 " asked. ", fact->earlier_candidate);
     } else if (is_race) {
@@ -47,6 +50,7 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
     const char *verb_ending = group.count == 1 ? "s" : "";
+
     SAY("%s ", group.names);
     if (fact->cause == RAFT_FACT_TIMER) {
         SAY("time%s out and ", verb_ending);
@@ -56,6 +60,7 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     } else {
         SAY("begin%s an election for term %" PRIu64 ".", verb_ending, fact->term);
     }
+
     if (fact->cause == RAFT_FACT_TIMER && recording->facts.count == 1) {
         explain_timer(recording, out);
     } else if (fact->cause == RAFT_FACT_COMMAND) {
@@ -68,11 +73,15 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     } else if (fact->cause == RAFT_FACT_PRE_VOTES) {
         WHY("A majority has said yes in the pre-vote. ");
     }
+
     if (fact->is_pre) {
         WHY("A pre-vote asks whether the others would vote. It begins no term.");
         return;
     }
+
     WHY("A candidate votes for itself and asks the others with RequestVote.");
+
+    /* The number of votes is sure only with one set of voters that the candidate uses too. */
     if (!recording->past.is_joint && !fact->has_other_members) {
         WHY(" It needs %u of %u votes.", raft_scene_quorum(&recording->past),
             raft_scene_voters(&recording->past));
@@ -93,6 +102,7 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
         [RAFT_FACT_HIGHER_TERM] = "ends with a higher term, so it is more up-to-date."};
     char entry[RAFT_SCENE_ENTRIES];
     raft_index last = candidate->log.last;
+
     if (last == 0) {
         WHY("The log of n%u is empty. %s log is %s.", fact->peer, whose,
             fact->refusal == 0 ? "empty too" : "more up-to-date");
@@ -141,15 +151,18 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     struct raft_scene_group group = raft_describe_nodes(recording);
     bool is_one = group.count == 1;
     bool is_yes = fact->refusal == 0;
+
     const char *verb = is_yes ? "would vote" : "would not vote";
     if (!fact->is_pre && is_yes) {
         verb = is_one ? "votes" : "vote";
     } else if (!fact->is_pre) {
         verb = is_one ? "refuses to vote" : "refuse to vote";
     }
+
     bool is_vote = is_yes && !fact->is_pre; /* A refusal does not name its term. */
     SAY("%s %s for n%u", group.names, verb, fact->peer);
     SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
+
     /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED.
      * `leader_heard` is 1 + the milliseconds; 0 = not known. */
     if (is_yes && fact->is_pre) {
@@ -165,6 +178,9 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     } else if (!is_yes) {
         explain_refusal(fact, is_one, out);
     }
+
+    /* A vote is stored before it is sent, so the trouble of a disk explains why it arrives late or
+     * never. */
     for (uint32_t i = 0; i < recording->present.count && is_vote; i++) {
         const struct raft_recording_info *info = &recording->infos[i];
         if (info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0) {
@@ -179,6 +195,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
     const struct raft_scene *scene = &recording->past;
     raft_term term = recording->facts.list[0].term;
     uint32_t count = 0;
+
     SAY("Split vote in term %" PRIu64 ": ", term);
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *candidate = &scene->nodes[i];
@@ -194,6 +211,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
                 votes == 1 ? "" : "s");
         }
     }
+
     SAY(".");
     WHY("A leader needs %u%s.", raft_scene_quorum(scene),
         !raft_scene_is_own(&scene->nodes[0])
@@ -207,9 +225,12 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
     const struct raft_fact *fact = &recording->facts.list[0];
     bool is_majority = fact->votes > fact->voters / 2;
     bool is_unelected = fact->peer != 0; /* Here `peer` is a flag: no election was seen. */
+
     SAY("n%u %s the leader", fact->node, is_unelected ? "acts as" : "becomes");
     SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
     WHY("%s", is_unelected ? "It was not seen to ask for votes in this term." : "");
+
+    /* A joint configuration has no single majority, and 0 votes means that they were not read. */
     if (recording->past.is_joint || fact->votes == 0) {
         return;
     }
@@ -225,6 +246,7 @@ void raft_describe_leave(const struct raft_recording *recording, struct raft_des
     bool knows_why = raft_scene_is_own(raft_scene_find(&recording->past, fact->node));
     SAY("n%u %s leading", fact->node, knows_why ? "stops" : "has stopped");
     SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
+
     const char *unseen = fact->step_down == 1 + RAFT_STEP_DOWN_TERM
                              ? "It is in a higher term. It was not seen whether it stopped earlier."
                              : "It was not seen when or why.";
@@ -240,6 +262,7 @@ void raft_describe_role(const struct raft_recording *recording, struct raft_desc
             group.names);
         return;
     }
+
     SAY("%s %s", group.names, group.count == 1 ? "is" : "are");
     if (fact->role != 0) {
         SAY(group.count == 1 ? " a %s" : " %ss",

@@ -38,6 +38,7 @@ static void explain_copies(const struct raft_recording *recording,
             has_trouble = true;
         }
     }
+
     if (has_trouble) {
         WHY("A copy counts for a commit only when it is on a disk.");
     } else {
@@ -50,6 +51,7 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
+
     bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP; /* 0 = the type is not known */
     const char *what = "an entry";
     if (fact->first < fact->last) {
@@ -59,9 +61,11 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     } else if (fact->entry_type == 1 + RAFT_ENTRY_CONFIG) {
         what = "the members";
     }
+
     SAY("%sn%u appends %s at %s.",
         fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node, what,
         raft_scene_entries(&node->log, fact->first, fact->last, text));
+
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &out->why)) {
         WHY("A new leader needs an entry of its own term before it can commit.");
@@ -78,12 +82,16 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
     struct raft_scene_group group = raft_describe_nodes(recording);
+
     SAY("%s reject%s AppendEntries from n%u.", group.names, group.count == 1 ? "s" : "",
         fact->peer);
+
+    /* The term of the missing entry is known only from the log of the sender. */
     if (leader == NULL || leader->id != fact->peer) {
         WHY("The message names index %" PRIu64 " as the entry before the new ones.", fact->first);
         return;
     }
+
     out->why.focus = (struct raft_scene_focus){.index = fact->first,
                                                .term = raft_terms_at(&leader->log, fact->first)};
     WHY("A follower must have the entry before the new ones: %s. %s it, so n%u must try an "
@@ -99,17 +107,22 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_term leader_term = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
+
     SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
     out->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
+
+    /* The loss of a committed entry breaks Raft's guarantee, so no usual reason is given for it. */
     if (fact->was_committed == RAFT_SCENE_YES) {
         out->why.claim = RAFT_CLAIM_COMMITTED;
         WHY("Index %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
         return;
     }
+
     if (leader_term != 0 && leader_term != fact->term) {
         WHY("The leader has an entry of term %" PRIu64 " at index %" PRIu64 ". ", leader_term,
             fact->first);
     }
+
     if (fact->was_committed == RAFT_SCENE_NO) {
         out->why.claim = RAFT_CLAIM_UNCOMMITTED;
         bool had_majority = fact->copies >= raft_scene_quorum(&recording->past);
@@ -160,6 +173,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     const struct raft_scene_node *leader = find_leader(recording, node);
     raft_index last = find_lowest_last(recording);
     struct raft_scene_group group = raft_describe_nodes(recording);
+
     /* A real node reports an entry before it is on disk. A user's program shows it later. */
     bool may_be_in_memory = !recording->is_simulated && raft_scene_reports_log(node);
     for (uint32_t i = 0; i < recording->present.count; i++) {
@@ -167,10 +181,13 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
         may_be_in_memory |=
             info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0;
     }
+
     SAY("%s %s%s the %s at %s.", group.names, may_be_in_memory ? "append" : "store",
         group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
         raft_scene_entries(&node->log, fact->first, last, text));
     say_further(recording, last, out);
+
+    /* Copies are counted only if the follower has the same entries as the leader. */
     if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
         explain_copies(recording, leader, last, out);
     }
@@ -191,16 +208,22 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
     uint32_t copies =
         (uint32_t)__builtin_popcountll(raft_scene_holders(&recording->past, fact->last, term));
     bool is_of_own_term = term != 0 && term == leader->term;
+
     if (may_be_from_disk(recording) && !is_of_own_term) {
         SAY("n%u has the commit index %" PRIu64 ".", fact->node, fact->last);
         return;
     }
+
     SAY("n%u commits its log up to %s.", fact->node,
         raft_scene_entries(&leader->log, fact->last, fact->last, text));
+
+    /* The reason is the commit rule (Raft paper 5.4.2). It is given only if the scene shows all
+     * that it claims: the leader's log, an entry of its term, and copies on a single majority. */
     if (!raft_scene_reports_log(leader) || !is_of_own_term || recording->past.is_joint ||
         copies < raft_scene_quorum(&recording->past)) {
         return;
     }
+
     out->why.focus = (struct raft_scene_focus){.index = fact->last, .term = term};
     out->why.claim = RAFT_CLAIM_COMMITTED;
     WHY("A majority has that entry, and it is of the leader’s own term. n%u may apply the "
@@ -237,6 +260,7 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
     char text[RAFT_SCENE_ENTRIES];
     const struct raft_scene_node *node =
         raft_scene_find(&recording->past, recording->facts.list[0].node);
+
     if (recording->facts.list[0].is_late && node->log.last > 0) {
         SAY("The log of n%u has reached %s.", node->id,
             raft_scene_entries(&node->log, node->log.last, node->log.last, text));
@@ -244,11 +268,13 @@ void raft_describe_busy(const struct raft_recording *recording, struct raft_desc
             "step.");
         return;
     }
+
     SAY("%s ", out->text[0] == '\0' ? "The" : "the");
     if (node->log.last == 0) {
         SAY("commit index of n%u grows to %" PRIu64 ".", node->id, node->commit);
         return;
     }
+
     SAY("log of n%u grows to %s.", node->id,
         raft_scene_entries(&node->log, node->log.last, node->log.last, text));
     WHY("This step shows the result of one or more entries. Their messages are not shown.");

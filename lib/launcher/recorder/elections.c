@@ -63,6 +63,7 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
         *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
         last->ending = *ending;
     }
+
     if (elections->leader.id == id && is_open(&elections->leader.ending)) {
         /* Once the leader is gone, the next timeout is the first without a leader. */
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
@@ -86,6 +87,7 @@ static void take_process(struct raft_elections *elections, const struct raft_rea
     } else if (node->state.process == RAFT_SHM_PROCESS_DOWN) {
         ending.kind = RAFT_ENDING_PROCESS;
     }
+
     /* A simulated node has neither a pid nor a signal. */
     if (ending.kind != RAFT_ENDING_NONE &&
         (event->process.pid != 0 || event->process.exit_signal != 0)) {
@@ -117,6 +119,9 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
     const struct raft_reading_state *state = &node->state;
     const struct raft_candidacy *last = find_last(elections, node->id);
     bool has_led = last != NULL ? last->is_elected : elections->leader.id == node->id;
+
+    /* The state does not fit if the role is unknown or follower, if a former leader asks for votes,
+     * or if the term has risen. */
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
     if (state->role == RAFT_READING_UNKNOWN) {
         ending.kind = RAFT_ENDING_UNKNOWN;
@@ -127,9 +132,11 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
     } else if (last != NULL && state->term > last->term) {
         ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
     }
+
     if (ending.kind != RAFT_ENDING_NONE) {
         end_or_pause(elections, node->id, time, &ending);
     }
+
     if (state->role == RAFT_READING_LEADER) {
         resume_leader(elections, node->id, state->term);
         elections->leader = (struct raft_elected){.id = node->id, .term = state->term};
@@ -138,12 +145,14 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
 
 static struct raft_candidacy *append_candidacy(struct raft_elections *elections)
 {
+    /* The list is bounded, so a long run forgets its older half. */
     if (elections->count == RAFT_ELECTIONS_MAX) {
         elections->count /= 2;
         elections->has_forgotten = true;
         memmove(elections->list, elections->list + elections->count,
                 elections->count * sizeof *elections->list);
     }
+
     elections->list = raft_array_reserve(elections->list, &elections->room, elections->count + 1,
                                          sizeof *elections->list);
     return &elections->list[elections->count++];
@@ -174,6 +183,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         candidacy != NULL && candidacy->term == event->trace.term && !candidacy->is_elected;
     bool has_failed_pre_vote =
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
+
     /* A new attempt after a failed pre-vote replaces the old one: removes that from the list. */
     bool has_new_trigger = node->trigger.kind != RAFT_TRIGGER_UNSEEN;
     if (has_failed_pre_vote && has_new_trigger) {
@@ -182,6 +192,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         candidacy = NULL;
         is_same = false;
     }
+
     if (!is_same) {
         /* A candidate begins AGAIN. A leader that asks for votes has stepped down UNSEEN. */
         const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
@@ -195,6 +206,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
                                              .former = elections->leader,
                                              .trigger = node->trigger};
     }
+
     node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_UNSEEN};
     candidacy->asked = time;
     candidacy->end = 0;
@@ -222,19 +234,23 @@ static void store_answer(struct raft_candidacy *candidacy, const struct raft_ans
 {
     struct raft_answered *stored =
         (struct raft_answered *)raft_elections_answer(candidacy, answer->voter, answer->is_pre);
+
     if (stored == NULL && candidacy->answers_count < RAFT_ELECTIONS_ANSWERS) {
         stored = &candidacy->answers[candidacy->answers_count++];
         *stored = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
     }
+
     if (stored == NULL || stored->answer == RAFT_ANSWER_COUNTED ||
         (stored->answer == RAFT_ANSWER_GRANTED && answer->answer == RAFT_ANSWER_REFUSED)) {
         return; /* A refusal of a repeated request does not undo a vote. */
     }
+
     if (answer->answer == RAFT_ANSWER_REFUSED && stored->answer == RAFT_ANSWER_REFUSED &&
         !answer->has_reason) {
         stored->has_arrived = true; /* Keeps the reason that the voter has reported. */
         return;
     }
+
     *stored = *answer;
 }
 
@@ -248,6 +264,7 @@ static void take_arrived_answer(struct raft_candidacy *own, const struct raft_sh
                                          .has_arrived = true,
                                          .answer = is_granted ? RAFT_ANSWER_COUNTED
                                                               : RAFT_ANSWER_REFUSED};
+
     /* A refusal with a lower term answers an older request, and is ignored. But a program may
      * refuse without raising its term: it counts if the voter has reported it too. */
     const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
@@ -255,6 +272,7 @@ static void take_arrived_answer(struct raft_candidacy *own, const struct raft_sh
         (reported != NULL && reported->answer == RAFT_ANSWER_REFUSED)) {
         store_answer(own, &answer);
     }
+
     if (is_granted && !is_pre) {
         own->counted = (uint32_t)event->trace.votes;
     }
@@ -270,9 +288,12 @@ static bool can_answer(const struct raft_candidacy *candidacy, const struct raft
     if (refusal->is_pre != is_in_pre_vote) {
         return false;
     }
+
     if (refusal->reason == RAFT_VOTE_REASON_TERM) {
         return voter_term > candidacy->term || (refusal->is_pre && voter_term == candidacy->term);
     }
+
+    /* A node that has voted already is in the term of the request. */
     return refusal->reason != RAFT_VOTE_REASON_VOTED || voter_term == 0 ||
            voter_term == candidacy->term;
 }
@@ -314,6 +335,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     const struct raft_candidacy *own = find_last(elections, event->node);
     struct raft_elections_node *voter = find_or_add_node(elections, event->node);
     struct raft_answered answer = {.voter = event->node, .is_pre = event->trace.is_pre};
+
     if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
         answer.answer = RAFT_ANSWER_GRANTED;
         store_answer_in_term(elections, (raft_id)event->trace.peer, (uint32_t)event->trace.term,
@@ -321,17 +343,20 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
         note_full_disk(elections, voter);
         return;
     }
+
     answer.answer = RAFT_ANSWER_REFUSED;
     if (!raft_refusal_has_reason(event->trace.refusal)) {
         uint32_t request_term = (uint32_t)(event->trace.refusal >> 32); /* in place of the reason */
         store_answer_in_term(elections, (raft_id)event->trace.peer, request_term, &answer);
         return;
     }
+
     answer.has_reason = true;
     answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
     answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
     answer.heard = raft_shm_leader_heard(event);
+
     if (candidate != NULL && can_answer(candidate, &answer, find_term(elections, event->node))) {
         store_answer(candidate, &answer);
     }
@@ -346,10 +371,12 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
     struct raft_candidacy *own = begin_candidacy(elections, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
+
     if (is_pre) {
         own->tries++;
         own->answers_count = 0; /* Each pre-vote round starts empty. */
     }
+
     own->has_requested_votes |= !is_pre;
     store_answer(own, &self);
 }
@@ -358,6 +385,8 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
                          uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
+
+    /* The command `campaign` only ends the timer, so its effect arrives as an ordinary timeout. */
     bool is_command = node->commanded != 0 && time - node->commanded < RAFT_FACT_COMMAND_NS;
     /* The event names the node whose timer would have fired next, and the time that it had left.
      * That matters only for the first timeout after the loss of a leader. */
@@ -384,11 +413,14 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
 {
     uint64_t votes = event->trace.votes;
     uint32_t voters = (uint32_t)event->trace.voters;
+
     if (!elections->has_changed) {
         elections->voters = voters;
     }
+
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
+
     /* A win names a peer only if a program acts as leader without an election that was seen. */
     if (event->trace.peer != 0) {
         end_or_pause(elections, event->node, time,
@@ -410,6 +442,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
                                      : find_present(elections, event->node);
     struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
                                  .reason = (enum raft_step_down_reason)event->trace.step_down};
+
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
         take_timeout(elections, event, time);
@@ -442,6 +475,9 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         if (event->trace.index > 0) {
             elections->changes++;
         }
+
+        /* A node votes from when it is first listed as a voter, which is before that change is
+         * committed. */
         for (uint32_t i = 0; i < event->data.members.count; i++) {
             node = find_or_add_node(elections, event->data.members.ids[i]);
             if (node->listed_since == 0 &&
@@ -470,10 +506,13 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
                           uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
+
     raft_reading_event(&elections->reading, event);
     const struct raft_reading_node *read = raft_reading_find(&elections->reading, event->node);
+
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
+
     if (event->data.change == RAFT_SHM_CHANGE_MEMBER ||
         event->data.change == RAFT_SHM_CHANGE_VOTERS) {
         elections->changes++;
@@ -485,22 +524,32 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
             node->voter_since = since;
         }
     }
+
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */
     }
+
+    /* A new process must find out anew that its disk is full. */
     node->is_full &= event->type != RAFT_SHM_EVENT_PROCESS;
+
     elections->seq = event->seq;
+
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
         node->commanded = time;
     }
+
     if (read != NULL && read->state.process != read->before.process) {
         take_process(elections, read, event, time);
     }
+
     if (event->type == RAFT_SHM_EVENT_TRACE) {
         take_trace(elections, event, time);
     } else if (read != NULL && raft_reading_runs(&read->state) &&
                (event->type == RAFT_SHM_EVENT_ROLE || read->state.role != read->before.role)) {
         take_role(elections, read, time);
     }
+
+    /* This comes last, so that the handlers above see whether the members had changed before this
+     * event. */
     elections->has_changed |= elections->changes > 0;
 }

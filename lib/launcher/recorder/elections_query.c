@@ -17,6 +17,7 @@ enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
     bool is_in_term = voter->has_record && voter->node.term == candidacy->term;
     raft_id vote = candidacy->has_requested_votes && is_in_term ? voter->node.vote : 0;
     bool is_counted = answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
+
     if (vote == 0 || is_counted) {
         return answer != NULL ? answer->answer : RAFT_ANSWER_NONE;
     }
@@ -68,6 +69,7 @@ bool raft_elections_has_rival(const struct raft_elections *elections,
         if (other->term > candidacy->term && other->is_elected && other->end <= candidacy->asked) {
             return false; /* Its term was outdated when it asked, so no rival made it lose. */
         }
+
         bool overlaps = (other->end == 0 || other->end >= candidacy->asked) &&
                         (candidacy->end == 0 || candidacy->end >= other->asked);
         has_rival |= other->id != candidacy->id && other->term == candidacy->term &&
@@ -108,8 +110,10 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     /* elections->voters is the number before the first change of the members, or 0. The argument
      * `voters` is the fallback. It is certain for this term only if the members never changed. */
     bool knows_voters = elections->voters != 0 || !elections->has_changed;
+
     *round = (struct raft_round){.term = term};
     round->count = list_term(elections, term, round->list);
+
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
         uint32_t own_votes =
@@ -126,6 +130,7 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
         own_votes += count_withheld(round, candidacy);
         most = MAX(most, own_votes);
     }
+
     if (knows_voters && elections->voters != 0) {
         voters = elections->voters;
     }
@@ -133,6 +138,7 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     /* The term is judged as a whole, so no vote is open. */
     const struct raft_reading_tally tally = {
         .candidates = rivals, .given = rival_votes, .most = most, .quorum = voters / 2 + 1};
+
     round->voters = knows_voters ? voters : 0;
     if (is_elected) {
         round->result = RAFT_RESULT_ELECTED;
@@ -182,6 +188,7 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
             newest = candidacy;
         }
     }
+
     uint32_t count = newest != NULL ? list_term(elections, newest->term, list) : 0;
     for (uint32_t i = 1; i < count; i++) { /* insertion sort by `asked`, descending */
         const struct raft_candidacy *candidacy = list[i];

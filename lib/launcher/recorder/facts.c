@@ -107,13 +107,17 @@ void raft_recording_fail(struct raft_recording *recording,
                                    .node = failure->node,
                                    .term = failure->term,
                                    .failed_at = failure->time};
+
     int length = (int)strcspn(failure->text, "\n");
     raft_recording_advance(recording, failure->found);
+
+    /* An election that breaks a rule must not also be told as an ordinary win. */
     if (facts->count > 0 && facts->list[0].kind == RAFT_FACT_WON &&
         facts->list[0].node == fact.node) {
         facts->count = 0; /* The failure replaces the step of this win. */
     }
     raft_facts_add(recording, &fact);
+
     bool ends_with_punctuation = length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
     if (ends_with_punctuation) {
         length--;
@@ -123,6 +127,7 @@ void raft_recording_fail(struct raft_recording *recording,
     if (!isdigit((unsigned char)out->text[1])) { /* A name like "n1" gets no capital. */
         out->text[0] = (char)capital;
     }
+
     (void)snprintf(out->why.text, sizeof out->why.text, "Broken rule: %s.", failure->rule);
     raft_facts_mark_end(recording);
     if (failure->time != 0) { /* Else the step stays open for the act that broke the rule. */
@@ -221,6 +226,9 @@ static bool merge_into_open_step(struct raft_recording *recording, const struct 
         return first->node == fact->node && !is_later_election && is_act_of_raft(fact) &&
                recording->now - recording->facts_begin <= TOGETHER_NS;
     }
+
+    /* A leader appends the entry of a configuration that a MEMBERS fact has told already, so that
+     * write joins the fact. */
     for (uint32_t i = 0; i < recording->facts.count && is_routine(fact); i++) {
         struct raft_fact *open_fact = &recording->facts.list[i];
         bool writes_its_config = open_fact->kind == RAFT_FACT_MEMBERS &&
@@ -248,6 +256,7 @@ void raft_facts_end_step(struct raft_recording *recording, size_t place)
     if (recording->facts.count == 0) {
         return;
     }
+
     if (raft_facts_are_busy(recording)) { /* The step ends with the net change of each log. */
         for (uint32_t i = 0; i < recording->present.count; i++) {
             raft_recording_add_log_diff(recording, &recording->past.nodes[i],
@@ -257,13 +266,18 @@ void raft_facts_end_step(struct raft_recording *recording, size_t place)
     } else if (is_probed(recording) && place > recording->facts_end) {
         place = recording->facts_end; /* Later messages did not follow from a probe's reading. */
     }
+
     while (recording->told < place) {
         raft_recording_apply(&recording->past, &recording->changes[recording->told++]);
     }
+
     bool was_routine = is_routine(&recording->facts.list[0]);
     insert_sentence(recording, place);
     recording->facts.count = 0;
     recording->facts_end = recording->told;
+
+    /* Only so many routine steps in a row are told singly. Any other step allows some more, so that
+     * the reader sees how the logs catch up after it. */
     if (was_routine && recording->routine_left > 0) {
         recording->routine_left--;
     } else if (!was_routine && recording->routine_left < ROUTINE_STEPS) {
@@ -283,6 +297,7 @@ static size_t add_timers(struct raft_recording *recording, size_t place, uint64_
                                                     .kind = RAFT_RECORDING_TIMER,
                                                     .node = node->id,
                                                     .left_ns = end > time ? end - time : 0};
+
         if (end != info->timer_told) {
             info->timer_told = end;
             raft_recording_insert(recording, place++, &timer);
@@ -307,19 +322,23 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     if (!raft_describe_step(recording, &out)) {
         return;
     }
+
     uint64_t time = place > 0 ? recording->changes[place - 1].time : recording->now;
     const struct raft_fact *fact = &recording->facts.list[0];
     /* A step without changes gets the time of its first fact. */
     time = MAX(time, recording->facts_begin);
+
     struct raft_recording_say say = {
         .fact = fact->kind,
         .term = fact->is_pre ? 0 : fact->term,
         .focus = out.why.focus,
         .failed_at = fact->kind == RAFT_FACT_BROKEN ? fact->failed_at : 0,
         .has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND};
+
     for (uint32_t i = 0; i < recording->facts.count && fact->kind == RAFT_FACT_PROCESS; i++) {
         say.has_error |= recording->facts.list[i].text[0] != '\0';
     }
+
     place = add_timers(recording, place, time);
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SAY,
@@ -328,8 +347,10 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
                                                    .why = copy_trimmed(out.why.text),
                                                    .say = say};
     raft_recording_insert(recording, place, &sentence);
+
     recording->told = place + 1;
     recording->steps++;
+
     if (recording->watch != NULL) {
         recording->watch(recording, &out);
     }

@@ -45,6 +45,7 @@ void raft_failovers_add(struct raft_failovers *failovers)
         memmove(failovers->list, failovers->list + failovers->count,
                 failovers->count * sizeof *failovers->list);
     }
+
     failovers->list = raft_array_reserve(failovers->list, &failovers->room, failovers->count + 1,
                                          sizeof *failovers->list);
     failovers->list[failovers->count++] = failovers->succession.last;
@@ -150,6 +151,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
             add_row(raft_json_add_object(list, NULL), &failovers->list[i], from);
         }
     }
+
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, from);
     struct raft_json *sums = raft_json_add_object(json, "failover_summary");
     raft_json_add_count(sums, "count", summary.count);

@@ -43,6 +43,8 @@ void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *s
             reader->count += count;
         }
     }
+
+    /* Each ring is in order, but they were read one after another. */
     qsort(reader->list, reader->count, sizeof *reader->list, compare_records);
 }
 
@@ -85,6 +87,7 @@ struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgo
         flows->list[flows->count].is_copy = flow != NULL;
         flow = &flows->list[flows->count++];
     }
+
     *(is_outgoing ? &flow->sent : &flow->received) = time;
     return flow;
 }
@@ -157,6 +160,7 @@ bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft
     if (from == NULL || to == NULL || holds_output(from)) {
         return false;
     }
+
     /* Without a supervisor the time of a death is not known. */
     return is_cut_since(wait, from, to, view) ||
            (view->supervised && raft_view_is_down(to) && to->service.process == to->process &&
@@ -180,17 +184,25 @@ bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_m
     const struct raft_view_node *from = raft_view_find(view, message->from);
     const struct raft_view_node *to = raft_view_find(view, message->to);
     struct raft_link link;
+
     if (from != NULL && holds_output(from) &&
         taken[RAFT_NODES_MAX + from->slot]++ < from->node.held_out) {
         return true; /* It may not have met its link yet. */
     }
+
+    /* The message cannot wait if a node is gone, if the receiver has started since it was sent, or
+     * if a cut has dropped it. */
     if (from == NULL || to == NULL || raft_view_is_down(to) || to->service.started > wait->sent ||
         (wait->was_split && !can_stall(view)) || is_cut_since(wait, from, to, view)) {
         return false;
     }
+
     bool is_delayed = raft_faults_link(&view->faults, view->now, from->id, to->id, &link) &&
                       view->now < wait->sent_time + link.quality[RAFT_LINK_DELAY] +
                                       link.quality[RAFT_LINK_JITTER];
+
+    /* A parked receiver has counted all that it holds, so no more messages than that can wait
+     * there. */
     return is_delayed || can_stall(view) || holds_output(from) || !to->parked ||
            taken[to->slot]++ < to->node.held_in;
 }
@@ -200,12 +212,17 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
 {
     enum { NS_PER_US = 1000, REAL_RATE = 1000000 };
     struct raft_link link;
+
+    /* The delay of a link is in cluster time, and `now` is real time. The rate converts between
+     * them. */
     if (raft_faults_link(&view->faults, view->now, message->from, message->to, &link) &&
         view->rate != 0) {
         uint64_t us = (uint64_t)link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
         uint64_t delay = us * NS_PER_US * REAL_RATE / view->rate;
         wait->delay = MAX(wait->delay, delay);
     }
+
+    /* The wait begins anew as long as something may hold the message. */
     bool is_held = is_holding(raft_view_find(view, message->from)) ||
                    is_holding(raft_view_find(view, message->to)) ||
                    (can_stall(view) &&
@@ -213,6 +230,7 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
     if (view->frozen || (is_held && !raft_flows_is_dropped(wait, message, view))) {
         wait->held = now;
     }
+
     return now > (wait->held != 0 ? wait->held : wait->sent) + wait->delay + RAFT_FLOWS_OVERDUE_NS;
 }
 
@@ -236,22 +254,29 @@ static bool decide_fate(const struct raft_flows *flows, struct raft_message_flow
 {
     const struct raft_message *message = &flow->message;
     bool is_overdue = raft_flows_is_overdue(&flow->wait, message, view, now);
+
     if (end == RAFT_FLOWS_MORE && (view->frozen || !is_overdue)) {
         return false;
     }
+
     /* In a frozen cluster, waiting does not help a message that nothing holds or delays. */
     const struct raft_view_node *from = raft_view_find(view, message->from);
     const struct raft_view_node *to = raft_view_find(view, message->to);
     is_overdue |= view->frozen && from != NULL && to != NULL && !holds_output(from) && to->parked &&
                   to->node.held_in == 0 && flow->wait.delay == 0;
+
     /* While nobody reads (RAFT_FLOWS_PAST), a busy node leaves out records, except of votes. */
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
     bool is_complete = !flow->has_gap && (end != RAFT_FLOWS_PAST || is_vote);
+
+    /* A message is lost only with evidence: a cut or a dead receiver, or a later message that has
+     * overtaken it while no record is missing. */
     bool may_be_delayed = !is_overdue && flow->wait.delay != 0;
     bool was_cut = flow->wait.was_split && !can_stall(view) && (is_overdue || flow->wait.held == 0);
     bool is_lost =
         (!may_be_delayed && (was_cut || raft_flows_is_dropped(&flow->wait, message, view))) ||
         (is_overdue && is_complete && is_overtaken(flows, flow));
+
     flow->is_unknown = !is_lost && !flow->is_discarded;
     return true;
 }
@@ -286,9 +311,11 @@ static void mark_by_events(struct raft_flows *flows, const struct raft_shm *shm)
             mark_split(flows, &sides, begin, &event);
             sides = event.data.network;
         }
+
         if (is_fault || event.data.change == RAFT_SHM_CHANGE_HIT) {
             begin = event.real;
         }
+
         for (size_t i = flows->count; i > 0 && event.data.change == RAFT_SHM_CHANGE_DROPPED; i--) {
             struct raft_message_flow *flow = &flows->list[i - 1];
             const struct raft_message *one = &flow->message;
@@ -310,6 +337,7 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
     uint64_t settled = end == RAFT_FLOWS_MORE ? now - RAFT_FLOWS_WRITTEN_NS : UINT64_MAX;
     uint64_t overwritten = flows->reader.cursor.lost;
     size_t count = 0;
+
     raft_flows_fetch(&flows->reader, source->shm);
     for (; count < flows->reader.count && flows->reader.list[count].real < settled; count++) {
         const struct raft_shm_message *record = &flows->reader.list[count];
@@ -324,10 +352,16 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
             }
         }
     }
+
+    /* The events are read from the first one, so this is done only once, at the end. */
     if (end != RAFT_FLOWS_MORE) {
         mark_by_events(flows, source->shm);
     }
+
     raft_flows_drop(&flows->reader, count);
+
+    /* Hands over the flows that are decided. An arrived one was handed over above, except with
+     * RAFT_FLOWS_PAST. */
     size_t kept = 0;
     for (size_t i = 0; i < flows->count; i++) {
         struct raft_message_flow *flow = &flows->list[i];

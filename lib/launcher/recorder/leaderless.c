@@ -62,6 +62,7 @@ static struct interval *list_leads(const struct raft_timeline *timeline, size_t 
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         for (uint32_t s = 0; s < node->count; s++) {
+            /* A node whose role is unknown may have led, unless it has only restarted. */
             if (node->spans[s].state == RAFT_TIMELINE_LEADER ||
                 (node->spans[s].state == RAFT_TIMELINE_UNKNOWN && !node->spans[s].is_silent)) {
                 leads = raft_array_reserve(leads, &room, *count + 1, sizeof *leads);
@@ -70,6 +71,7 @@ static struct interval *list_leads(const struct raft_timeline *timeline, size_t 
             }
         }
     }
+
     if (*count > 0) {
         qsort(leads, *count, sizeof *leads, compare_begins);
     }
@@ -84,9 +86,11 @@ static void keep_longest(struct interval *gaps, size_t *count, struct interval g
     while (place > 0 && gaps[place - 1].end - gaps[place - 1].begin < length) {
         place--;
     }
+
     if (place == RAFT_LEADERLESS_MAX) {
         return;
     }
+
     size_t moved = (*count < RAFT_LEADERLESS_MAX ? *count : RAFT_LEADERLESS_MAX - 1) - place;
     memmove(&gaps[place + 1], &gaps[place], moved * sizeof *gaps);
     gaps[place] = gap;
@@ -102,6 +106,8 @@ static size_t find_gaps(const struct raft_timeline *timeline, struct interval *g
     struct interval *leads = list_leads(timeline, &leads_count);
     uint64_t led_until = timeline->begin;
     size_t count = 0;
+
+    /* The last round stands for the end of the timeline, which ends the last gap. */
     for (size_t i = 0; i <= leads_count; i++) {
         uint64_t begin = i < leads_count ? leads[i].begin : timeline->end;
         if (begin > led_until) {
@@ -111,6 +117,7 @@ static size_t find_gaps(const struct raft_timeline *timeline, struct interval *g
             led_until = leads[i].end;
         }
     }
+
     free(leads);
     return count;
 }
@@ -141,6 +148,7 @@ static const char *find_ending(const struct raft_elections *elections, raft_id i
     } else if (next->state == RAFT_TIMELINE_STALE) {
         text = "no majority was seen to follow it";
     }
+
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
         bool ends_here =
@@ -170,6 +178,7 @@ static void explain_previous_leader(const struct raft_leaderless_run *run,
             }
         }
     }
+
     add_reason(gap, "No leader is recorded right before it.");
 }
 
@@ -221,6 +230,7 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
     uint32_t usual = 0;                       /* the count with the longest time */
     uint64_t sum = 0;
     bool had_no_node = false;
+
     for (uint64_t at = gap->begin; at < gap->end;) {
         uint64_t next = find_start_or_stop(run->timeline, gap, at);
         uint32_t running = count_running(run->timeline, run->view, at);
@@ -234,7 +244,10 @@ static void explain_too_few_nodes(const struct raft_leaderless_run *run, uint32_
         had_no_node |= running == 0;
         at = next;
     }
+
+    /* Nodes that have not started yet at the beginning of a run are no trouble worth naming. */
     bool is_start = gap->begin == run->timeline->begin && had_no_node; /* of the cluster */
+
     if (sum * SHARE >= gap->end - gap->begin && !is_start) {
         add_reason(gap, "%u of %u %s were up, a quorum is %u%s.", usual, voters,
                    run->view->nodes_count != voters ? "voters" : "nodes", voters / 2 + 1,
@@ -259,9 +272,13 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
         const struct raft_leaderless_fault *fault = &run->faults[i];
         uint64_t begin = fault->begin > gap->begin ? fault->begin : gap->begin;
         uint64_t end = fault->end != 0 && fault->end < gap->end ? fault->end : gap->end;
+
+        /* A fault explains the gap only if it concerns the nodes and lasts for a good part of the
+         * gap. */
         if (fault->is_of_clients || begin >= end || (end - begin) * SHARE < gap->end - gap->begin) {
             continue;
         }
+
         if (voters != 0 && !leaves_majority(&fault->sides, run->view)) {
             char sides[RAFT_SIDES_TEXT];
             raft_sides_text(&fault->sides, false, sides, sizeof sides);
@@ -270,11 +287,13 @@ static void explain_faults(const struct raft_leaderless_run *run, uint32_t voter
                        voters / 2 + 1, voters, raft_view_premise(run->view), sides);
             return;
         }
+
         if (count++ < FAULTS_NAMED) {
             raft_text_append(list, sizeof list, "%s%.*s%s", count > 1 ? "; " : "", FAULT_BYTES,
                              fault->text, strlen(fault->text) > FAULT_BYTES ? ".." : "");
         }
     }
+
     if (count > 0) {
         char more[24] = "";
         raft_text_append_more(more, sizeof more, "; ",
@@ -296,6 +315,7 @@ static void limit_to_gap(struct raft_round *round, const struct raft_leaderless 
             has_requested_votes |= candidacy->has_requested_votes;
         }
     }
+
     if (count < round->count) {
         round->result = has_requested_votes ? RAFT_RESULT_LOST : RAFT_RESULT_NOT_STARTED;
     }
@@ -311,12 +331,17 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
     char pre_vote_text[RAFT_LEADERLESS_TEXT / 2] = "";
     uint32_t count = 0;
     raft_term term = 0;
+
     while ((term = raft_elections_next_term(elections, term, gap->begin, gap->end)) != 0) {
         struct raft_round round;
         raft_elections_round(elections, term, run->view->voters, &round);
+
+        /* A term may have had a leader whose election was not seen, so the timeline is asked
+         * too. */
         if (round.result == RAFT_RESULT_ELECTED || raft_timeline_leader(run->timeline, term) != 0) {
             continue;
         }
+
         limit_to_gap(&round, gap);
         bool is_pre_vote = round.result == RAFT_RESULT_NOT_STARTED;
         char *place = is_pre_vote ? pre_vote_text : text;
@@ -327,6 +352,7 @@ static void explain_elections(const struct raft_leaderless_run *run, struct raft
             raft_reasons_round(elections, &round, place, RAFT_LEADERLESS_TEXT / 2);
         }
     }
+
     if (count > 1) {
         add_reason(gap, "%s In %u more term%s no leader was seen.", text, count - 1,
                    count == 2 ? "" : "s");
@@ -352,6 +378,7 @@ static void explain_timer(const struct raft_elections *elections, raft_id id, ra
             }
         }
     }
+
     if (text[0] != '\0') {
         add_reason(gap, "%s", text);
     }
@@ -367,6 +394,8 @@ static void explain_end(const struct raft_leaderless_run *run, struct raft_leade
             if (span->begin != gap->end || span->state != RAFT_TIMELINE_LEADER) {
                 continue;
             }
+
+            /* A leader that was only paused or without its majority has not been elected anew. */
             bool goes_on = s > 0 && (node->spans[s - 1].state == RAFT_TIMELINE_PAUSED ||
                                      (node->spans[s - 1].state == RAFT_TIMELINE_STALE &&
                                       node->spans[s - 1].term == span->term));
@@ -377,6 +406,7 @@ static void explain_end(const struct raft_leaderless_run *run, struct raft_leade
             return;
         }
     }
+
     add_reason(gap, "%s",
                gap->end == run->timeline->end ? "This lasted until the end."
                                               : "Then the role of a node was not known.");
@@ -387,6 +417,7 @@ static void explain(const struct raft_leaderless_run *run, struct raft_leaderles
     /* The view shows only the members at the end of the run. */
     bool is_known = !run->elections->has_changed && raft_view_knows_voters(run->view);
     uint32_t voters = is_known ? run->view->voters : 0;
+
     explain_previous_leader(run, gap);
     if (voters != 0) {
         explain_too_few_nodes(run, voters, gap);

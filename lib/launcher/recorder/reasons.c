@@ -36,12 +36,16 @@ bool raft_reasons_find(const struct raft_view *view, const struct raft_elections
                        struct raft_reason *reason)
 {
     struct present present = {.view = view, .elections = elections};
+
+    /* Stopped nodes, cut links and bad disks come first: no election helps against them. */
     if (raft_reasons_view(view, reason)) {
         return true;
     }
+
     if (view->leader != 0 || view->nodes_count == 0) {
         return raft_reasons_frozen(view, reason);
     }
+
     present.count = raft_elections_newest(elections, present.list);
     return explain_unknown(&present, reason) || explain_split(&present, reason) ||
            explain_candidate(&present, reason) || explain_timeout(&present, reason);
@@ -93,6 +97,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     uint32_t answering = 0;
     uint32_t leaders = 0;
     bool names_other = false;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_SILENT) {
@@ -103,20 +108,26 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
             leaders++;
         }
     }
+
+    /* Too few answers explain it, unless a node says that it leads and only the voters are
+     * unknown. */
     bool lacks_voters = leaders > 0 && raft_view_has_unknown_voters(view);
     if (answering > 0 && answering < view->quorum && !lacks_voters) {
         SAY("It is not known who leads: only %u of %u nodes %s a usable answer.", answering,
             view->nodes_count, answering == 1 ? "gives" : "give");
         return true;
     }
+
     if (raft_view_reads_traffic(view)) {
         SAY("It is not known who leads: the traffic between the nodes does not show it.");
         MORE("See YOUR OWN SERVER in raftctl-servers(7).");
         return true;
     }
+
     if (raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE)) { /* There are no probes. */
         return false;
     }
+
     const char *why = "no probe shows it";
     if (names_other) {
         why = "the named leader matches no node";
@@ -129,6 +140,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     } else if (lacks_voters) {
         why = "the voters are not known";
     }
+
     SAY("It is not known who leads: %s.", why);
     MORE("%s", raft_view_can(view, RAFT_CAN_SHOW_ROLE)
                    ? "raftctl config shows what the probes read."
@@ -142,18 +154,22 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {
         return false;
     }
+
     reason->kind = RAFT_REASON_STARTING;
     if (explain_foundings(present->view, reason) || explain_probes(present->view, reason)) {
         return true;
     }
+
     if (are_all_silent(present->view)) {
         SAY("No message has passed between the nodes since their start.");
         MORE("Your program must send request_vote when its election timer runs out.");
         return true;
     }
+
     SAY("It is not known who leads.");
     MORE("Does your program send request_vote? If it has other names, give them as program_fields "
          "in a cluster file.");
+
     for (uint32_t i = 0; i < present->view->nodes_count; i++) {
         const struct raft_view_node *node = &present->view->nodes[i];
         if (raft_view_has_role(node, RAFT_ROLE_LEADER) && !node->stale_leader) {
@@ -273,6 +289,7 @@ static void write_candidate(const struct present *present, const struct raft_can
     uint32_t counted = count_received(raft_view_find(view, candidacy->id), candidacy);
     uint32_t sent = count_in_flight(view, candidacy);
     const char *pre = candidacy->has_requested_votes ? "" : "pre-";
+
     reason->kind = RAFT_REASON_VOTES;
     if (sent > 0) {
         SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u answer%s not arrived.",
@@ -282,6 +299,7 @@ static void write_candidate(const struct present *present, const struct raft_can
             candidacy->has_requested_votes ? "votes in" : "pre-votes for", candidacy->term, counted,
             view->quorum);
     }
+
     if (!candidacy->has_requested_votes) {
         MORE("Pre-vote: would a majority vote for it? Only then the term begins.");
     } else if (counted == 0) {
@@ -304,6 +322,7 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
             most = given;
         }
     }
+
     if (best != NULL) {
         write_candidate(present, best, reason);
     }

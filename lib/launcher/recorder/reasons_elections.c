@@ -37,6 +37,7 @@ void raft_reasons_timer(const struct raft_candidacy *candidacy, char *text, size
     if (trigger->next == 0) {
         return;
     }
+
     if (trigger->silence_ms > 0) {
         (void)snprintf(after, sizeof after, ", after %" PRIu64 " ms without a leader",
                        trigger->silence_ms);
@@ -66,9 +67,11 @@ void raft_reasons_refusal(const struct raft_elections *elections,
 {
     raft_id chosen = find_chosen(elections, candidacy->term, answer->voter);
     text[0] = '\0';
+
     if (answer->answer != RAFT_ANSWER_REFUSED || !answer->has_reason) {
         return;
     }
+
     switch (answer->reason) {
     case RAFT_VOTE_REASON_TERM:
         (void)snprintf(text, bytes, "it knew a higher term");
@@ -106,6 +109,7 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
 {
     (void)snprintf(text, RAFT_REASONS_TEXT, "Split vote in term %" PRIu64 ":",
                    count > 0 ? list[0]->term : 0);
+
     for (uint32_t i = 0; i < count; i++) {
         if (strlen(text) + 64 > RAFT_REASONS_TEXT) { /* The end of the sentence needs room. */
             raft_text_append_more(text, RAFT_REASONS_TEXT, ", ", count - i);
@@ -115,6 +119,7 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
         raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u %u%s", i > 0 ? "," : "", list[i]->id,
                          votes[i], i == 0 ? unit : "");
     }
+
     raft_text_append(text, RAFT_REASONS_TEXT, quorum != 0 ? "; a leader needs %u." : ".", quorum);
 }
 
@@ -147,8 +152,11 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
     uint32_t count = 0;
     uint32_t quorum = round->voters != 0 ? round->voters / 2 + 1 : 0; /* 0 = unknown */
     text[0] = '\0';
+
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
+
+        /* Pre-votes are counted only if no candidate of the term asked for real votes. */
         if (candidacy->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
             candidates[count] = candidacy;
             votes[count] = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
@@ -159,11 +167,13 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
             count++;
         }
     }
+
     if (round->result == RAFT_RESULT_SPLIT) {
         char split[RAFT_REASONS_TEXT];
         raft_reasons_split(candidates, votes, count, quorum, split);
         (void)snprintf(text, bytes, "%s", split);
     } else if (best != NULL) {
+        /* Some votes of a program could not be read, so its count is only a lower bound. */
         bool may_have_more = elections->has_unread && most_votes != round->voters;
         (void)snprintf(text, bytes, "n%u asked for %s term %" PRIu64 ": it got %s%u", best->id,
                        best->has_requested_votes ? "votes in" : "pre-votes for", round->term,
@@ -201,6 +211,7 @@ const char *raft_reasons_end(const struct raft_ending *ending)
         [RAFT_ENDING_UNKNOWN] = "not seen, because its role became unknown",
         [RAFT_ENDING_PAUSED] = "it was paused",
         [RAFT_ENDING_PROCESS] = "it went down"};
+
     if (ending->kind == RAFT_ENDING_PROCESS && ending->text[0] != '\0') {
         return ending->text;
     }

@@ -72,6 +72,7 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
     uint32_t working_voters = 0;
     bool can_return = false;
     bool has_silent = false;
+
     for (uint32_t i = 0; i < view->nodes_count && !view->has_quorum; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_voter(node)) {
@@ -87,14 +88,19 @@ static bool explain_lost_data(const struct raft_view *view, struct raft_reason *
                 !raft_view_is_up(node) && node->service.exit_code != RAFT_SHM_EXIT_CORRUPT;
         }
     }
+
     if (voteless == 0) {
         return false;
     }
+
+    /* Stopped voters with intact data can still make a quorum, so starting them is the safe way
+     * out. */
     if (can_return && !has_copy) {
         set_advice(reason, "The other voters must elect a leader: bring them back.");
     } else {
         set_advice(reason, "The last lines of raftctl status say what to do.");
     }
+
     return set_reason(
         reason, RAFT_REASON_DOWN,
         "%s %s no vote (%s data is lost, or may be a copy): %s%u can vote, %u needed.", names,
@@ -108,9 +114,13 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
     bool has_unknown_voters = raft_view_has_unknown_voters(view);
     bool may_have_quorum =
         view->up > view->nodes_count / 2 || (view->up > 0 && view->health != RAFT_HEALTH_NO_LEADER);
+
+    /* Without known voters, a majority of all nodes or a health other than "no leader" must do as a
+     * sign of a quorum. */
     if (has_unknown_voters ? may_have_quorum : view->has_quorum) {
         return false;
     }
+
     for (uint32_t i = 0; i < view->nodes_count && reason->more[0] == '\0'; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (!raft_view_is_up(node) && raft_view_is_voter(node) &&
@@ -120,11 +130,13 @@ static bool explain_down(const struct raft_view *view, struct raft_reason *reaso
             reason->node = node->id;
         }
     }
+
     if (has_unknown_voters) {
         return set_reason(reason, RAFT_REASON_DOWN,
                           "%u of %u nodes are up, and the quorum is not known.", view->up,
                           view->nodes_count);
     }
+
     return set_reason(
         reason, RAFT_REASON_DOWN, "%u of %u %s are up, a quorum is %u%s.", view->voters_up,
         view->voters, view->nodes_count != view->voters ? "voters" : "nodes", view->quorum,
@@ -168,6 +180,7 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
     const struct raft_view_node *worst = NULL;
     char names[64] = "";
     uint32_t count = 0;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_NONE &&
@@ -175,9 +188,11 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
             worst = node;
         }
     }
+
     if (worst == NULL) {
         return false;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         /* For advice, and for SILENT and the kinds after it, the texts must be equal too. */
@@ -189,6 +204,7 @@ static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_
             add_name(names, sizeof names, ++count, node->id);
         }
     }
+
     set_advice(reason, worst->cause.more);
     reason->node = worst->id;
     return set_reason(reason, kind, "%s: %s", names, worst->cause.text);
@@ -214,6 +230,7 @@ static bool explain_voters(const struct raft_view *view, struct raft_reason *rea
         return set_reason(reason, RAFT_REASON_STARTING,
                           "The nodes show different voters, so the quorum is not known.");
     }
+
     for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
         if (view->nodes[i].stale_leader && !raft_view_can(view, RAFT_CAN_SHOW_VOTERS) &&
             raft_view_knows_voters(view)) {
@@ -256,20 +273,26 @@ static bool describe_missing_majority(const struct raft_view *view, const char *
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
     uint32_t old = raft_config_count(&view->config, RAFT_MEMBER_OLD_VOTER);
+
     if (leader == NULL && old != 0) {
         return set_reason(reason, RAFT_REASON_CUT,
                           "No node reaches %u of %u new and %u of %u old voters%s.", view->quorum,
                           view->voters, old / 2 + 1, old, ways);
     }
+
     if (leader == NULL) {
         return set_reason(reason, RAFT_REASON_CUT,
                           "No node reaches %u of %u %s%s, as a leader must%s.", view->quorum,
                           view->voters, noun, ways, raft_view_premise(view));
     }
+
     if (!raft_view_is_up(leader) || is_frozen_alone(view, leader)) {
         return set_reason(reason, RAFT_REASON_CUT, "n%u leads, but it is %s.", leader->id,
                           raft_view_is_up(leader) ? "frozen" : raft_view_process_name(leader));
     }
+
+    /* A leader that reaches enough new voters can only lack the old ones of a joint
+     * configuration. */
     uint32_t reached = raft_reasons_reached(view, leader, RAFT_MEMBER_VOTER);
     if (reached >= view->quorum) {
         return set_reason(reason, RAFT_REASON_CUT,
@@ -277,6 +300,7 @@ static bool describe_missing_majority(const struct raft_view *view, const char *
                           raft_reasons_reached(view, leader, RAFT_MEMBER_OLD_VOTER), old, ways,
                           old / 2 + 1);
     }
+
     return set_reason(reason, RAFT_REASON_CUT, "n%u reaches %u of %u %s%s, a commit needs %u%s.",
                       leader->id, reached, view->voters, noun, ways, view->quorum,
                       raft_view_premise(view));
@@ -287,32 +311,40 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
 {
     uint32_t running = 0;
     bool is_one_way = false;
+
     if (raft_view_has_unknown_voters(view)) {
         return false;
     }
+
     struct raft_reach reach;
     raft_view_reach(view, &reach);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         for (const struct raft_view_node *other = view->nodes; other < node; other++) {
             is_one_way |= raft_cuts_has(&reach.cuts, node->id, other->id) !=
                           raft_cuts_has(&reach.cuts, other->id, node->id);
         }
+
         bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
         bool runs = raft_view_is_up(node) && !node->is_silent && !is_frozen_alone(view, node);
         if (votes && runs) {
             running++;
         }
+
+        /* While there is a leader only its own reach counts, because no other node can commit. */
         bool can_lead = view->leader == 0 ? raft_view_is_voter(node) : node->id == view->leader;
         if (can_lead && raft_view_is_up(node) && !is_frozen_alone(view, node) &&
             raft_reach_has_majority(&reach, node->id)) {
             return false;
         }
     }
+
     if (running < view->voters) {
         (void)snprintf(reason->more, sizeof reason->more, "%s%u of %u voters run%s.",
                        running < view->quorum ? "Only " : "", running, view->voters,
                        running == 1 ? "s" : "");
     }
+
     return describe_missing_majority(view, is_one_way ? " both ways" : "", reason);
 }

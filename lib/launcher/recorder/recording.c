@@ -80,11 +80,13 @@ static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
     raft_term term = change->state.term;
     bool is_new_candidacy = node->term != term || !counts_votes(node->role);
     enum raft_scene_role role = change->state.role;
+
     if (!counts_votes(role)) {
         node->counted_votes = 0;
     } else if (is_new_candidacy) {
         node->counted_votes = UINT64_C(1) << raft_scene_place(scene, node); /* its own vote */
     }
+
     node->role = role;
     node->is_pre = change->state.is_pre;
     node->term = term;
@@ -97,6 +99,7 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
     if (node == NULL) {
         return; /* It is about no node, or there are too many. */
     }
+
     switch (change->kind) {
     case RAFT_RECORDING_NODE:
         apply_role(scene, node, change);
@@ -162,10 +165,12 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
 {
     recording->changes = raft_array_reserve(recording->changes, &recording->room,
                                             recording->count + 1, sizeof *recording->changes);
+
     struct raft_recording_change *at = &recording->changes[place];
     memmove(at + 1, at, (recording->count - place) * sizeof *at);
     *at = *change;
     recording->count++;
+
     /* The stored indexes after this place move up by one. */
     bool is_last = place + 1 == recording->count;
     if (recording->facts_end > place) {
@@ -184,6 +189,7 @@ void raft_recording_change(struct raft_recording *recording,
     struct raft_recording_change copy = *change;
     copy.time = recording->now;
     raft_recording_apply(&recording->present, &copy);
+
     /* The kinds from LOG to GONE are about logs, timers and messages. */
     bool is_detail = copy.kind >= RAFT_RECORDING_LOG && copy.kind <= RAFT_RECORDING_GONE;
     if (is_detail && raft_facts_are_busy(recording)) {
@@ -206,12 +212,15 @@ static struct raft_recording_info *take_info(struct raft_recording *recording, r
     if (node != NULL) {
         return &recording->infos[raft_scene_place(&recording->present, node)];
     }
+
     uint32_t count = recording->present.count;
     node = raft_scene_take(&recording->present, id);
     if (node == NULL) {
         recording->lacks_nodes = true;
         return NULL;
     }
+
+    /* The node is added to all three scenes, so that it has the same place in each of them. */
     const struct raft_recording_change member = {
         .kind = RAFT_RECORDING_MEMBER,
         .node = id,
@@ -219,6 +228,7 @@ static struct raft_recording_info *take_info(struct raft_recording *recording, r
     raft_recording_apply(&recording->present, &member);
     raft_recording_apply(&recording->past, &member);
     raft_recording_apply(&recording->base, &member);
+
     uint32_t place = raft_scene_place(&recording->present, node);
     struct raft_recording_info *info = &recording->infos[place];
     memmove(info + 1, info, (count - place) * sizeof *info);
@@ -253,10 +263,12 @@ static void drop_steps(struct raft_recording *recording, size_t count)
 {
     size_t dropped = 0;
     size_t steps = 0;
+
     while (dropped < recording->told && steps < count) {
         raft_recording_apply(&recording->base, &recording->changes[dropped]);
         steps += recording->changes[dropped++].kind == RAFT_RECORDING_SAY ? 1 : 0;
     }
+
     free_changes(recording, dropped);
     recording->count -= dropped;
     recording->dropped += dropped;
@@ -265,6 +277,7 @@ static void drop_steps(struct raft_recording *recording, size_t count)
     recording->facts_end -= recording->facts_end > dropped ? dropped : recording->facts_end;
     memmove(recording->changes, recording->changes + dropped,
             recording->count * sizeof *recording->changes);
+
     for (uint32_t i = 0; i < recording->present.count; i++) {
         size_t *input = &recording->infos[i].input;
         *input -= *input > dropped ? dropped : *input;
@@ -276,8 +289,11 @@ void raft_recording_advance(struct raft_recording *recording, uint64_t time)
     if (recording->begin == 0) {
         recording->begin = time;
     }
+
     raft_facts_expire(recording, time);
     recording->now = MAX(recording->now, time);
+
+    /* A single step is never dropped, however many changes it has. */
     if (recording->steps > STEPS_MAX || (recording->count > CHANGES_MAX && recording->steps > 1)) {
         drop_steps(recording, recording->steps / 2);
         recording->is_cut = true;
@@ -306,6 +322,7 @@ void raft_recording_add_log_diff(struct raft_recording *recording,
     struct raft_recording_change change = {
         .kind = RAFT_RECORDING_SNAPSHOT, .node = to->id, .snapshot.keeps_suffix = false};
     raft_index first_known = to->log.count > 0 ? to->log.runs[0].first : to->log.last + 1;
+
     if (common + 1 < first_known) { /* A snapshot stands for the entries with unknown terms. */
         change.snapshot.index = first_known - 1;
         change.snapshot.term = raft_terms_at(&to->log, first_known - 1);
@@ -316,6 +333,7 @@ void raft_recording_add_log_diff(struct raft_recording *recording,
             .kind = RAFT_RECORDING_CUT, .node = to->id, .index = common + 1};
         add_change(recording, &change, is_applied);
     }
+
     for (uint32_t i = 0; i < to->log.count; i++) {
         const struct raft_run *run = &to->log.runs[i];
         raft_index last = i + 1 < to->log.count ? run[1].first - 1 : to->log.last;
@@ -328,6 +346,7 @@ void raft_recording_add_log_diff(struct raft_recording *recording,
             add_change(recording, &change, is_applied);
         }
     }
+
     change = (struct raft_recording_change){
         .kind = RAFT_RECORDING_COMMIT, .node = to->id, .index = to->commit};
     if (from->commit != to->commit) {
@@ -342,6 +361,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
     if (raft_recording_info(recording, node->id) == NULL) {
         return;
     }
+
     const struct raft_scene_node *present = raft_scene_find(&recording->present, node->id);
     const struct raft_recording_change role = {
         .kind = RAFT_RECORDING_NODE,
@@ -349,16 +369,19 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
         .state = {.role = node->role, .term = node->term, .vote = node->vote}};
     bool is_new = present->log.last == 0;
     raft_index common = raft_scene_common(&present->log, &node->log, node->log.last);
+
     /* Otherwise the logs differ at the end of a snapshot, which hides where they agree. */
     if (common > 0 || present->log.base == 0 || node->log.last == 0) {
         raft_recording_loss(recording, present, common + 1);
     }
+
     /* The step of the node's start begins here. */
     raft_recording_info(recording, node->id)->input = recording->count;
     raft_recording_add_log_diff(recording, present, node, false);
     if (is_new) { /* It is not known when it stored these entries. */
         raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
     }
+
     if (present->role != node->role || present->term != node->term || present->vote != node->vote) {
         raft_recording_change(recording, &role);
     }
@@ -392,6 +415,7 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
             unknown |= RAFT_SHM_POLLED | RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG;
         }
     }
+
     if (unknown != (node != NULL ? node->unknown : 0) &&
         raft_recording_info(recording, id) != NULL) {
         raft_recording_set(recording, RAFT_RECORDING_UNKNOWN, id, unknown);
@@ -404,6 +428,9 @@ void raft_recording_timers(struct raft_recording *recording, const struct raft_v
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, recording->present.nodes[i].id);
         uint64_t end = node != NULL ? node->node.election_deadline : 0;
+
+        /* Deadlines are in cluster time (us). A simulated timer that is due still counts, with no
+         * time left. */
         bool runs = end > view->now || (end != 0 && recording->is_simulated);
         uint64_t left_us = end > view->now ? end - view->now : 0;
         recording->infos[i].timer = runs ? time + left_us * 1000 : 0;
@@ -430,6 +457,8 @@ void raft_recording_part(struct raft_recording *recording, const char *text, uin
     struct raft_recording_change part = {.kind = RAFT_RECORDING_PART};
     raft_recording_advance(recording, time);
     raft_facts_end_step(recording, recording->count);
+
+    /* Consecutive comments of a story make one heading. */
     struct raft_recording_change *last =
         recording->count > 0 ? &recording->changes[recording->count - 1] : NULL;
     if (last != NULL && last->kind == RAFT_RECORDING_PART) {
@@ -450,7 +479,10 @@ void raft_recording_end_idle_step(struct raft_recording *recording, uint64_t tim
 void raft_recording_end(struct raft_recording *recording, uint64_t time)
 {
     raft_recording_advance(recording, time);
+
     raft_facts_end_step(recording, recording->count);
+
+    /* Looks for a heading that no step has followed. */
     size_t end = recording->count;
     while (end > recording->told && recording->changes[end - 1].kind != RAFT_RECORDING_PART) {
         end--;

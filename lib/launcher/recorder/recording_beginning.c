@@ -80,6 +80,7 @@ void raft_recording_first_members(struct raft_recording_table *table, const stru
     const struct raft_shm_event *begun = find_pending(table, RAFT_SHM_CHANGE_BEGUN);
     bool has_changed = raft_recording_has_pending_config(table);
     recording->config_index = has_changed ? 0 : view->config_index;
+
     if (has_changed && begun != NULL && raft_view_can(view, RAFT_CAN_MANAGE)) {
         recording->members = raft_shm_members_of(begun);
     } else if (view->config_index == 0 && find_pending(table, RAFT_SHM_CHANGE_VOTERS) != NULL) {

@@ -44,6 +44,8 @@ static void record_edit(struct raft_recording *recording, const struct raft_shm_
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
     raft_facts_add(recording, &(struct raft_fact){.kind = RAFT_FACT_EDIT, .node = node->id});
+
+    /* An edit may remove copies of any entry, so a count of copies proves nothing from here on. */
     raft_recording_doubt(recording, RAFT_INDEX_MAX);
     if (event->edit.has_state) {
         raft_recording_set_node(recording, node->id, node->role, event->edit.term,
@@ -86,25 +88,32 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     raft_recording_advance(recording, time);
     recording->is_whole |= event->seq == 1;
     read_event(recording, event);
+
     if (event->type != RAFT_SHM_EVENT_PROCESS &&
         recording->sides_nodes != recording->present.count) {
         raft_recording_update_sides(recording); /* New nodes have started. */
     }
+
+    /* These events may name no node, so they come before the check of the node. */
     raft_recording_fault_event(recording, event);
     raft_recording_time_event(recording, event);
     raft_recording_member_event(recording, event);
+
     if (event->type == RAFT_SHM_EVENT_PROGRAM && recording->is_simulated) {
         record_print(recording, event);
         return;
     }
+
     if (event->node == 0 || raft_recording_info(recording, event->node) == NULL) {
         return;
     }
+
     if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
         raft_recording_info(recording, event->node)->commanded = recording->now;
     } else if (event->data.change == RAFT_SHM_CHANGE_PROBED) {
         record_probed(recording, event->node);
     }
+
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
     case RAFT_SHM_EVENT_LEADER:
@@ -293,16 +302,19 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
     raft_term term = raft_shm_term_of(event);
     uint64_t leader = event->leader.id; /* of the event LEADER; 0 = none */
     bool shows_votes = info->has_traces || raft_scene_knows(node, RAFT_KNOWN_VOTE);
+
     if (!shows_votes || is_role_notice(event)) {
         record_bare_role(recording, event);
         return;
     }
+
     info->was_role_seen |= !is_leader_event || leader != 0;
     show_whether_role_is_known(recording, node);
     if (!is_leader_event) {
         record_role(recording, event);
         return;
     }
+
     raft_recording_set_term(recording, event->node, term);
     if (leader != 0 && raft_scene_runs(node) && node->role != RAFT_SCENE_LEADER) {
         /* A user's program may go back to a lower term (rules/rules.h). */
@@ -324,6 +336,8 @@ static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact
     if (raft_shm_is_found_dead(event)) {
         fact->process = RAFT_FACT_FOUND_DOWN;
     }
+
+    /* SIGKILL and SIGTERM are the usual ways to stop a node. */
     bool is_error = signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0;
     if (is_error) {
         raft_shm_event_text(event, fact->text, sizeof fact->text);

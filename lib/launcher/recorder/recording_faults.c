@@ -18,19 +18,24 @@ void raft_recording_update_sides(struct raft_recording *recording)
     bool is_split = false;
     bool has_changed = false;
     recording->sides_nodes = scene->count;
+
     for (uint32_t i = 0; i < scene->count; i++) {
         sides[i] = raft_sides_side(&recording->sides, scene->nodes[i].id);
         is_split |= sides[i] != sides[0];
     }
+
+    /* If all nodes of the scene are on one side, the network is whole for the reader. */
     for (uint32_t i = 0; i < scene->count; i++) {
         if (!is_split) {
             sides[i] = 0;
         }
         has_changed |= scene->nodes[i].side != sides[i];
     }
+
     if (!has_changed) {
         return;
     }
+
     raft_facts_add(recording, &fact);
     for (uint32_t i = 0; i < scene->count; i++) {
         raft_recording_set(recording, RAFT_RECORDING_SIDE, scene->nodes[i].id, sides[i]);
@@ -48,6 +53,7 @@ static void update_bad_links(struct raft_recording *recording)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         has_bad_links |= recording->sideless[i] != 0;
     }
+
     enum raft_fact_kind open = recording->facts.list[0].kind;
     bool is_earlier = open == RAFT_FACT_PROCESS ||
                       (open == RAFT_FACT_NETWORK && recording->facts_last < recording->now);
@@ -68,6 +74,7 @@ void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool
             unused = &recording->sideless[i];
         }
     }
+
     if (is_present && unused != NULL) {
         *unused = id;
     }
@@ -160,6 +167,7 @@ void raft_recording_fault_event(struct raft_recording *recording,
     case RAFT_FAULT_OF_PROCESSES:
         break;
     }
+
     if (change == RAFT_SHM_CHANGE_POWER_CUT) {
         record_disk_fault(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {

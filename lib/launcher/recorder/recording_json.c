@@ -44,12 +44,17 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
     size_t begin = recording->told;
     size_t steps = 0;
     size_t bytes = 0;
+
+    /* Goes back from the end. The output may begin only after a sentence, so that its first step is
+     * whole. */
     for (size_t i = recording->told; i > 0 && steps <= STEPS_SHOWN && bytes < bytes_max; i--) {
         const struct raft_recording_change *change = &recording->changes[i - 1];
         if (change->kind == RAFT_RECORDING_SAY) {
             begin = i;
             steps++;
         }
+
+        /* The size is an estimate: an entry takes a digit and a comma. */
         uint64_t entries = change->kind == RAFT_RECORDING_LOG ? change->entries.count : 0;
         bytes +=
             CHANGE_BYTES +
@@ -60,6 +65,7 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
         if (change->why != NULL) {
             bytes += strlen(change->why);
         }
+
         if (i == 1) {
             begin = 0; /* All changes fit. */
         }
@@ -73,9 +79,11 @@ static void write_term_heading(struct raft_recording_writer *writer, size_t firs
     const struct raft_recording *recording = writer->recording;
     const struct raft_recording_change *end = &recording->changes[first];
     char text[32];
+
     while (end->kind != RAFT_RECORDING_SAY) {
         end++;
     }
+
     const struct raft_recording_say *say = &end->say;
     bool is_election =
         say->fact == RAFT_FACT_ASK || say->fact == RAFT_FACT_WON || say->fact == RAFT_FACT_ROLE;
@@ -143,6 +151,7 @@ static void write_events(struct raft_recording_writer *writer, size_t begin)
             raft_recording_apply(writer->scene, &recording->changes[i]);
         }
     }
+
     if (begin < recording->told) {
         write_start(writer, begin > 0 || recording->dropped > 0);
         write_changes(writer, begin, !has_parts, true);
@@ -157,16 +166,20 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     struct raft_json *nodes = raft_json_array();
     const char *lost = "Older events are not in the record.";
     bool is_whole = recording->is_whole || recording->is_simulated;
+
     for (uint32_t i = 0; i < recording->present.count; i++) {
         raft_json_add_id(nodes, NULL, 'n', recording->present.nodes[i].id);
     }
+
     raft_json_add_string(json, "schema", "raftctl.recording/1");
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
+
     if (begins == NULL && !is_whole) {
         begins = lost;
     }
+
     char note[320];
     if (recording->lacks_nodes) {
         (void)snprintf(
@@ -175,6 +188,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
             begins != NULL ? begins : "", begins != NULL ? " " : "", RAFT_NODES_MAX);
         begins = note;
     }
+
     raft_json_add_string(json, "begins", begins);
     raft_json_add(json, "nodes", nodes);
     raft_json_add_integer(json, "quorum", raft_scene_quorum(&recording->present));
@@ -215,17 +229,20 @@ struct raft_json *raft_recording_json(const struct raft_recording *recording, co
     size_t begin = find_first_change(recording, bytes_max);
     struct raft_recording_writer writer = {
         .recording = recording, .scene = copy_base(recording), .events = raft_json_array()};
+
     writer.begin = begin > 0 ? recording->changes[begin - 1].time : recording->begin;
     uint64_t left_out_ms = (writer.begin - recording->begin) / 1000000;
     (void)snprintf(begins, sizeof begins,
                    "The run is long. Its first %.3f s are left out: times count from there.",
                    (double)left_out_ms / 1000);
+
     struct raft_json *json =
         write_head(recording, title, from, begin > 0 || recording->is_cut ? begins : NULL);
     raft_json_add_count(json, "zero_us", writer.begin / 1000);
     write_events(&writer, begin);
     raft_json_add(json, "events", writer.events);
     write_prints(recording, writer.begin, json);
+
     free(writer.scene);
     return json;
 }
@@ -277,10 +294,12 @@ struct raft_json *raft_recording_stream_read(struct raft_recording_stream *strea
     if (recording->steps == 0) {
         return writer->events;
     }
+
     if (stream->nodes != recording->present.count ||
         stream->lacks_nodes != recording->lacks_nodes || stream->next < recording->dropped) {
         begin_again(stream);
     }
+
     write_changes(writer, stream->next - recording->dropped, true, false);
     stream->next = recording->dropped + recording->told;
     return writer->events;

@@ -24,6 +24,7 @@ static uint64_t find_entry_type(struct raft_recording *recording,
     if (info->config_index >= first->index && info->config_index < first->index + count) {
         return 1 + RAFT_ENTRY_CONFIG;
     }
+
     bool is_first_of_term =
         !recording->is_simulated && raft_terms_last(&leader->log) < leader->term;
     if (!raft_scene_reports_log(leader) ||
@@ -60,11 +61,13 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
     if (raft_recording_info(recording, id) == NULL) {
         return;
     }
+
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     if (recording->infers_logs &&
         reconcile_entries(recording, node, first, first->index + count - 1, time)) {
         return;
     }
+
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_LOG, .node = id, .entries = {first->index, first->term, count}};
     bool leads = node->role == RAFT_SCENE_LEADER;
@@ -74,6 +77,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                                    .last = first->index + count - 1,
                                    .entry_type =
                                        leads ? find_entry_type(recording, node, first, count) : 0};
+
     /* These entries change the scene, but get no fact: those of a candidate, and those that a
      * leader has from another term. */
     if (node->role == RAFT_SCENE_CANDIDATE || (leads && first->term != node->term)) {
@@ -85,6 +89,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
         raft_recording_change(recording, &change);
         return;
     }
+
     raft_facts_record(recording, &fact, &change);
 }
 
@@ -94,6 +99,9 @@ static enum raft_scene_answer was_committed(const struct raft_recording *recordi
 {
     const struct raft_scene *scene = &recording->present;
     raft_term term = raft_terms_at(&node->log, index);
+
+    /* An entry is committed if a node with the same entry has committed it. It is also committed if
+     * this log has a later entry that some node once knew as committed (Log Matching). */
     for (uint32_t i = 0; i < scene->count && term != 0; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
         struct raft_last known = recording->infos[i].committed; /* A restart may forget it. */
@@ -103,6 +111,7 @@ static enum raft_scene_answer was_committed(const struct raft_recording *recordi
             return RAFT_SCENE_YES;
         }
     }
+
     /* Copies of an entry that is older than the recording may have been lost unseen. */
     bool is_seen = recording->is_simulated || raft_terms_at(&node->stored_in, index) != 0;
     return is_seen && raft_scene_reports_log(node) && raft_scene_can_count(scene, index) &&
@@ -118,12 +127,14 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
     struct raft_recording_info *info = raft_recording_info(recording, id);
     const struct raft_scene *scene = &recording->present;
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+
     /* A program's inferred log is also cut at a gap in its messages, which deletes nothing. So its
      * cut counts only where it was seen to delete an entry: info->deleted. */
     if (info == NULL || first > node->log.last ||
         (info->deleted != first && !raft_scene_reports_log(node))) {
         return;
     }
+
     raft_term term = raft_terms_at(&node->log, first);
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_CUT, .node = id, .index = first};
@@ -136,8 +147,12 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .last = node->log.last,
         .copies = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
     (void)raft_scene_entries(&node->log, first, node->log.last, fact.text); /* "indexes 4 to 6" */
+
     info->deleted = 0;
     raft_facts_record(recording, &fact, &change);
+
+    /* A committed entry was deleted, so a count of its copies no longer shows that it is
+     * uncommitted. */
     raft_recording_doubt(recording, fact.was_committed == RAFT_SCENE_YES ? fact.last : 0);
 }
 
@@ -158,6 +173,8 @@ void raft_recording_loss(struct raft_recording *recording, const struct raft_sce
         /* An empty folder has no vote, nor has a real one that is an old copy. */
         raft_recording_info(recording, node->id)->may_lack_vote |=
             first == 1 || (first <= node->commit && !recording->is_simulated);
+
+        /* The lost entries may have been committed. A late log may have had any number of them. */
         raft_recording_doubt(recording, node->is_late ? RAFT_INDEX_MAX : fact.last);
         (void)raft_scene_entries(&node->log, first, node->log.last, fact.text);
         raft_facts_record(recording, &fact, &cut);
@@ -197,6 +214,7 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
         raft_scene_find(&recording->present, id)->commit >= commit) {
         return;
     }
+
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_COMMIT, .node = id, .index = commit};
@@ -205,9 +223,12 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
                                    .node = id,
                                    .first = node->commit + 1,
                                    .last = commit};
+
+    /* The scene forgets a commit index at a restart, but was_committed() needs it later. */
     struct raft_last *known = &raft_recording_info(recording, id)->committed;
     if (commit > known->index) {
         *known = (struct raft_last){commit, raft_terms_at(&node->log, commit)};
     }
+
     raft_facts_record(recording, &fact, &change);
 }

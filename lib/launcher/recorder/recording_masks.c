@@ -89,18 +89,24 @@ void raft_recording_update_masks(struct raft_recording_table *table, const struc
 {
     struct raft_recording *recording = table->recording;
     uint32_t usual_mask = 0; /* the fields that this kind of node does not show */
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         uint32_t mask = find_earlier_mask(table, node->id, find_present_mask(table, view, node));
         set_mask(table, node->id, mask);
+
         if (raft_view_lacks_vote(node) && raft_scene_find(&recording->present, node->id) != NULL) {
             raft_recording_info(recording, node->id)->may_lack_vote = true;
         }
+
+        /* One of our own nodes lacks all fields until its first report, which says nothing about
+         * its kind. */
         bool will_report_all = is_unreported(node) && raft_view_can(view, RAFT_CAN_REPORT);
         if (!will_report_all) {
             usual_mask |= mask;
         }
     }
+
     if (usual_mask != 0) {
         set_masks_of_removed(table, view, usual_mask);
     }

@@ -62,16 +62,20 @@ static void record_member(struct raft_recording *recording, const struct raft_sh
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .member = 1 + (uint32_t)member};
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
+
     if (node == NULL) {
         return;
     }
+
     if (has_probed_node(&recording->present)) { /* Probes show no entry. */
         mark_voters_unknown(recording);
         set_member(recording, node, member);
     }
+
     if (member == RAFT_RECORDING_VOTER) {
         raft_recording_info(recording, node->id)->may_lack_vote = false;
     }
+
     bool is_shown = node->votes == (member == RAFT_RECORDING_VOTER);
     if (is_shown && (!is_joining || node->votes)) { /* A joining learner waits until it votes. */
         raft_facts_record(recording, &fact, NULL);
@@ -135,6 +139,7 @@ static void infer_configs(struct raft_recording *recording)
         /* It cannot fail: a configuration has room for all nodes. */
         (void)raft_config_set(&config, node->id, node->votes ? RAFT_MEMBER_VOTER : flags);
     }
+
     for (uint32_t i = 0; i < scene->count; i++) {
         struct raft_recording_info *info = &recording->infos[i];
         if (info->was_role_seen && info->config.count == 0 && info->config_index == 0) {
@@ -169,21 +174,27 @@ static void offer_config(struct raft_recording *recording, raft_id id, raft_inde
     bool replaces_shown = leader != NULL ? leader->id == id && index != recording->config_index
                                          : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
+
     if (config->count == 0 || (!is_initial && !replaces_shown)) {
         return;
     }
+
+    /* A real node that replays its log adopts old configurations again. These are no news. */
     bool needs_step = !is_initial;
     for (uint32_t i = 0; i < recording->present.count && !recording->is_simulated; i++) {
         needs_step &= recording->present.nodes[i].commit < index;
     }
+
     if (is_initial) {
         recording->members = *config; /* for nodes that start later and do not know it yet */
     } else if (needs_step) {
         raft_facts_add(recording, &fact);
     }
+
     for (uint32_t i = 0; i < config->count; i++) {
         (void)raft_recording_info(recording, config->members[i].id); /* adds a new node */
     }
+
     show_config(recording, index, config);
     if (needs_step) {
         raft_facts_mark_end(recording);

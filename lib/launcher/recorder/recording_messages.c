@@ -2,7 +2,7 @@
  *
  * Records messages. Heartbeats without news, their replies and repeated requests are left out. A
  * "flight" is a recorded message that is not yet received or lost. It has a number, which is the
- * field `a` of its changes: SEND, perhaps WAITS, and then GOT or GONE (recording_internal.h).
+ * field `flight` of its changes: SEND, perhaps WAITS, and then GOT or GONE (recording_internal.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,11 +22,15 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
 {
     char text[48];
     bool has_entries = message->type == RAFT_MESSAGE_APPEND && message->append.count > 0;
+
+    /* The message is remembered also during a busy step, so that the next one is compared with
+     * it. */
     struct raft_recording_info *from = raft_recording_info(recording, message->from);
     bool is_worth_showing = from != NULL && remember_sent(from, message);
     if (!is_worth_showing || raft_facts_are_busy(recording)) {
         return;
     }
+
     recording->flights =
         raft_array_reserve(recording->flights, &recording->flights_room,
                            recording->flights_count + 1, sizeof *recording->flights);
@@ -34,6 +38,7 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
         .message = *message,
         .number = ++recording->flights_last,
         .wait = {.sent = recording->now, .had_faults = recording->past.has_bad_links}};
+
     struct raft_recording_change change = {
         .kind = RAFT_RECORDING_SEND,
         .node = message->from,
@@ -61,6 +66,7 @@ static void record_receive(struct raft_recording *recording, const struct raft_m
     if (to == NULL) {
         return;
     }
+
     to->input = recording->count; /* the place of its last input in the recording */
     for (size_t i = 0; i < recording->flights_count; i++) {
         if (raft_shm_is_same_message(&recording->flights[i].message, message)) {
@@ -180,6 +186,7 @@ static bool remember_sent(struct raft_recording_info *from, const struct raft_me
     struct raft_recording_peer *peer = raft_recording_peer(from, message->to);
     uint64_t request = 2 * message->term; /* identifies a request for votes; + 1 for pre-votes */
     bool is_new = false;
+
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
         if (message->vote.pre) {
@@ -211,6 +218,7 @@ static enum raft_recording_load write_label(const struct raft_message *message, 
     enum raft_recording_load load = RAFT_RECORDING_OTHER;
     /* Vote replies also use this field to mark a result that was not read (raft/known.h). */
     bool is_unread = message->append_reply.hint_term == RAFT_UNREAD;
+
     switch (message->type) {
     case RAFT_MESSAGE_VOTE:
         word = message->vote.pre ? "would you?" : "vote?";
@@ -252,6 +260,7 @@ static enum raft_recording_load write_label(const struct raft_message *message, 
     case RAFT_MESSAGE_READ_REPLY:
         break;
     }
+
     (void)snprintf(text, bytes, "%s", word);
     return load;
 }

@@ -14,20 +14,28 @@ static void record_kept_entries(struct raft_recording *recording,
         .kind = RAFT_RECORDING_LOG,
         .node = node->id,
         .entries = {run->first, run->term, .count = run->last + 1 - run->first}};
+
+    /* There is nothing to add if the run is empty, or if the scene has both of its ends in its
+     * term. */
     if (run->last == 0 ||
         (run->last <= node->log.last && raft_terms_at(&node->log, run->last) == run->term &&
          raft_terms_at(&node->log, run->first) == run->term)) {
         return;
     }
+
+    /* The scene has an entry of another term in the place of a kept one, so the node has lost that
+     * entry. */
     for (raft_index i = run->first; i <= run->last && i <= node->log.last; i++) {
         raft_term term = raft_terms_at(&node->log, i);
         if (term != 0 && term != run->term) {
             raft_recording_loss(recording, node, i);
         }
     }
+
     if (run->last < node->log.last && raft_scene_reports_log(node)) {
         return; /* The scene has these entries without their terms, and later ones. */
     }
+
     raft_recording_change(recording, &change);
     raft_recording_set(recording, RAFT_RECORDING_OLD, node->id, 0);
 }
@@ -86,11 +94,15 @@ static void detect_late_log(struct raft_recording *recording, const struct raft_
     bool is_ack = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
     bool acks_more = is_ack && sent->append_reply.index > node->log.last;
     bool is_unread = is_ack && sent->append_reply.hint_term == RAFT_UNREAD;
+
+    /* The node stays late until the scene has the entry that it has acknowledged: see
+     * update_late(). */
     if (acks_more) {
         info->acked = sent->append_reply.index;
     } else if (!node->is_late) {
         info->acked = 0;
     }
+
     if (acks_more || is_unread || record->number > info->record + 1) {
         update_late(recording, node, &(struct raft_shm_log_change){.is_late = true});
     }
@@ -122,6 +134,7 @@ void raft_recording_ring_record(struct raft_recording *recording,
     if (raft_recording_info(recording, record->node) == NULL) {
         return;
     }
+
     const struct raft_scene_node *node = raft_scene_find(&recording->present, record->node);
     detect_late_log(recording, node, record);
     if (record->kind == RAFT_SHM_KEPT) {
@@ -145,6 +158,9 @@ void raft_recording_update_flights(struct raft_recording *recording, const struc
                                    uint64_t now, bool is_edge)
 {
     uint32_t taken[2 * RAFT_NODES_MAX] = {0};
+
+    /* The newest flight comes first, as raft_flows_may_wait() requires. That also keeps the
+     * positions valid when a flight ends. */
     for (size_t i = recording->flights_count; i-- > 0;) {
         struct raft_recording_flight *flight = &recording->flights[i];
         bool is_overdue = raft_flows_is_overdue(&flight->wait, &flight->message, view, now);

@@ -36,14 +36,17 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
                                    .breakpoint = is_frozen ? recording->hit : 0};
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_FROZEN, .node = id, .is_frozen = is_frozen};
+
     if (node == NULL || node->is_frozen == is_frozen) {
         return;
     }
+
     raft_recording_advance(recording, time);
     if (!is_frozen) {
         recording->hit = 0;
     }
     raft_recording_info(recording, id)->was_stopped = true;
+
     if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
         raft_facts_are_starts(recording)) {
         /* A real node is frozen while the step of a start collects facts. A new fact could end that
@@ -73,11 +76,13 @@ static void record_drop(struct raft_recording *recording, const struct raft_shm_
     const struct raft_fact fact = {.kind = RAFT_FACT_DROP,
                                    .node = (raft_id)event->dropped.to,
                                    .peer = (raft_id)event->dropped.from};
+
     raft_facts_add(recording, &fact);
     for (size_t i = 0; i < recording->flights_count; i++) {
         const struct raft_message *one = &recording->flights[i].message;
         if (one->from == fact.peer && one->to == fact.node && one->id == event->dropped.id &&
             one->type == event->data.message_type) {
+            /* The message is shown as held first, because a user can drop only a held one. */
             raft_recording_set_fate(recording, i, RAFT_RECORDING_HELD, recording->now);
             raft_recording_set_fate(recording, i, RAFT_RECORDING_LOST, recording->now);
             break;
@@ -97,14 +102,18 @@ static void record_drop_hit(struct raft_recording *recording, const struct raft_
                                    .node = is_sender ? peer : event->node,
                                    .peer = is_sender ? event->node : peer,
                                    .dropped_by = (uint32_t)event->breakpoint.id};
+
     if (info == NULL) {
         return;
     }
+
     for (size_t i = 0; i < recording->flights_count; i++) { /* The event names no message. */
         struct raft_recording_flight *flight = &recording->flights[i];
         flight->wait.may_be_lost |= flight->message.from == fact.peer &&
                                     flight->message.to == fact.node && !flight->is_held;
     }
+
+    /* Each drop extends the series, so that a steady stream of drops gets one step. */
     uint64_t *until = &raft_recording_peer(info, peer)->drops_until[is_sender];
     bool is_first = recording->now >= *until;
     *until = recording->now + PAUSE_NS;

@@ -36,14 +36,17 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     fact.node = event->node;
     fact.term = event->trace.term;
     fact.has_other_members = info->config_index != recording->config_index;
+
     if (fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting) {
         fact.cause = RAFT_FACT_PRE_VOTES;
     }
+
     /* The answers to a mere retry are held back if they are the same: see handle_answer(). */
     bool is_retry = node->role == RAFT_SCENE_CANDIDATE && fact.cause != RAFT_FACT_COMMAND;
     info->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
     info->is_pre_voting = is_pre;
     info->may_lack_vote &= is_pre;
+
     for (uint32_t i = 0; i < recording->present.count; i++) {
         struct raft_fact *timeout = &recording->infos[i].timeout;
         timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
@@ -53,6 +56,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
             raft_recording_peer(info, recording->present.nodes[i].id)->asked = 0;
         }
     }
+
     raft_facts_add(recording, &fact);
     raft_recording_set_node(recording, event->node, RAFT_SCENE_CANDIDATE,
                             is_pre ? node->term : fact.term, is_pre ? node->vote : event->node);
@@ -245,14 +249,17 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
 {
     raft_term term = raft_scene_find(&recording->present, event->node)->term;
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
+
     if (event->trace.is_pre) {
         return;
     }
+
     if (recording->split < term && is_split(&recording->present, term) &&
         !raft_recording_voters_differ(recording, &recording->present)) {
         recording->split = term;
         raft_facts_add(recording, &split);
     }
+
     if (event->trace.code == RAFT_TRACE_VOTE_RECEIVED) {
         raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, event->trace.peer);
         raft_facts_mark_end(recording);
@@ -292,8 +299,12 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_fact misfit = {
         .kind = RAFT_FACT_MISFIT, .node = event->node, .peer = peer, .first = event->trace.index};
+
+    /* A leader that was paused or frozen has heard no majority, but the others may have answered
+     * all the time. */
     bool is_own_time = event->trace.step_down == RAFT_STEP_DOWN_QUORUM && info->was_stopped;
     info->has_traces = true;
+
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
         info->input = recording->count; /* The timeout counts as its last input. */

@@ -7,7 +7,7 @@
  * page. An event is an array [milliseconds, kind, values..], so the order of the values matters. It
  * names a node by its position in the scene, counted from 1, and not by its id.
  *
- * The fields a, b, c and count of a change depend on its kind (recording_internal.h).
+ * Which fields a change has depends on its kind (recording_internal.h).
  */
 #include "recorder/recording_writer.h"
 
@@ -89,6 +89,7 @@ static void write_log(const struct raft_recording_writer *writer, uint64_t time,
         count = RAFT_RECORDING_ENTRIES_SHOWN;
         write_snapshot(writer, time, id, first - 1, term);
     }
+
     struct raft_json *event = add_node_event(writer, time, "log", id);
     raft_json_add_count(event, NULL, first);
     struct raft_json *terms = raft_json_add_array(event, NULL);
@@ -142,14 +143,17 @@ static void write_send(const struct raft_recording_writer *writer,
                                         [RAFT_RECORDING_HEARTBEAT] = "heartbeat",
                                         [RAFT_RECORDING_REPLY] = "reply",
                                         [RAFT_RECORDING_GRANT] = "grant"};
+
     struct raft_json *event = add_event(writer, change->time, "send");
     const struct raft_scene_node *sender = raft_scene_find(writer->scene, change->node);
     raft_index first_entry = change->send.first;
     char text[32];
+
     raft_json_add_count(event, NULL, change->send.flight);
     add_node(writer, event, change->node);
     add_node(writer, event, change->send.to);
     raft_json_add_count(event, NULL, change->send.term);
+
     struct raft_json *payload = raft_json_add_object(event, NULL);
     if (change->text != NULL) {
         raft_json_add_string(payload, "text", change->text);
@@ -215,6 +219,7 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     struct raft_json *event = add_event(writer, time, "frozen");
     struct raft_json *nodes = raft_json_array();
     bool is_all = true;
+
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         if (node->is_frozen) {
@@ -224,6 +229,7 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
         is_all &=
             node->is_frozen || (node->role == RAFT_SCENE_DOWN && !node->votes && !node->learns);
     }
+
     raft_json_add_count(event, NULL, is_all && raft_json_count(nodes) > 0 ? 1 : 0);
     raft_json_add(event, NULL, nodes);
 }
@@ -238,11 +244,13 @@ static void write_fact(const struct raft_recording_writer *writer,
         RAFT_FACT_KINDS(X)
 #undef X
     };
+
     const struct raft_recording_say *say = &change->say;
     struct raft_json *event = add_event(writer, change->time, "fact");
     raft_json_add_string(event, NULL, say->is_comment ? "comment" : kinds[say->fact]);
     add_node(writer, event, change->node);
     raft_json_add_count(event, NULL, say->term);
+
     if (say->failed_at != 0) {
         raft_json_add_number(event, NULL, (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
     } else if (say->has_error || say->has_client) {
@@ -283,9 +291,12 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
                                  const struct raft_recording_change *change)
 {
     const struct raft_scene_node *node = raft_scene_find(writer->scene, change->node);
+
+    /* A series of SIDE changes has ended, so the sides are complete. */
     if (writer->sides_at != 0 && change->kind != RAFT_RECORDING_SIDE) {
         write_sides(writer);
     }
+
     switch (change->kind) {
     case RAFT_RECORDING_NODE:
         write_node(writer, change->time, node);
@@ -357,17 +368,20 @@ void raft_recording_write_state(struct raft_recording_writer *writer, uint64_t t
         if (first_known > 1) {
             write_snapshot(writer, time, node->id, first_known - 1, node->log.base_term);
         }
+
         for (uint32_t r = 0; r < node->log.count; r++) {
             const struct raft_run *run = &node->log.runs[r];
             raft_index last = r + 1 < node->log.count ? run[1].first - 1 : node->log.last;
             write_log(writer, time, node->id, run->first, run->term, last + 1 - run->first);
         }
+
         write_commit(writer, time, node);
         write_node(writer, time, node);
         if (node->is_late) {
             write_late(writer, time, node);
         }
     }
+
     write_frozen(writer, time);
     writer->sides_at = time;
     write_sides(writer);

@@ -64,6 +64,7 @@ struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id)
     if (node != NULL || scene->count == RAFT_NODES_MAX) {
         return node;
     }
+
     uint32_t place = scene->count++;
     while (place > 0 && scene->nodes[place - 1].id > id) {
         scene->nodes[place] = scene->nodes[place - 1];
@@ -72,6 +73,7 @@ struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id)
     }
     scene->nodes[place] = (struct raft_scene_node){.id = id, .votes = true};
     repoint_runs(&scene->nodes[place]);
+
     /* The later nodes have moved up by one place, so their bits move too. */
     uint64_t lower_bits = (UINT64_C(1) << place) - 1;
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -232,6 +234,7 @@ raft_index raft_scene_common(const struct raft_terms *one, const struct raft_ter
 {
     index = MIN(index, one->last);
     index = MIN(index, other->last);
+
     raft_term term = raft_terms_at(one, index);
     raft_term other_term = raft_terms_at(other, index);
     /* Goes back in the log with the higher term, to its last entry of at most the other term. */
@@ -289,6 +292,7 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
     } else if (index <= scene->lost) {
         answer = RAFT_SCENE_UNKNOWN;
     }
+
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *other = &scene->nodes[i];
         bool other_has_committed =
@@ -297,6 +301,10 @@ enum raft_scene_answer raft_scene_is_committed(const struct raft_scene *scene,
             answer = RAFT_SCENE_YES;
         }
     }
+
+    /* An entry is also committed if a majority has stored a later entry of this log in that entry's
+     * own term (Raft paper 5.4.2). Where it is not known when a node stored it, that is only
+     * possible. */
     for (uint32_t i = 0; i < node->log.count && answer != RAFT_SCENE_YES; i++) {
         raft_term term = node->log.runs[i].term;
         raft_index sure = find_majority(scene, term, false);

@@ -21,6 +21,9 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
                                                 explain_waiting, explain_behind};
     const struct raft_scene_node *leader = raft_scene_leader(scene);
     *sentence = (struct raft_scene_sentence){.text = ""};
+
+    /* A sentence is about all nodes, so nothing is said if the state of one of them is not
+     * known. */
     uint32_t needed =
         leader == NULL ? RAFT_KNOWN_ROLE : RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_TIMER;
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -28,10 +31,12 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
             return;
         }
     }
+
     if (leader == NULL) {
         raft_scene_explain_majority(scene, sentence);
         return;
     }
+
     for (size_t i = 0; i < sizeof explain / sizeof explain[0] && !scene->is_joint; i++) {
         if (explain[i](scene, leader, sentence)) {
             return;
@@ -68,6 +73,7 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
     (void)snprintf(text, RAFT_SCENE_ENTRIES,
                    first < last ? "indexes %" PRIu64 " to %" PRIu64 : "index %" PRIu64, first,
                    last);
+
     if (low != 0 && high != 0) {
         raft_index before_high = raft_terms_find(log, last, high - 1); /* last of an older term */
         bool are_two = raft_terms_at(log, before_high) == low;
@@ -110,6 +116,7 @@ static uint64_t find_majority(const struct raft_scene *scene, uint64_t running)
         sides.ids[i] = node->id;
         sides.sides[i] = (uint8_t)node->side;
     }
+
     raft_cuts_of_sides(&sides, &reach.cuts);
     uint64_t places = 0;
     for (uint32_t i = 0; i < scene->count; i++) {
@@ -126,9 +133,11 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     uint32_t quorum = raft_scene_quorum(scene);
     uint32_t voters = raft_scene_voters(scene);
     uint64_t running = find_running(scene);
+
     if (scene->is_joint) {
         return;
     }
+
     sentence->places = find_majority(scene, running);
     sentence->claim = sentence->places != 0 ? RAFT_CLAIM_MAJORITY : RAFT_CLAIM_NO_MAJORITY;
     if (running == 0) {
@@ -148,6 +157,7 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     } else {
         WRITE("No side has %u running voters, so none has a majority.", quorum);
     }
+
     if (scene->assumes_voters) {
         WRITE(" This is true if all nodes vote.");
     }
@@ -168,9 +178,12 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
     uint32_t voters = raft_scene_voters(scene);
     const char *noun = voters == scene->count ? "nodes" : "voters";
     enum raft_scene_answer answer = raft_scene_is_committed(scene, leader, index);
+
+    /* Without the entry of each voter, a count of the copies could be too low. */
     if (term == 0 || (index > leader->commit && !raft_scene_can_count(scene, index))) {
         return false;
     }
+
     sentence->focus = (struct raft_scene_focus){.index = index, .term = term};
     WRITE("I%s ", raft_scene_entries(&leader->log, index, index, entry) + 1); /* "Index 3 .." */
     if (index <= leader->commit) {
@@ -200,6 +213,8 @@ static bool explain_old_term(const struct raft_scene *scene, const struct raft_s
     raft_index index = raft_terms_find(&leader->log, leader->log.last, leader->term - 1);
     raft_term term = raft_terms_at(&leader->log, index);
     uint32_t copies = count_places(raft_scene_holders(scene, index, term));
+
+    /* A committed entry of the leader's own term has committed all older ones too. */
     bool is_own_committed = index < leader->log.last &&
                             raft_scene_is_committed(scene, leader, index + 1) == RAFT_SCENE_YES;
     return index > leader->commit && copies >= raft_scene_quorum(scene) && !is_own_committed &&
@@ -237,6 +252,7 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     struct raft_scene_focus conflict = {.is_doomed = true};
     bool is_same = true; /* All conflicts are at one index, with one term. */
     uint64_t conflicting = 0;
+
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         bool counts = node->role != RAFT_SCENE_DOWN && node->term <= leader->term;
@@ -249,9 +265,11 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
             conflicting |= UINT64_C(1) << i;
         }
     }
+
     if (conflicting == 0) {
         return false;
     }
+
     struct raft_scene_group group = raft_scene_group(scene, conflicting);
     sentence->claim = RAFT_CLAIM_CONFLICT;
     sentence->places = conflicting;
@@ -262,6 +280,7 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     } else {
         WRITE("%s have conflicting entries: ", group.names);
     }
+
     WRITE("n%u replaces %s if its AppendEntries arrive.", leader->id,
           is_same ? "that entry" : "them");
     return true;
@@ -284,6 +303,7 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
     uint64_t cut_off = 0;
     uint64_t lacking = 0;
     uint64_t behind = 0;
+
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         uint64_t *group;
@@ -299,12 +319,14 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
             *group |= UINT64_C(1) << i;
         }
     }
+
     uint64_t places = behind;
     if (cut_off != 0) {
         places = cut_off;
     } else if (lacking != 0) {
         places = lacking;
     }
+
     struct raft_scene_group group = raft_scene_group(scene, places);
     bool is_one = group.count == 1;
     if (cut_off != 0) {

@@ -20,9 +20,11 @@ static enum raft_timeline_state show_state(const struct raft_reading_state *stat
         [RAFT_READING_PRE_VOTE] = RAFT_TIMELINE_PRE_VOTE,
         [RAFT_READING_CANDIDATE] = RAFT_TIMELINE_CANDIDATE,
         [RAFT_READING_LEADER] = RAFT_TIMELINE_LEADER};
+
     if (!raft_reading_runs(state)) {
         return state->process == RAFT_SHM_PROCESS_DOWN ? RAFT_TIMELINE_DOWN : RAFT_TIMELINE_PAUSED;
     }
+
     if (state->role == RAFT_READING_LEADER && !raft_reading_leads(state)) {
         return state->is_unsure ? RAFT_TIMELINE_UNKNOWN : RAFT_TIMELINE_STALE;
     }
@@ -61,6 +63,7 @@ static void forget_node(struct raft_timeline *timeline)
             since = n->spans[n->count - 1].begin;
         }
     }
+
     timeline->forgotten = MAX(timeline->forgotten, since);
     free(old->spans);
     memmove(old, old + 1, (size_t)(&timeline->nodes[--timeline->nodes_count] - old) * sizeof *old);
@@ -71,9 +74,11 @@ static struct raft_timeline_node *ensure_node(struct raft_timeline *timeline, ra
     if (raft_timeline_find(timeline, id) != NULL) {
         return &timeline->nodes[find_place(timeline, id)];
     }
+
     if (timeline->nodes_count == RAFT_NODES_MAX) {
         forget_node(timeline);
     }
+
     struct raft_timeline_node *node = &timeline->nodes[find_place(timeline, id)];
     size_t later_count = timeline->nodes_count - (size_t)(node - timeline->nodes);
     memmove(node + 1, node, later_count * sizeof *node);
@@ -93,17 +98,21 @@ static void add_span(struct raft_timeline_node *node, uint64_t time, enum raft_t
 {
     bool has_led = last_state(node) == RAFT_TIMELINE_LEADER && state == RAFT_TIMELINE_DOWN;
     node->has_term |= term != 0;
+
     if (node->count > 0 && node->spans[node->count - 1].begin == time && !has_led) {
         node->count--;
     }
+
     if (node->count > 0 && last_state(node) == state && last_term(node) == term) {
         return;
     }
+
     if (node->count == RAFT_TIMELINE_SPANS) { /* Forgets the older half. */
         node->count /= 2;
         memmove(node->spans, node->spans + node->count, node->count * sizeof *node->spans);
         node->has_forgotten = true;
     }
+
     node->spans =
         raft_array_reserve(node->spans, &node->room, node->count + 1, sizeof *node->spans);
     node->spans[node->count++] =
@@ -194,11 +203,13 @@ static void add_past(struct raft_timeline *timeline, const struct raft_shm_event
     struct raft_timeline_node *node = ensure_node(timeline, event->node);
     bool is_watcher = event->data.change == RAFT_SHM_CHANGE_WATCHER; /* of its probing process */
     node->is_new |= node->count == 0 && !is_watcher && shows_new_node(event);
+
     /* A node that may have run before its first event is unknown up to that event. */
     if (node->count == 0 && !node->is_new && timeline->end > timeline->begin &&
         (!timeline->reading.is_complete || (is_watcher && timeline->won.won == 0))) {
         add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
     }
+
     if (raft_shm_is_own_act(event)) {
         node->seen = timeline->end;
     } else if (event->type == RAFT_SHM_EVENT_PROCESS && !is_watcher && raft_shm_has_ended(event) &&
@@ -232,12 +243,15 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
 {
     struct raft_reading *reading = &timeline->reading;
     bool is_process = event->type == RAFT_SHM_EVENT_PROCESS;
+
     advance(timeline, time);
     timeline->seq = event->seq;
+
     if (event->data.change == RAFT_SHM_CHANGE_VOTERS) {
         timeline->has_voters = true;
         timeline->has_others |= event->voters.has_others != 0;
     }
+
     raft_reading_event(reading, event);
     if (event->node != 0) {
         add_past(timeline, event);
@@ -245,13 +259,17 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     if (event->type == RAFT_SHM_EVENT_ROLE && event->data.elected_ago_us != 0 && event->node != 0) {
         add_election(timeline, event);
     }
+
     collect_changes(timeline);
     if (event->node != 0 && is_process) { /* A sample may have shown another state. */
         collect_node(timeline, raft_reading_find(reading, event->node));
     }
+
     if (is_process || event->type == RAFT_SHM_EVENT_ROLE) {
         update_election(timeline, event, timeline->end);
     }
+
+    /* A connected cluster has no list of failovers or outages. */
     if (reading->is_watched) {
         return;
     }
@@ -269,10 +287,12 @@ void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time)
     if (timeline->nodes_count > 0) {
         timeline->end++; /* A span that the last event has begun stays only if it has a length. */
     }
+
     timeline->contested = 0;
     raft_outages_gap(&timeline->outages, &timeline->failovers.succession, &timeline->reading);
     raft_reading_gap(&timeline->reading);
     raft_succession_gap(&timeline->failovers.succession);
+
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *node = &timeline->nodes[i];
         add_span(node, timeline->end, RAFT_TIMELINE_UNKNOWN, 0);
@@ -289,13 +309,18 @@ void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_arch
     if (state->faults_count > 0) { /* Each has the cuts of all. */
         raft_cuts_of_event(&state->faults[0], &cuts);
     }
+
     raft_reading_resume(reading, &state->view, &cuts);
+
+    /* A node that appears only after the gap may have run before, so it is unknown from the
+     * beginning. */
     for (uint32_t i = 0; i < state->view.nodes_count; i++) {
         struct raft_timeline_node *node = ensure_node(timeline, state->view.nodes[i].id);
         if (node->count == 0) {
             add_span(node, timeline->begin, RAFT_TIMELINE_UNKNOWN, 0);
         }
     }
+
     collect_changes(timeline);
     if (reading->is_watched) {
         return;
@@ -343,10 +368,13 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
                           uint64_t time)
 {
     advance(timeline, time);
+
+    /* A view that is older than the last event would undo that event. */
     if (view->seq < timeline->seq) {
         return;
     }
     raft_reading_sample(&timeline->reading, view);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         if (is_spare(seen)) {
@@ -370,6 +398,7 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
     if (timeline->begin == 0) {
         timeline->begin = time;
     }
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);
@@ -377,9 +406,11 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
+
         if (node != NULL && raft_timeline_has_vanished(view, seen)) {
             add_unseen_end(node, time);
         }
+
         /* A program that has never shown a term or a role is not known to be a follower. */
         bool has_shown_nothing = node != NULL && !raft_view_is_polled(seen) &&
                                  !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !node->has_term;

@@ -125,6 +125,7 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
             high = middle;
         }
     }
+
     for (uint32_t i = low > 0 ? low - 1 : 0; i < node->count && node->spans[i].begin < to; i++) {
         /* The enum lists the states by rising importance. */
         if (node->spans[i].state >= best.state) {
