@@ -59,10 +59,12 @@ static void print_options(const struct option_row *rows)
     while (rows[count].kind != OPTION_END) {
         count++;
     }
+
     for (int i = 0; i < count; i++, rows++) {
         if (count >= MANY_OPTIONS && i == COMMON_OPTIONS) {
             printf("\nmore options:\n");
         }
+
         char name[OPTION_COLUMNS];
         char help[300];
         const char *metavar = rows->metavar != NULL ? rows->metavar : "";
@@ -81,11 +83,13 @@ static void print_command(const struct command *command)
              command->options != NULL ? " [options]" : "", command->usage[0] != 0 ? " " : "",
              command->usage);
     print_wrapped(usage, (int)strlen("usage: "));
+
     printf("\n%s", command->summary);
     if (command->alias != NULL) {
         printf(" (also: %s)", command->alias);
     }
     printf("\n");
+
     if (command->details != NULL) {
         printf("\n%s\n", command->details);
     }
@@ -145,6 +149,7 @@ static void print_all(void)
                   {GROUP_NODES, "Nodes"},       {GROUP_FAULTS, "Faults (help raftctl-faults)"},
                   {GROUP_DATA, "Data"},         {GROUP_TIME, "Time (help time)"},
                   {GROUP_TOOLS, "Tools"}};
+
     for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++) {
         printf("%s\n", groups[g].heading);
         for (uint32_t i = 0; i < commands_count; i++) {
@@ -157,6 +162,7 @@ static void print_all(void)
             }
         }
     }
+
     printf("  %-15s %s\n", command_version.name, command_version.summary);
     printf("  %-15s %s\n", command_help.name, command_help.summary);
 }
@@ -243,15 +249,20 @@ static bool print_page(const char *topic)
     if (!find_node_program("../share/raftctl/manual", folder, sizeof folder)) {
         return false;
     }
+
     const char *prefix = strncmp(topic, "raft", strlen("raft")) == 0 ? "" : "raftctl-";
     FILE *file = NULL;
+
+    /* A topic with a slash is no page: it could name a file outside the manual. */
     for (int section = 1; section <= 8 && file == NULL && strchr(topic, '/') == NULL; section++) {
         snprintf(path, sizeof path, "%s/%s%s.%d.md", folder, prefix, topic, section);
         file = fopen(path, "re");
     }
+
     if (file == NULL) {
         return false;
     }
+
     for (int byte; (byte = getc(file)) != EOF;) {
         putchar(byte);
     }
@@ -265,6 +276,7 @@ static int run_help(struct call *call)
     for (int i = 0; i < call->argc; i++) {
         append(topic, sizeof topic, "%s%s", i > 0 ? " " : "", call->argv[i]);
     }
+
     const struct command *command = command_find(topic);
     if (call->argc == 0) {
         print_overview();

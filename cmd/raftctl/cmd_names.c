@@ -140,11 +140,13 @@ static void print_breakpoints(struct call *call)
     for (uint32_t i = 0; i < RAFT_POINT_COUNT; i++) {
         printf("%s\n", raft_point_name(i));
     }
+
     raft_breaks_init(&breaks);
     if (open_view(call) == NULL || call->shm == NULL ||
         !raft_shm_breaks_read(call->shm, &epoch, &breaks)) {
         return;
     }
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         if (breaks.list[i].id != 0) {
             printf("b%" PRIu64 "\n", breaks.list[i].id);
@@ -352,9 +354,11 @@ static const char *find_value_kind(const char *kind, const char *previous, const
         {"program", NULL, "", "files"},
         {"stories", NULL, "", "files"},
     };
+
     if (kind == NULL || strchr(word, '=') == NULL) {
         return kind;
     }
+
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcmp(rows[i].kind, kind) == 0 &&
             (rows[i].previous == NULL || strcmp(rows[i].previous, previous) == 0) &&
@@ -372,6 +376,7 @@ static void read_word(struct line *line, const char *word)
     if (strcmp(word, "=") == 0 && line->pending != NULL) {
         return; /* A saved script for bash may pass --timing=fast as three words. */
     }
+
     const struct option_row *row = line->pending;
     line->pending = NULL;
     if (row != NULL) {
@@ -392,6 +397,7 @@ static void read_word(struct line *line, const char *word)
         line->arguments++;
         return;
     }
+
     if (row != NULL && row->kind != OPTION_FLAG && value == NULL) {
         line->pending = row;
     } else if (row != NULL && strcmp(row->name, "cluster") == 0) {

@@ -112,20 +112,24 @@ static void add_lesson(struct raft_json *lessons, const struct raft_tree *exerci
 {
     char title[256];
     struct record_sim sim;
+
     struct raft_json *values = raft_json_array();
     const struct raft_player_observer observer = {.context = values, .appended = add_entry_value};
     raft_player_observe(player, &observer);
     while (raft_player_position(player) < raft_player_end(player) && raft_player_next(player)) {
     }
     raft_player_observe(player, NULL);
+
     record_sim_play(&sim, player);
     (void)snprintf(title, sizeof title, "%u. %s", exercise->position + 1,
                    get_text(exercise, "title"));
     struct raft_json *lesson = raft_recording_json(sim.recording, title, NULL, RECORDING_BYTES);
     record_sim_free(&sim);
+
     raft_json_add(lesson, "values", values);
     raft_json_add_string(lesson, "intro", get_text(exercise, "about"));
     raft_json_add_string(lesson, "task", get_text(exercise, "task"));
+
     struct raft_json *questions = raft_json_add_object(lesson, "questions");
     for (const struct raft_tree *one = get_items(exercise, "questions"); one; one = one->next) {
         raft_json_add_string(questions, one->key, one->text);
@@ -141,6 +145,7 @@ static int save_course(const struct call *call, const struct course *course, con
         char story[2 * PATH_MAX];
         char message[1024] = "";
         char *text = NULL;
+
         (void)snprintf(story, sizeof story, "%s/%s", course->folder, get_text(one, "story"));
         int code = sim_read_text(call, story, RAFT_TREE_BYTES_MAX, &text);
         struct raft_player *player =
@@ -151,9 +156,11 @@ static int save_course(const struct call *call, const struct course *course, con
             raft_json_free(&json);
             return code != EXIT_DONE ? code : complain(call, EXIT_FALSE, "%s:%s", story, message);
         }
+
         add_lesson(lessons, one, player);
         raft_player_close(&player);
     }
+
     return report_save_page(call, (const char *)course_page, json, path);
 }
 
@@ -165,6 +172,7 @@ static int run_line(struct lab *lab, const char *line)
     struct raft_words words;
     const struct script_seen seen = {.output = lab->child.output, .bytes = lab->child.bytes};
     int code = NOT_RUN;
+
     if (lab->child.signal == 0 &&
         script_split(line, &lab->variables, &words, message, sizeof message)) {
         memcpy(argv + 3, words.words, words.count * sizeof *argv);
@@ -175,6 +183,7 @@ static int run_line(struct lab *lab, const char *line)
         }
         raft_words_finish(&words);
     }
+
     bool has_error = code < 0 && message[0] != '\0';
     return has_error ? complain(lab->call, NOT_RUN, "%s", message) : code;
 }
@@ -210,6 +219,7 @@ static void print_exercise(const struct lab *lab)
 {
     const struct raft_tree *exercise = lab->exercise;
     uint32_t number = exercise->position + 1;
+
     printf("Exercise %u: %s\n", number, get_text(exercise, "title"));
     print_paragraph("\n", get_text(exercise, "about"));
     print_paragraph("\nStart: ", get_text(exercise, "now"));
@@ -218,14 +228,17 @@ static void print_exercise(const struct lab *lab)
                    "of step and held, 3^2 is the entry at index 3 (term 2), and \"1 after 3^2\" is "
                    "a message with one entry that follows it.");
     print_paragraph("Task:  ", get_text(exercise, "task"));
+
     printf("\nTry:\n");
     for (const struct raft_tree *line = get_items(exercise, "try"); line; line = line->next) {
         int length = (int)strcspn(line->text, "#");
         int width = line->text[length] != '\0' ? 26 : 0; /* aligns the comments */
         printf("  %s %-*.*s%s\n", lab->raftctl, width, length, line->text, line->text + length);
     }
+
     printf("\nQuestions:\n");
     print_questions(exercise, false);
+
     printf("\nCheck: raftctl lab %u --check   Answers: raftctl lab %u --answers\n"
            "Begin again: raftctl lab %u     Watch: %s web   End: %s down\n",
            number, number, number, lab->raftctl, lab->raftctl);
@@ -236,12 +249,14 @@ static int set_up(struct lab *lab, const char *folder)
 {
     char line[64];
     const char *failed = NULL;
+
     (void)unsetenv("RAFTCTL_APP"); /* It cannot fail with this name. The exercises need kv. */
     for (uint32_t i = 1; i <= lab->exercise->parent->count && failed == NULL; i++) {
         (void)snprintf(line, sizeof line, "down --wipe --yes -c " LAB_CLUSTER "%u", i);
         int code = run_line(lab, line);
         failed = code == EXIT_DONE || code == EXIT_NO_SUCH ? NULL : line;
     }
+
     if (failed == NULL) {
         failed = run_lines(lab, get_items(lab->exercise, "setup"));
     }
@@ -249,6 +264,7 @@ static int set_up(struct lab *lab, const char *folder)
         (void)snprintf(line, sizeof line, "use %s", lab->cluster);
         failed = run_line(lab, line) == EXIT_DONE ? NULL : line;
     }
+
     if (failed != NULL) {
         (void)fputs(lab->child.output, stderr);
         const char *here = strstr(failed, "$here"); /* The message shows its value, the folder. */
@@ -257,6 +273,7 @@ static int set_up(struct lab *lab, const char *folder)
                         here != NULL ? here + strlen("$here") : "",
                         lab->child.signal != 0 ? "was interrupted" : "failed");
     }
+
     print_exercise(lab);
     return EXIT_DONE;
 }
@@ -269,28 +286,33 @@ static int check_goals(struct lab *lab)
         return complain(lab->call, code, "this exercise does not run (raftctl lab %u starts it)",
                         number);
     }
+
     lab->child.shown = stdout;
     for (const struct raft_tree *one = get_items(lab->exercise, "show"); one; one = one->next) {
         printf("$ %s %s\n", lab->raftctl, one->text);
         (void)run_line(lab, one->text); /* It may fail while the task is not done. */
     }
     lab->child.shown = NULL;
+
     bool is_done = true;
     for (const struct raft_tree *one = get_items(lab->exercise, "goals"); one; one = one->next) {
         bool is_seen = run_lines(lab, one->first) == NULL;
         print_paragraph(is_seen ? "\nSeen:    " : "\nMISSING: ", one->key);
         is_done &= is_seen;
     }
+
     if (is_done) {
         print_paragraph("\nDone. ", get_text(lab->exercise, "lesson"));
         return EXIT_DONE;
     }
+
     (void)run_line(lab, "status --json"); /* It fails without a leader, but still prints. */
     if (run_line(lab, "expect '\"edited\":true'") == EXIT_DONE) {
         print_paragraph("\nNote:    ",
                         "A node was edited with poke. The check expects the terms and "
                         "indexes of the start, so it may miss what you did.");
     }
+
     print_paragraph("\nNot done yet. The task: ", get_text(lab->exercise, "task"));
     printf("raftctl lab %u --text says what to try, and how to begin again.\n", number);
     return EXIT_FALSE;
@@ -304,10 +326,12 @@ static int run_exercise(const struct call *call, const struct course *course,
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
     bool can_use = cluster_file_name(call, name, sizeof name) == EXIT_DONE && name[0] == '\0' &&
                    (env_cluster == NULL || env_cluster[0] == '\0');
+
     struct lab lab = {.call = call, .exercise = exercise};
     (void)snprintf(lab.cluster, sizeof lab.cluster, LAB_CLUSTER "%u", exercise->position + 1);
     (void)snprintf(lab.raftctl, sizeof lab.raftctl, can_use ? "raftctl" : "raftctl -c %s",
                    lab.cluster);
+
     if (options_given(&call->options, "answers")) {
         print_questions(exercise, true);
         return EXIT_DONE;
@@ -316,10 +340,12 @@ static int run_exercise(const struct call *call, const struct course *course,
         print_exercise(&lab);
         return EXIT_DONE;
     }
+
     script_set(&lab.variables, "here", course->folder);
     script_child_open(call, &lab.child);
     int code =
         options_given(&call->options, "check") ? check_goals(&lab) : set_up(&lab, course->folder);
+
     script_child_close(&lab.child);
     script_variables_finish(&lab.variables);
     return lab.child.signal != 0 ? EXIT_SIGNAL + lab.child.signal : code;
@@ -336,10 +362,12 @@ static int list_or_run(const struct call *call, const struct course *course)
             return run_exercise(call, course, one);
         }
     }
+
     if (call->argc > 0) {
         return complain(call, EXIT_USAGE, "no exercise %s (raftctl lab lists 1 to %u)",
                         call->argv[0], course->exercises->count);
     }
+
     printf("\nraftctl lab N                    sets one up with real processes\n"
            "raftctl lab --page course.html   writes all as one page for a browser\n");
     return EXIT_DONE;
@@ -363,11 +391,13 @@ static int run_lab(struct call *call)
     int modes = options_given(options, "check") + options_given(options, "answers") +
                 options_given(options, "text");
     bool has_number = call->argc > 0;
+
     report_check_name(call, options_text(options, "page", ""), "");
     if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
         return complain(call, EXIT_USAGE,
                         "usage: lab N [--check | --answers | --text], or lab --page FILE");
     }
+
     struct course course = {.exercises = NULL};
     int code = read_course(call, &course);
     if (code == EXIT_DONE) {

@@ -47,6 +47,7 @@ static int listen_on(uint32_t address, uint16_t *port)
         .sin_family = AF_INET, .sin_port = htons(*port), .sin_addr.s_addr = htonl(address)};
     socklen_t bytes = sizeof own;
     int yes = 1;
+
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 &&
         (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
@@ -55,6 +56,7 @@ static int listen_on(uint32_t address, uint16_t *port)
         raft_file_close(&fd);
         return -1;
     }
+
     *port = ntohs(own.sin_port);
     return fd;
 }
@@ -64,6 +66,7 @@ static void make_key(char key[WEB_KEY_BYTES])
     static const char letters[] =
         "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
     unsigned char bytes[WEB_KEY_BYTES - 1];
+
     ssize_t got = getrandom(bytes, sizeof bytes, 0);
     ASSERT(got == (ssize_t)sizeof bytes);
     for (size_t i = 0; i < sizeof bytes; i++) {
@@ -81,18 +84,21 @@ static void open_web(struct web *web)
     struct in_addr shared = {.s_addr = htonl(INADDR_ANY)};
     struct in_addr own;
     uint16_t own_port = (uint16_t)options_number(options, "port", 0);
+
     if (share_on != NULL && inet_pton(AF_INET, share_on, &shared) != 1) {
         fatal(web->call, EXIT_USAGE, "--share-on: \"%s\" is no IPv4 address", share_on);
     }
     if (inet_pton(AF_INET, own_text, &own) != 1) {
         fatal(web->call, EXIT_USAGE, "--listen: \"%s\" is no IPv4 address", own_text);
     }
+
     web->listener = listen_on(ntohl(own.s_addr), &own_port);
     if (web->listener < 0) {
         fatal(web->call, exit_of_errno(errno), "cannot listen on %s:%u: %s", own_text, own_port,
               strerror(errno));
     }
     printf("http://%s:%u/#key=%s\n", own.s_addr != 0 ? own_text : "127.0.0.1", own_port, web->key);
+
     if (share_on != NULL || options_given(options, "share")) {
         uint16_t port = 0;
         web->shared = listen_on(ntohl(shared.s_addr), &port);
@@ -104,6 +110,7 @@ static void open_web(struct web *web)
         say(web->call, "anybody on the network can watch under the second address, without "
                        "commands and values");
     }
+
     (void)fflush(stdout);
     say(web->call, "open %s in a browser; ^C ends it",
         web->shared >= 0 ? "the first address" : "this address");
@@ -117,6 +124,7 @@ static bool serve(struct web *web, int signals)
                                                         {.fd = web->shared, .events = POLLIN}};
     struct web_connection *owners[WEB_CONNECTIONS_MAX];
     nfds_t count = OWN_FDS;
+
     for (uint32_t i = 0; i < WEB_CONNECTIONS_MAX; i++) {
         struct web_connection *one = &web->connections[i];
         if (one->phase != WEB_FREE) {
@@ -124,17 +132,20 @@ static bool serve(struct web *web, int signals)
             fds[count++] = (struct pollfd){.fd = one->fd, .events = web_events(web, one)};
         }
     }
+
     (void)poll(fds, count, POLL_MS); /* The loop retries after EINTR. */
     for (nfds_t i = OWN_FDS; i < count; i++) {
         if (fds[i].revents != 0 && owners[i - OWN_FDS]->phase != WEB_FREE) {
             web_serve(web, owners[i - OWN_FDS], fds[i].revents);
         }
     }
+
     web_act_continue(web);
     web_accept(web, web->listener);
     if (web->shared >= 0) {
         web_accept(web, web->shared);
     }
+
     return fds[0].revents == 0;
 }
 
@@ -151,6 +162,7 @@ static void close_clients(struct web *web, bool only_streaming)
 static int run_web(struct call *call)
 {
     must(call_open(call, false));
+
     struct web *web = raft_calloc(1, sizeof *web);
     web->call = call;
     web->shared = -1;
@@ -158,12 +170,14 @@ static int run_web(struct call *call)
     open_web(web);
     int signals = catch_signals();
     web->stream.file.paths = &call->paths;
+
     do {
         bool is_new_recording = web_stream_read(&web->stream, call);
         if (is_new_recording) {
             close_clients(web, true); /* Their positions are those of the former recording. */
         }
     } while (serve(web, signals));
+
     web_act_end(web);
     web_stream_close(&web->stream);
     close_clients(web, false);

@@ -52,6 +52,7 @@ static bool has_same_content(const struct raft_json *row, const struct raft_mess
         return (may_be_lowered || raft_json_integer(row, "index", index) == index) &&
                raft_json_integer(row, "entries", message->append.count) == message->append.count;
     }
+
     bool ok = message->type == RAFT_MESSAGE_VOTE_REPLY
                   ? message->vote_reply.granted
                   : message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
@@ -67,10 +68,12 @@ static bool find_message(struct web *web, uint64_t number, char *name, size_t by
         recording != NULL ? raft_recording_find(recording, number) : NULL;
     struct raft_json *answer = NULL;
     bool is_found = false;
+
     if (message == NULL || send_to_node(web->call, message->to, request_new(web->call, "held"),
                                         PARKED_TIMEOUT_MS, &answer) != EXIT_DONE) {
         return false;
     }
+
     const struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .message = *message};
     const char *type = raft_break_type_name(raft_gate_type(&packet));
     const struct raft_json *held = raft_json_get(answer, "held");
@@ -85,6 +88,7 @@ static bool find_message(struct web *web, uint64_t number, char *name, size_t by
             has_same_content(row, message);
         (void)snprintf(name, bytes, "n%u.%" PRId64, message->to, raft_json_integer(row, "id", 0));
     }
+
     raft_json_free(&answer);
     return is_found;
 }
@@ -106,12 +110,14 @@ static const char *read_request(struct web *web, struct web_act *act,
     const char *message = raft_json_string(request, "message", "");
     char name[32] = "";
     size_t i = 0;
+
     while (i < sizeof words / sizeof words[0] && strcmp(words[i].word, word) != 0) {
         i++;
     }
     if (i == sizeof words / sizeof words[0]) {
         return "unknown word";
     }
+
     unsigned arguments = words[i].arguments;
     append(act->command, sizeof act->command, "%s", words[i].command);
     if ((arguments & (NODE | GROUP)) != 0) {
@@ -120,6 +126,7 @@ static const char *read_request(struct web *web, struct web_act *act,
         }
         append(act->command, sizeof act->command, " %s", node);
     }
+
     /* The field "message" is a name such as "n2.7", or a number in the recording. */
     if (arguments == MESSAGE) {
         uint64_t number = (uint64_t)raft_json_integer(request, "message", 0);
@@ -129,6 +136,7 @@ static const char *read_request(struct web *web, struct web_act *act,
         }
         append(act->command, sizeof act->command, " %s", is_named ? message : name);
     }
+
     act->is_write = (arguments & VALUE) != 0;
     if (act->is_write) {
         /* The key is "written", and the value counts the writes. */
@@ -144,10 +152,12 @@ static bool spawn_command(struct web *web, struct web_act *act, char *message, s
     char *rest = NULL;
     size_t count = 3;
     (void)snprintf(line, sizeof line, "%s", act->command);
+
     for (char *word = strtok_r(line, " ", &rest); word != NULL && count < WORDS_MAX;
          word = strtok_r(NULL, " ", &rest)) {
         argv[count++] = word;
     }
+
     const struct raft_spawn_self self = {.argv = argv, .kept = -1};
     return raft_spawn_self(&self, &act->process, message, message_bytes) == RAFT_OK;
 }
@@ -187,15 +197,18 @@ void web_act_begin(struct web *web, struct web_connection *connection)
     struct raft_json *request = NULL;
     const struct raft_http_text *body = &connection->reader.body;
     struct web_act act = {.number = ++web->acts_count, .is_running = true};
+
     if (raft_json_parse(body->data != NULL ? body->data : "", body->bytes, &request, message,
                         sizeof message) != RAFT_OK) {
         web_refuse(connection, "400 Bad Request", message);
         return;
     }
+
     const char *error = read_request(web, &act, request);
     struct web_act *place = find_free_act(web, act.is_write);
     act.client = raft_json_bool(request, "wait", true) ? connection : NULL;
     raft_json_free(&request);
+
     if (error == NULL && place == NULL) {
         error = "too many commands wait already";
     }
@@ -203,6 +216,7 @@ void web_act_begin(struct web *web, struct web_connection *connection)
         web_refuse(connection, "400 Bad Request", error != NULL ? error : message);
         return;
     }
+
     *place = act;
     connection->phase = WEB_ACTING;
     if (act.client == NULL) {

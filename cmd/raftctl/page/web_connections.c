@@ -65,6 +65,7 @@ static void begin_answer(struct web_connection *connection, const char *status, 
                         "X-Content-Type-Options: nosniff\r\nX-Accel-Buffering: no\r\n"
                         "Content-Security-Policy: frame-ancestors 'none'\r\n\r\n",
                         status, type);
+
     free(connection->out);
     connection->out_bytes = (size_t)used + bytes;
     connection->out = raft_malloc(connection->out_bytes);
@@ -72,6 +73,7 @@ static void begin_answer(struct web_connection *connection, const char *status, 
     if (bytes > 0) {
         memcpy(connection->out + used, body, bytes);
     }
+
     connection->out_sent = 0;
     connection->phase = WEB_ANSWERING;
 }
@@ -110,8 +112,10 @@ static void begin_stream(struct web *web, struct web_connection *connection, boo
     if (present != NULL) {
         present[bytes - 1] = '\n'; /* replaces the NUL */
     }
+
     begin_answer(connection, "200 OK", "application/x-ndjson", present, bytes);
     free(present);
+
     connection->next =
         is_same_run ? web_stream_find(&web->stream, find_number(connection, "from=")) : 0;
     connection->phase = WEB_STREAMING;
@@ -128,10 +132,12 @@ static void route(struct web *web, struct web_connection *connection)
 {
     const struct raft_http_reader *reader = &connection->reader;
     bool has_key = !connection->is_shared && raft_http_has_token(reader, web->key);
+
     /* With --share, a viewer needs no key. The host name is checked against DNS rebinding. */
     bool is_sharing = web->shared >= 0;
     bool is_viewer = is_sharing && !raft_http_is_from_page(reader) &&
                      (connection->is_shared || raft_http_is_local_name(reader->host));
+
     connection->is_finite = is_request(reader, "GET", "/now");
     if (is_request(reader, "GET", "/")) {
         begin_answer(connection, "200 OK", "text/html; charset=utf-8", live_page,
@@ -165,10 +171,12 @@ static bool receive(struct web *web, struct web_connection *connection)
         web_close(web, connection);
         return false;
     }
+
     connection->active = raft_clock_ms();
     if (got < 0 || connection->phase != WEB_READING) {
         return true; /* Bytes after the request are dropped. */
     }
+
     (void)raft_http_reader_take(&connection->reader, input, (size_t)got);
     if (connection->reader.part == RAFT_HTTP_REFUSED) {
         web_refuse(connection, "400 Bad Request", connection->reader.refusal.reason);
@@ -199,14 +207,17 @@ static void transmit(struct web *web, struct web_connection *connection)
     bool sends_out = connection->out_sent < connection->out_bytes;
     size_t *position = sends_out ? &connection->out_sent : &connection->next;
     ssize_t sent = bytes > 0 ? send(connection->fd, rest, bytes, MSG_NOSIGNAL) : 0;
+
     if (sent < 0 && errno != EAGAIN && errno != EINTR) {
         web_close(web, connection);
         return;
     }
+
     if (sent > 0) {
         connection->active = raft_clock_ms();
         *position += (size_t)sent;
     }
+
     (void)find_unsent(web, connection, &bytes);
     if (bytes == 0 && (connection->phase == WEB_ANSWERING || connection->is_finite)) {
         (void)shutdown(connection->fd, SHUT_WR); /* The client may have left. */

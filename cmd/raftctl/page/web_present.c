@@ -17,6 +17,7 @@ static void add_held(const struct call *call, raft_id id, struct raft_json *node
     char message[256];
     struct raft_json *request = request_new(call, "held");
     struct raft_json *answer = NULL;
+
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     if (raft_control_request(path, request, HELD_TIMEOUT_MS, &answer, message, sizeof message) ==
         RAFT_OK) {
@@ -27,6 +28,7 @@ static void add_held(const struct call *call, raft_id id, struct raft_json *node
         raft_json_add_null(answer, "http");
         raft_json_add(node, "waits", answer);
     }
+
     raft_json_free(&request);
 }
 
@@ -38,10 +40,14 @@ static struct raft_json *render_nodes(const struct call *call)
         struct raft_json *node = raft_json_add_object(nodes, NULL);
         bool is_up = state->process == RAFT_SHM_PROCESS_UP;
         bool hears_leader = is_up && state->heartbeat_age_ms >= 0 && !state->overdue;
+
         raft_json_add_id(node, "id", 'n', state->id);
         raft_json_add_string(node, "process", raft_shm_process_name(state->process));
         raft_json_add_id(node, "hears", 'n', hears_leader ? state->node.leader : 0);
         raft_json_add_bool(node, "frozen", state->frozen);
+
+        /* Only a node that has parked or holds something is asked, because each request may take
+         * until its timeout. */
         if (is_up && (state->parked || state->node.held_in + state->node.held_out > 0)) {
             add_held(call, state->id, node);
         }
@@ -68,11 +74,13 @@ char *web_present(struct web *web, bool has_key)
 {
     const struct raft_view *view = web->call->view;
     struct raft_json *json = raft_json_object();
+
     if (raft_clock_ms() >= web->nodes_valid_ms) {
         raft_json_free(&web->nodes);
         web->nodes = render_nodes(web->call);
         web->nodes_valid_ms = raft_clock_ms() + CACHE_MS;
     }
+
     raft_json_add_count(json, "run", web->stream.run);
     raft_json_add_bool(json, "runs", web->stream.table.shm != NULL && view_runs(view));
     raft_json_add_bool(json, "exists", call_exists(web->call));
@@ -83,11 +91,13 @@ char *web_present(struct web *web, bool has_key)
     add_logs(view, raft_json_add_array(json, "logs"));
     raft_json_add_string(json, "program", web->stream.summary.program);
     raft_json_add_string(json, "timing", web->stream.summary.timing);
+
     if (has_key) { /* The browser has sent the secret that allows it to run commands. */
         raft_json_add_bool(json, "can_control", raft_view_can(view, RAFT_CAN_CONTROL));
         raft_json_add_bool(json, "can_manage", raft_view_can(view, RAFT_CAN_MANAGE));
         web_act_list(web, raft_json_add_array(json, "acts"));
     }
+
     char *text = raft_json_text(json);
     web->nodes = raft_json_take(json, "nodes"); /* Keeps it for the next call. */
     raft_json_free(&json);

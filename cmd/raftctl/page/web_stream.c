@@ -44,11 +44,13 @@ static void add_line(struct web_stream *stream, const char *text)
     stream->data = raft_array_reserve(stream->data, &stream->room, stream->bytes + bytes + 1, 1);
     memcpy(stream->data + stream->bytes, text, bytes);
     stream->data[stream->bytes + bytes] = '\n';
+
     if (bytes > 0) {
         stream->offsets = raft_array_reserve(stream->offsets, &stream->offsets_room,
                                              stream->offsets_count + 1, sizeof *stream->offsets);
         stream->offsets[stream->offsets_count++] = stream->bytes;
     }
+
     stream->bytes += bytes + 1;
     stream->last_line_ms = raft_clock_ms();
 }
@@ -59,13 +61,16 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
 {
     bool is_busy = view->commit > stream->commit + BUSY_ENTRIES &&
                    raft_clock_ms() > stream->last_line_ms + BUSY_MS;
+
     if (stream->table.shm != NULL) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
         raft_recording_table_read(&stream->table, view, is_last || !view_runs(view));
     }
+
     if (is_busy || stream->table.shm == NULL) {
         raft_recording_end_idle_step(stream->table.recording, UINT64_MAX); /* ends it at once */
     }
+
     struct raft_json *new_lines = raft_recording_stream_read(stream->lines);
     for (size_t i = 0; i < raft_json_count(new_lines); i++) {
         char *text = raft_json_text(raft_json_at(new_lines, i));
@@ -74,6 +79,7 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
         free(text);
     }
     raft_json_free(&new_lines);
+
     if (raft_clock_ms() > stream->last_line_ms + KEEPALIVE_MS) {
         add_line(stream, "");
     }
@@ -89,11 +95,13 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
         raft_paths_choose(NULL, name, sizeof name, why, sizeof why) != RAFT_OK) {
         return;
     }
+
     if (stream->current[0] != '\0' && strcmp(name, stream->current) != 0 &&
         strncmp(name, LAB_CLUSTER, strlen(LAB_CLUSTER)) == 0 &&
         raft_paths_for(name, &paths, why, sizeof why) == RAFT_OK) {
         call->paths = paths;
     }
+
     memcpy(stream->current, name, strlen(name) + 1);
 }
 
@@ -101,10 +109,12 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
 static void begin_recording(struct web_stream *stream, const struct call *call)
 {
     raft_recording_table_free(&stream->table);
+
     const struct raft_archive_source source = {
         .data = call->paths.data, .shm = stream->file.shm, .skips_routine = true};
     raft_recording_table_begin(&stream->table, &source, call->view);
     stream->summary = raft_summary_read(&call->paths);
+
     raft_view_checks_finish(&stream->checks);
     raft_view_checks_init(&stream->checks);
     stream->table.checks = &stream->checks;
@@ -115,16 +125,19 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     struct top_table *file = &stream->file;
     follow_exercise(stream, call);
     bool is_same_table = top_table_is_current(file); /* Else this is its last read. */
+
     if (file->shm != NULL) {
         raft_view_read(file->shm, call->view);
     }
     if (stream->lines != NULL) {
         add_new_lines(stream, call->view, !is_same_table);
     }
+
     if (!is_same_table) {
         top_table_check(file);    /* Maps the new status table, if there is one. */
         stream->table.shm = NULL; /* until a new cluster runs */
     }
+
     /* The lines begin again for a new status table, and when there are too many. */
     if (stream->table.shm == NULL && file->shm != NULL) {
         raft_view_read(file->shm, call->view);
@@ -135,6 +148,7 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     } else if (stream->bytes < STREAM_BYTES_MAX) {
         return false;
     }
+
     raft_recording_stream_free(&stream->lines);
     stream->lines = raft_recording_stream_create(stream->table.recording, call->paths.name);
     stream->run = raft_clock_ms(); /* a new id for these lines */

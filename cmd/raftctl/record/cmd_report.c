@@ -57,6 +57,7 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
             run_warn(call, &item.gap);
         }
     }
+
     if (call->shm != NULL) {
         raft_view_checks_read(checks, call->shm);
         call_refresh(call);
@@ -73,8 +74,11 @@ static void add_present_commit(struct report *report, const struct raft_view *vi
     if (!view_runs(view) || report->commits_count == 0) {
         return;
     }
+
     const struct report_commit last = report->commits[report->commits_count - 1];
     if (view->commit > last.index) {
+        /* The record shows no change up to the last half second, so the line stays flat until
+         * then. */
         if (last.time < begin) {
             report_commit(report, begin, last.index);
         }
@@ -94,14 +98,17 @@ static void load_results(const struct raft_archive_source *source, struct raft_v
         if (results[i].state != RAFT_LIVE_BROKEN || stored->result.state > RAFT_LIVE_OK) {
             results[i] = stored->result;
         }
+
         if (results[i].state == RAFT_LIVE_UNCHECKED && results[i].text[0] == '\0') {
             append(results[i].text, sizeof results[i].text, "its result was not stored");
         }
+
         if (raft_json_parse(stored->verdict, strlen(stored->verdict), &checks->verdicts[i], why,
                             sizeof why) != RAFT_OK) {
             checks->verdicts[i] = NULL;
         }
     }
+
     free(end);
 }
 
@@ -114,9 +121,12 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         raft_live_result(checks->live, i, &results[i]);
     }
+
+    /* A run that has ended has no status table, so its results come from its files. */
     if (source->shm == NULL) {
         load_results(source, checks, results);
     }
+
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_json *json = status_json_check(i, &results[i], checks->verdicts[i]);
         bool has_text = results[i].state == RAFT_LIVE_OK && results[i].text[0] != 0;
@@ -157,6 +167,7 @@ static int run_report(struct call *call)
     struct raft_recording_table recording;
     struct raft_view_checks checks;
     uint64_t end_ms = raft_clock_ms() + options_number(&call->options, "for", 0);
+
     if (options_given(&call->options, "previous")) {
         call_warn_ignored(call, "--previous", "for");
     }
@@ -165,6 +176,7 @@ static int run_report(struct call *call)
     if (strcmp(call->argv[0], "-") != 0) { /* "-" is stdout. */
         require_writable(call, call->argv[0]);
     }
+
     report_begin(&report, false);
     raft_reading_begin(&report.timeline.reading, call->view);
     struct raft_archive *archive = raft_archive_open(&source);
@@ -174,25 +186,32 @@ static int run_report(struct call *call)
     run_check_past(&source, call->view, &checks);
     recording.checks = &checks;
     read_cluster(call, &report, &checks, archive, &recording);
+
     struct pollfd signals = {.fd = options_given(&call->options, "for") ? catch_signals() : -1,
                              .events = POLLIN};
     while (raft_clock_ms() < end_ms && view_runs(call->view) && poll(&signals, 1, POLL_MS) == 0) {
         read_cluster(call, &report, &checks, archive, &recording);
     }
+
     raft_timeline_end(&report.timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : report.timeline.end);
     add_present_commit(&report, call->view);
     raft_archive_close(&archive);
+
     struct raft_json *results = list_checks(&source, &checks); /* It loads stored verdicts. */
     raft_recording_table_read(&recording, call->view, true); /* the last read: ends the recording */
     raft_json_add(
         report.recordings, NULL,
         raft_recording_json(recording.recording, call->paths.name, NULL, RECORDING_BYTES));
+
     raft_recording_table_free(&recording);
+
+    /* The note of the situations is that of the present run, and not of a previous one. */
     if (call->shm != NULL && !options_given(&call->options, "previous")) {
         report.situations =
             raft_view_note(call->shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_SITUATIONS_NOTE);
     }
+
     int code = report_save(call, &report, call->view, call->paths.name, results, call->argv[0]);
     raft_view_checks_finish(&checks);
     report_free(&report);

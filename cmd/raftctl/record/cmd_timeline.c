@@ -35,6 +35,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     struct raft_json *json = new_object("raftctl.timeline/1", call->paths.name);
     char when[48];
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
+
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         struct raft_json *row = raft_json_add_object(nodes, NULL);
@@ -47,6 +48,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
             if (end < timeline->begin) {
                 continue;
             }
+
             struct raft_json *piece = raft_json_add_object(spans, NULL);
             print_timestamp(span->begin > timeline->begin ? span->begin : timeline->begin, when,
                             sizeof when);
@@ -58,6 +60,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
             raft_json_add_known(piece, "term", span->term != 0, (int64_t)span->term);
         }
     }
+
     raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
     const struct raft_outage_list outages = raft_timeline_outages(timeline, call->view);
     raft_timeline_add_outages(timeline, &outages, json);
@@ -71,12 +74,16 @@ static void read_run(struct call *call, struct raft_timeline *timeline, uint64_t
     struct raft_archive_item item;
     uint64_t now = last_ns != 0 && view_runs(call->view) ? raft_shm_wall(call->shm) : 0;
     raft_reading_begin(&timeline->reading, call->view);
+
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
+
+        /* With --last, a gap before the shown time needs no warning. */
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.end + last_ns >= now) {
             run_warn(call, &item.gap);
         }
     }
+
     raft_archive_close(&archive);
 }
 
@@ -87,10 +94,14 @@ static int run_timeline(struct call *call)
     if (options_given(&call->options, "last") && last_ns == 0) {
         fatal(call, EXIT_USAGE, "--last: 0 shows nothing: give a time (10s, 5m)");
     }
+
     read_run(call, &timeline, last_ns);
+
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
+
+    /* The times of outages count from the run's beginning, also if the strips begin later. */
     uint64_t run_begin = timeline.begin;
     if (timeline.forgotten > timeline.begin) { /* Nodes were dropped up to this time. */
         timeline.begin = timeline.forgotten;
@@ -98,13 +109,16 @@ static int run_timeline(struct call *call)
                 "more than %d nodes took part: the oldest ones and their time are left out\n",
                 RAFT_NODES_MAX);
     }
+
     if (raft_timeline_known(&timeline) > timeline.begin) {
         timeline.begin = raft_timeline_known(&timeline);
         call_warn(call, "the run has too many changes of roles, so its beginning is left out");
     }
+
     if (last_ns != 0 && timeline.end - timeline.begin > last_ns) {
         timeline.begin = timeline.end - last_ns;
     }
+
     if (call->json) {
         print_json(call, &timeline);
     } else if (timeline.nodes_count > 0) {
@@ -112,6 +126,7 @@ static int run_timeline(struct call *call)
         timeline_print_failovers(call, &timeline);
         timeline_print_outages(call, &timeline, run_begin);
     }
+
     raft_timeline_free(&timeline);
     return EXIT_DONE;
 }

@@ -111,6 +111,7 @@ static void add_fields(struct raft_json *json, const struct raft_message *messag
 {
     const struct raft_append *append = &message->append;
     const struct raft_append_reply *reply = &message->append_reply;
+
     if (message->type == RAFT_MESSAGE_VOTE) {
         raft_json_add_bool(json, "pre", message->vote.pre);
         add_entry(json, "last",
@@ -146,11 +147,13 @@ static void print_json(const struct raft_message_flow *flow, const char *text)
     raft_json_add_id(json, "to", 'n', flow->message.to);
     raft_json_add_string(json, "type", raft_message_type_name(flow->message.type));
     raft_json_add_count(json, "term", flow->message.term);
+
     if (flow->is_unknown) {
         raft_json_add_null(json, "lost");
     } else {
         raft_json_add_bool(json, "lost", flow->received == 0);
     }
+
     bool is_known = flow->sent != 0 && flow->received != 0;
     raft_json_add_number(json, "ms", is_known ? (double)(flow->received - flow->sent) / 1e6 : NAN);
     raft_json_add_string(json, "text", text);
@@ -164,6 +167,7 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
     char when[48];
     char how[24];
     bool is_lost = flow->received == 0 && !flow->is_unknown;
+
     print_clock(flow->sent != 0 ? flow->sent : flow->received, when, sizeof when);
     if (flow->received == 0) {
         snprintf(how, sizeof how, "%s", is_lost ? "LOST" : "not seen");
@@ -172,6 +176,7 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
     } else {
         snprintf(how, sizeof how, "%s", flow->is_copy ? "again" : "arrived");
     }
+
     printf("%s  n%u>n%-2u  %s%8s%s  %-12s  %s\n", when, flow->message.from, flow->message.to,
            print_colour(call->colour && is_lost, RED), how,
            print_colour(call->colour && is_lost, PLAIN), raft_message_type_name(flow->message.type),
@@ -228,14 +233,17 @@ static void show_election_flow(void *context, const struct raft_message_flow *fl
     const struct raft_timeline_election *election = &trace->election;
     const struct raft_message *message = &flow->message;
     uint64_t to = UINT64_C(1) << message->to % 64;
+
     if (election->begin == 0 || flow->sent + SAME_STEP_NS < election->begin) {
         return;
     }
+
     bool is_before_win = election->won == 0 || flow->sent < election->won;
     bool is_first_append = !is_before_win && message->type == RAFT_MESSAGE_APPEND &&
                            message->from == election->leader && (trace->reached & to) == 0;
     bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
                         message->to == election->leader && message->term <= election->term;
+
     if (is_first_append) {
         trace->reached |= to;
     }
@@ -278,18 +286,22 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
     if (unread != NULL) {
         fatal(trace->call, EXIT_FALSE, "no message can be shown: %s", unread);
     }
+
     read_roles(trace->call, timeline);
     trace->election = raft_timeline_election(timeline);
+
     const struct raft_flows_source source = {trace->call->shm, trace->call->view,
                                              show_election_flow, trace};
     if (is_overwritten(source.shm, trace->election.leader, trace->election.won)) {
         trace->reached = UINT64_MAX; /* The oldest appends that are left may not be its first. */
     }
     raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
+
     if (trace->election.begin != 0 && is_overwritten(source.shm, 0, trace->election.begin)) {
         call_warn(trace->call,
                   "older records are overwritten, so messages of the election may be missing");
     }
+
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
               trace->election.begin == 0 ? "no election was recorded"
@@ -307,6 +319,7 @@ static uint32_t read_types(const struct call *call)
     if (text != NULL && raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
     for (uint32_t type = RAFT_BREAK_REQUEST; wanted.types >> type != 0; type++) {
         if ((wanted.types >> type & 1) != 0 && type != RAFT_BREAK_HEARTBEAT) {
             call_warn(call, "the type %s is only for break, and is never shown here",
@@ -330,6 +343,7 @@ static bool explain_silence(const struct trace *trace, bool is_last)
     } else if (is_last) {
         say(trace->call, "no such message came");
     }
+
     return trace->call->view->frozen || trace->has_hidden || is_last;
 }
 
@@ -403,30 +417,36 @@ static int run_trace(struct call *call)
     bool is_past = options_given(&call->options, "election");
     trace.messages_left = options_number(&call->options, "count",
                                          svg != NULL && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
+
     if (is_past && options_given(&call->options, "for")) {
         fatal(call, EXIT_USAGE, "--election ends by itself: leave --for out");
     }
+
     trace.types = read_types(call);
     must(call_open(call, false));
     if (link != NULL) {
         snprintf(trace.links.kind, sizeof trace.links.kind, "link");
         fault_add_links(call, link, &trace.links);
     }
+
     memcpy(trace.ids, call->view->faults.ids, sizeof trace.ids);
     raft_paths_table(&call->paths, path, sizeof path);
     must_succeed(call, raft_shm_open(path, true, &shm, message, sizeof message), message);
     trace.diagram = svg != NULL ? diagram_create(call->view) : NULL;
+
     if (is_past) {
         read_election(&trace, &flows, &timeline);
     } else {
         follow(&trace, &flows, shm);
         read_roles(call, &timeline);
     }
+
     if (trace.diagram != NULL) {
         raft_timeline_end(&timeline, call->view, raft_shm_wall(shm));
         diagram_add_roles_of_messages(trace.diagram, &timeline);
         must(diagram_save(call, trace.diagram, svg));
     }
+
     diagram_free(&trace.diagram);
     raft_flows_free(&flows);
     raft_timeline_free(&timeline);

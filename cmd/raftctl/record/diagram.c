@@ -54,6 +54,7 @@ static uint32_t find_or_add_lane(struct diagram *diagram, raft_id id)
     while (lane < diagram->lanes && diagram->ids[lane] != id) {
         lane++;
     }
+
     if (lane == diagram->lanes && lane < RAFT_NODES_MAX) {
         diagram->ids[diagram->lanes++] = id;
         snprintf(diagram->names[lane], sizeof diagram->names[lane], "n%u", id);
@@ -109,15 +110,21 @@ bool diagram_add_message(struct diagram *diagram, const struct raft_message_flow
     raft_gate_message_text(&flow->message, text, sizeof text);
     uint32_t from = find_or_add_lane(diagram, flow->message.from);
     uint32_t to = find_or_add_lane(diagram, flow->message.to);
+
+    /* An arrow needs two lanes and the time at which it begins. */
     if (from == RAFT_NODES_MAX || to == RAFT_NODES_MAX || flow->sent == 0) {
         return false;
     }
+
     if (merge_repeated_loss(diagram, flow, text)) {
         return true;
     }
+
+    /* A real run has no items for commits, so they are read from the appends. */
     if (flow->message.type == RAFT_MESSAGE_APPEND && !diagram->has_commits) {
         add_commit_of_append(diagram, flow, from);
     }
+
     diagram->arrows = raft_array_reserve(diagram->arrows, &diagram->arrows_room,
                                          diagram->arrows_count + 1, sizeof *diagram->arrows);
     uint32_t place = diagram->arrows_count++;
@@ -129,6 +136,7 @@ bool diagram_add_message(struct diagram *diagram, const struct raft_message_flow
                             .count = 1,
                             .type = flow->message.type};
     snprintf(arrow->text, sizeof arrow->text, "%s", text);
+
     add_item(diagram, flow->sent, SENT, from)->arrow = place;
     if (flow->received != 0) {
         add_item(diagram, flow->received, RECEIVED, to)->arrow = place;
@@ -176,6 +184,7 @@ static void add_roles_of_lane(struct diagram *diagram, uint32_t lane,
         if (is_same_role && (span.state != RAFT_TIMELINE_CANDIDATE || span.term == shown.term)) {
             continue;
         }
+
         if (span.begin < begin) {
             diagram->states[lane] = span.state; /* the state at the start of the diagram */
         } else {
@@ -187,6 +196,7 @@ static void add_roles_of_lane(struct diagram *diagram, uint32_t lane,
             item->state = span.state;
             snprintf(item->text, TEXT, has_term ? "%s, term %llu" : "%s", name, (ull)span.term);
         }
+
         shown = span;
     }
 }
@@ -217,6 +227,7 @@ void diagram_add_roles_of_messages(struct diagram *diagram, const struct raft_ti
         first = MIN(first, time);
         last = MAX(last, time);
     }
+
     diagram_add_roles(diagram, timeline, first, last + 1);
 }
 
@@ -225,16 +236,19 @@ int diagram_save(const struct call *call, struct diagram *diagram, const char *p
     if (diagram->arrows_count == 0) {
         return complain(call, EXIT_FALSE, "there was no message to draw");
     }
+
     FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "we");
     if (file == NULL) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     diagram_write(diagram, file);
     bool is_written = ferror(file) == 0;
     is_written = (file == stdout ? fflush(file) == 0 : fclose(file) == 0) && is_written;
     if (!is_written) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     if (file != stdout) {
         say(call, "%u message%s drawn in %s", diagram->arrows_count,
             diagram->arrows_count == 1 ? "" : "s", path);

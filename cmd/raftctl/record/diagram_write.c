@@ -68,20 +68,25 @@ static uint32_t place_items(struct diagram *diagram)
     uint32_t row_number = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
         struct drawn_item *item = &diagram->items[i];
+
+        /* A comment has a row of its own. */
         bool is_alone = item->kind == COMMENT || (i > 0 && item[-1].kind == COMMENT);
         if (i > 0 && (is_alone || !has_room(diagram, &row, row_number, item))) {
             row = (struct row){.lanes = {NULL}};
             row_number++;
         }
+
         item->row = row_number;
         if (item->kind == COMMENT) {
             continue;
         }
+
         row.lanes[item->lane] = item;
         if (item->kind == RECEIVED) {
             diagram->arrows[item->arrow].end = row_number;
             continue;
         }
+
         *find_gap(diagram, &row, item) = item;
         if (item->kind == SENT) {
             diagram->arrows[item->arrow].begin = row_number;
@@ -103,6 +108,7 @@ static uint32_t choose_rows(struct diagram *diagram)
     if ((rows + 1) * ROW <= PAGE) {
         return rows;
     }
+
     diagram->is_tight = true;
     rows = place_items(diagram);
     uint32_t height = PAGE / (rows + 1);
@@ -110,6 +116,7 @@ static uint32_t choose_rows(struct diagram *diagram)
         diagram->row_height = height < ROW ? height : ROW;
         return rows;
     }
+
     diagram->is_tight = false; /* It needs several pages anyway. */
     return place_items(diagram);
 }
@@ -159,6 +166,7 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
           ".comment{font-size:13px;font-weight:bold}\n"
           "</style>\n<defs>\n",
           file);
+
     static const char *const heads[][2] = {
         {"append", "#1864ab"}, {"reply", "#74a9d8"}, {"vote", "#e67700"}};
     for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++) {
@@ -168,6 +176,7 @@ static void write_head(const struct diagram *diagram, uint32_t height, FILE *fil
                 "</marker>\n",
                 heads[i][0], heads[i][1]);
     }
+
     fputs("</defs>\n<rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n", file);
     fprintf(file, "<text x=\"%d\" y=\"28\" class=\"note\">", MARGIN / 2);
     write_text(file, diagram->title, "</text>\n");
@@ -181,10 +190,12 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
     enum raft_timeline_state state = diagram->states[lane];
     uint32_t x = lane_x(lane);
     uint32_t y = TOP;
+
     fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"name\">", x, TOP - 26);
     write_text(file, diagram->names[lane], "</text>\n");
     fprintf(file, "<text x=\"%u\" y=\"%d\" class=\"label\">%s</text>\n", x, TOP - 10,
             raft_timeline_role_name(state));
+
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
         const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
         bool is_role = item != NULL && item->kind == ROLE;
@@ -193,6 +204,7 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
         if (item != NULL && (item->lane != lane || (!is_role && !is_up_again))) {
             continue;
         }
+
         uint32_t end = row_y(diagram, item != NULL ? item->row : rows);
         fprintf(file, "<path class=\"%s\" d=\"M%u %uV%u\"/>\n",
                 is_stopped(state) ? "down" : raft_timeline_role_name(state), x, y, end);
@@ -213,17 +225,22 @@ static void write_arrow(const struct diagram *diagram, const struct arrow *arrow
     } else if (is_reply) {
         class = "reply";
     }
+
     int x1 = (int)lane_x(arrow->from);
     int x2 = (int)lane_x(arrow->to);
     int direction = x2 > x1 ? 1 : -1;
     int y1 = (int)row_y(diagram, arrow->begin);
     int y2 = (int)row_y(diagram, arrow->end);
+
+    /* The arrow keeps a distance from both lines. */
     x1 += direction * CROSS;
     x2 -= direction * CROSS;
+
     if (arrow->is_lost) { /* It ends after 3/5 of the way. */
         x2 = x1 + (x2 - x1) * 3 / 5;
         y2 = y1 + ROW / 2;
     }
+
     if (arrow->is_unknown) {
         fprintf(file, "<path class=\"arrow unseen\" d=\"M%d %dL%d %d\"/>\n", x1, y1, x2, y2);
     } else if (arrow->is_lost) {
@@ -269,15 +286,18 @@ static void write_item(const struct diagram *diagram, uint32_t i, FILE *file)
     const struct drawn_item *item = &diagram->items[i];
     uint64_t begin = diagram->begin != UINT64_MAX ? diagram->begin : diagram->items[0].time;
     uint32_t y = row_y(diagram, item->row) + 4;
+
     if (item->kind == COMMENT) {
         fprintf(file, "<text x=\"%d\" y=\"%u\" class=\"comment\">", LEFT, y);
         write_text(file, item->text, "</text>\n");
         return;
     }
+
     if (i == 0 || item[-1].row != item->row) {
         fprintf(file, "<text x=\"%d\" y=\"%u\" class=\"time\">%.2f ms</text>\n", LEFT - 20, y - 1,
                 (double)(item->time - begin) / 1e6);
     }
+
     if (item->kind == ROLE || item->kind == COMMIT) {
         fprintf(file, "<text x=\"%u\" y=\"%u\" class=\"note\">%s</text>\n", lane_x(item->lane) + 10,
                 y, item->text);
@@ -289,10 +309,13 @@ void diagram_write(struct diagram *diagram, FILE *file)
     uint32_t count = diagram->items_count;
     qsort(diagram->items, count, sizeof *diagram->items, compare_items);
     uint32_t rows = choose_rows(diagram);
+
     write_head(diagram, row_y(diagram, rows) + MARGIN, file);
     for (uint32_t lane = 0; lane < diagram->lanes; lane++) {
         write_lane(diagram, lane, rows, file);
     }
+
+    /* SVG paints in the order of the text, so backgrounds come before arrows, and labels last. */
     for (uint32_t i = 0; i < count; i++) {
         if (diagram->items[i].kind == COMMENT) {
             fprintf(file, "<rect y=\"%u\" width=\"100%%\" height=\"%d\" fill=\"#f1f3f5\"/>\n",
@@ -310,5 +333,6 @@ void diagram_write(struct diagram *diagram, FILE *file)
     for (uint32_t i = 0; i < count; i++) {
         write_item(diagram, i, file);
     }
+
     fputs("</svg>\n", file);
 }

@@ -33,6 +33,7 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
                                           [RAFT_ANSWER_COUNTED] = "yes",
                                           [RAFT_ANSWER_REFUSED] = "no"};
     struct raft_json *votes = raft_json_array();
+
     for (uint32_t i = 0; i < voters->count; i++) {
         const struct raft_answered *vote = raft_elections_answer(candidacy, voters->ids[i], is_pre);
         enum raft_answer answer = vote != NULL ? vote->answer : RAFT_ANSWER_NONE;
@@ -40,6 +41,7 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
         char why[TEXT_BYTES];
         raft_json_add_id(json, "voter", 'n', voters->ids[i]);
         raft_json_add_string(json, "answer", answers[answer]);
+
         if (answer == RAFT_ANSWER_REFUSED) {
             raft_json_add_string(
                 json, "reason", vote->has_reason ? raft_vote_reason_text(vote->reason) : "unknown");
@@ -61,6 +63,7 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
     raft_reasons_start(candidacy, why, sizeof why);
     raft_reasons_timer(candidacy, timer, sizeof timer);
     raft_reasons_former(candidacy, former, sizeof former);
+
     raft_json_add_id(json, "node", 'n', candidacy->id);
     add_ms(json, "begin_ms", candidacy->begin, begin);
     add_ms(json, "end_ms", candidacy->end, begin);
@@ -71,6 +74,7 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
     raft_json_add_integer(json, "tries", candidacy->tries);
     raft_json_add_bool(json, "elected", candidacy->is_elected);
     raft_json_add_string(json, "ending", raft_reasons_end(&candidacy->ending));
+
     if (candidacy->tries > 0) {
         raft_json_add(json, "pre_votes", list_votes(elections, candidacy, voters, true));
     }
@@ -90,6 +94,7 @@ static void write_title(const struct raft_round *round, raft_id leader, char *te
         }
         is_undecided |= round->list[i]->end == 0;
     }
+
     if (leader != 0) {
         (void)snprintf(text, bytes, "n%u became the leader of term %" PRIu64, leader, round->term);
     } else if (round->result == RAFT_RESULT_NOT_STARTED) {
@@ -109,6 +114,7 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
     for (uint32_t i = 0; i < round->count; i++) {
         has_requested_votes |= round->list[i]->has_requested_votes;
     }
+
     text[0] = '\0';
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
@@ -122,8 +128,10 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
             append(text, bytes, "%s%u would vote for n%u", comma, votes, candidacy->id);
         }
     }
+
     append(text, bytes, round->voters != 0 ? ". A leader needs %u of %u votes." : ".",
            round->voters / 2 + 1, round->voters);
+
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
         bool has_late_votes = false;
@@ -150,12 +158,14 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     char title[128];
     char text[800];
     char why[800] = "";
+
     enum raft_result result = leader != 0 ? RAFT_RESULT_ELECTED : round->result;
     write_title(round, leader, title, sizeof title);
     write_counts(round, has_unread, text, sizeof text);
     if (result != RAFT_RESULT_ELECTED) {
         raft_reasons_round(elections, round, why, sizeof why);
     }
+
     raft_json_add_count(json, "term", round->term);
     raft_json_add_string(json, "result", results[result]);
     raft_json_add_string(json, "title", title);
@@ -220,14 +230,17 @@ struct raft_json *elections_json(const struct raft_elections *elections,
     struct raft_json *json = raft_json_array();
     uint64_t begin = timeline->begin;
     bool has_unread = elections->has_unread;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         has_unread |= (raft_view_checks_unknown(&view->nodes[i].node) & RAFT_KNOWN_VOTE) != 0;
     }
+
     raft_term term = 0;
     while ((term = raft_elections_next_term(elections, term, 0, UINT64_MAX)) != 0) {
         struct raft_json *candidates = raft_json_array();
         struct raft_round round;
         raft_elections_round(elections, term, view->voters, &round);
+
         for (uint32_t i = 0; i < round.count; i++) {
             const struct raft_candidacy *candidacy = round.list[i];
             struct raft_target voters = {.count = 0};
@@ -237,10 +250,12 @@ struct raft_json *elections_json(const struct raft_elections *elections,
                               describe_candidacy(elections, candidacy, &voters, begin));
             }
         }
+
         if (raft_json_count(candidates) == 0) {
             raft_json_free(&candidates);
             continue;
         }
+
         raft_id leader = raft_timeline_leader(timeline, term);
         raft_json_add(json, NULL,
                       describe_round(elections, &round, leader, has_unread, candidates));

@@ -25,6 +25,7 @@ static uint64_t switch_recording_if_new(struct record_sim *sim)
 {
     uint64_t now = record_sim_time(sim->player);
     bool is_new = raft_player_clusters(sim->player) != sim->cluster;
+
     if (is_new && raft_recording_present(sim->recording)->count > 0) {
         raft_recording_end(sim->recording, sim->now);
         if (sim->count == RECORD_SIM_MAX) { /* The last place is for the newest cluster. */
@@ -33,9 +34,11 @@ static uint64_t switch_recording_if_new(struct record_sim *sim)
         sim->recording = raft_recording_create(true);
         sim->recordings[sim->count++] = sim->recording;
     }
+
     if (is_new) {
         memset(sim->clocks, 0, sizeof sim->clocks);
     }
+
     sim->cluster = raft_player_clusters(sim->player);
     sim->now = now;
     return now;
@@ -79,10 +82,14 @@ static void record_holds_and_edits(struct record_sim *sim, uint64_t now)
     const struct raft_sim *world = raft_player_world(sim->player);
     size_t ends = world != NULL ? world->options.nodes + 1 : 0; /* The end 0 is the clients. */
     bool has_holds = false;
+
+    /* links[] has a row for each sender. The first row and the first column are those of the
+     * clients, and are skipped. */
     for (size_t i = ends; i < ends * ends; i++) {
         has_holds |=
             i % ends != 0 && (world->links[i].hold != 0 || world->links[i].clog > world->now);
     }
+
     raft_recording_holds(sim->recording, has_holds, now);
     raft_recording_doubt(sim->recording,
                          world != NULL && world->has_forgotten ? RAFT_INDEX_MAX : 0);
@@ -93,6 +100,7 @@ void record_sim_world(struct record_sim *sim)
     uint64_t now = switch_recording_if_new(sim);
     const struct raft_sim *world = raft_player_world(sim->player);
     const struct raft_scene *scene = raft_recording_present(sim->recording);
+
     for (uint32_t i = 0; world != NULL && i < world->options.nodes; i++) {
         const struct raft_sim_process *process = &world->processes[i];
         if (raft_scene_find(scene, process->id) != NULL) {
@@ -101,6 +109,7 @@ void record_sim_world(struct record_sim *sim)
             record_clock(sim, process, now);
         }
     }
+
     record_holds_and_edits(sim, now);
 }
 
@@ -129,6 +138,7 @@ static void allow_for_clock(const struct record_sim *sim, struct raft_shm_event 
     if (clock->changed == 0) {
         return;
     }
+
     if (trace->trace.code == RAFT_TRACE_TIMEOUT &&
         (clock->drift != 0 || age_us / 1000 <= trace->trace.silence_ms)) {
         trace->trace.silence_ms = 0; /* not known */
@@ -146,10 +156,12 @@ static void note_event(void *context, const struct raft_shm_event *event)
     struct record_sim *sim = context;
     bool is_act = event->type != RAFT_SHM_EVENT_SUBSTATE; /* A substate makes no step. */
     uint64_t now = is_act ? record_thaws(sim) : switch_recording_if_new(sim);
+
     struct raft_shm_event copy = *event;
     if (copy.type == RAFT_SHM_EVENT_TRACE && copy.node <= RAFT_NODES_MAX) {
         allow_for_clock(sim, &copy);
     }
+
     raft_recording_event(sim->recording, &copy, now);
     if (sim->report != NULL) {
         copy.time = now / 1000; /* Only the table gives an event its cluster time. */
@@ -168,10 +180,12 @@ static void note_start(void *context, const struct raft_player_start *start)
                                     .term = start->term,
                                     .vote = start->vote,
                                     .commit = start->commit};
+
     node.log = (struct raft_terms){.runs = node.runs[0],
                                    .runs_max = RAFT_SCENE_RUNS,
                                    .count = start->runs_count,
                                    .last = start->last};
+
     memcpy(node.runs[0], start->runs, start->runs_count * sizeof start->runs[0]);
     raft_recording_load(sim->recording, &node, now);
 }
@@ -225,6 +239,7 @@ void record_sim_begin(struct record_sim *sim, struct raft_player *player)
                                .count = 1,
                                .is_exact = !raft_player_is_trial(player)};
     sim->recordings[0] = sim->recording;
+
     sim->observer = (struct raft_player_observer){.context = sim,
                                                   .event = note_event,
                                                   .start = note_start,
@@ -253,10 +268,12 @@ static void record_failure(struct record_sim *sim)
     struct raft_recording_failure failure = {.text = NULL};
     const char *check;
     raft_time time;
+
     failure.text = raft_player_verdict(sim->player, &check, &time);
     if (failure.text == NULL) {
         return;
     }
+
     const struct raft_sim *world = raft_player_world(sim->player);
     failure.found = sim->now = 1 + time * 1000; /* as in record_sim_time() */
     failure.rule = check;
@@ -267,12 +284,14 @@ static void record_failure(struct record_sim *sim)
             sim->verdict = kinds[i].verdict;
         }
     }
+
     if (world != NULL && world->rule != NULL) {
         failure.rule = world->rule;
         if (strcmp(check, "program") == 0) {
             sim->verdict = "crashed";
         }
     }
+
     raft_recording_fail(sim->recording, &failure);
 }
 
@@ -292,6 +311,7 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
             count++;
         }
     }
+
     size_t share = count > 0 ? bytes_max / count : bytes_max;
     for (uint32_t i = 0; i < sim->count; i++) {
         char name[256];
@@ -351,6 +371,7 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
 {
     uint64_t now = switch_recording_if_new(sim);
     const char *command = raft_player_last_command(sim->player);
+
     /* A comment of the story is a heading. Before the cluster exists, it describes the run. */
     if (command != NULL && command[0] == '#') {
         command += 1 + strspn(command + 1, " ");
@@ -360,15 +381,19 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
             raft_recording_about(sim->recording, command);
         }
     }
+
     raft_recording_abilities(sim->recording, view);
     for (uint32_t i = 0; i < view->nodes_count; i++) { /* Some fields may be unknown. */
         if (view->nodes[i].process != RAFT_SHM_PROCESS_DOWN) {
             raft_recording_unknown(sim->recording, view->nodes[i].id, view->nodes[i].node.unknown);
         }
     }
+
     record_frozen(sim, now);
     record_sim_world(sim);
     raft_recording_timers(sim->recording, view, now);
+
+    /* Only an exact replay can tell when a message will arrive. */
     if (sim->is_exact) {
         record_lost_and_held(sim);
     }
@@ -391,6 +416,7 @@ void record_sim_play(struct record_sim *sim, struct raft_player *player)
 {
     struct sim_sampler *sampler = raft_calloc(1, sizeof *sampler);
     sampler->sim = sim;
+
     uint64_t end = raft_player_rewind(player);
     record_sim_begin(sim, player);
     (void)raft_player_play(player, end, sample_step, sampler); /* A trial ends by itself. */

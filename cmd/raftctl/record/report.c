@@ -43,6 +43,7 @@ void report_free(struct report *report)
         free(report->notable.list[i].text);
         free(report->routine.list[i].text);
     }
+
     free(report->samples);
     free(report->notable.list);
     free(report->routine.list);
@@ -67,6 +68,7 @@ void report_fault(struct report *report, const struct raft_shm_event *event, uin
             fault->end = time;
         }
     }
+
     /* Skips a simulated fault without a description: it cuts only spare nodes that never ran. */
     if (event->fault.is_made && (!report->is_simulated || event->data.detail[0] != '\0')) {
         report->faults = raft_array_reserve(report->faults, &report->faults_room,
@@ -90,6 +92,7 @@ static void add_hit(struct report *report, const struct raft_shm_event *event, u
             return;
         }
     }
+
     report->faults = raft_array_reserve(report->faults, &report->faults_room,
                                         report->faults_count + 1, sizeof *report->faults);
     struct raft_leaderless_fault *fault = &report->faults[report->faults_count++];
@@ -127,6 +130,7 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
         raft_timeline_event(&report->timeline, &end, time);
         raft_elections_event(&report->elections, &end, time);
     }
+
     raft_timeline_event(&report->timeline, event, time);
     raft_elections_event(&report->elections, event, time);
     report_list_event(report, event, time);
@@ -140,11 +144,13 @@ void report_list_event(struct report *report, const struct raft_shm_event *event
                raft_break_is_on_message((enum raft_break_action)event->data.action)) {
         add_hit(report, event, time);
     }
+
     if (event->data.change == RAFT_SHM_CHANGE_ANEW) { /* It may be a new cluster from here on. */
         report->anew = raft_array_reserve(report->anew, &report->anew_room, report->anew_count + 1,
                                           sizeof time);
         report->anew[report->anew_count++] = time;
     }
+
     if (event->type != RAFT_SHM_EVENT_SUBSTATE) {
         /* Routine events have their own ring, so that they do not push out the others. */
         struct report_events *ring =
@@ -179,6 +185,7 @@ static uint32_t find_median_rtt(const struct raft_shm_node *leader)
             rtts[count++] = leader->peers[i].rtt_us;
         }
     }
+
     qsort(rtts, count, sizeof rtts[0], compare_numbers);
     return count > 0 ? rtts[count / 2] : 0;
 }
@@ -199,13 +206,17 @@ void report_sample(struct report *report, const struct raft_view *view, uint64_t
     if (count > 0 && time < report->samples[count - 1].time + report->interval) {
         return;
     }
+
+    /* The memory is fixed, so a long run gets fewer samples in the same time. */
     if (count == REPORT_SAMPLES) {
         thin_out(report);
     }
+
     struct report_sample *sample = &report->samples[report->samples_count++];
     *sample = (struct report_sample){.time = time,
                                      .commit = view->commit,
                                      .has_commit = (view->unknown & RAFT_KNOWN_COMMIT) == 0};
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         sample->ids[i] = raft_view_knows(node, RAFT_KNOWN_LOG) ? node->id : 0;
@@ -236,10 +247,12 @@ static struct raft_json *list_nodes(const struct report *report)
         struct raft_json *json = raft_json_add_object(nodes, NULL);
         raft_json_add_id(json, "id", 'n', node->id);
         struct raft_json *spans = raft_json_add_array(json, "spans");
+
         for (uint32_t s = 0; s < node->count; s++) {
             if (s + 1 < node->count && node->spans[s + 1].begin <= report->timeline.begin) {
                 continue; /* It ends before the report begins. */
             }
+
             struct raft_json *span = raft_json_add_array(spans, NULL);
             raft_json_add_number(span, NULL, report_ms(report, node->spans[s].begin));
             raft_json_add_string(span, NULL, raft_timeline_role_name(node->spans[s].state));
@@ -289,10 +302,12 @@ static struct raft_json *list_events(const struct report *report, bool only_fail
     size_t notable = first_kept(&report->notable);
     size_t routine = first_kept(&report->routine);
     const struct report_event *event;
+
     while ((event = next_event(report, &notable, &routine)) != NULL) {
         if (event->time < report->timeline.begin || (only_failures && !event->is_failure)) {
             continue;
         }
+
         struct raft_json *json = raft_json_add_array(events, NULL);
         raft_json_add_number(json, NULL, report_ms(report, event->time));
         raft_json_add_id(json, NULL, 'n', event->node);
@@ -308,11 +323,13 @@ static void add_logs(const struct report *report, const struct report_sample *sa
 {
     struct raft_json *last = raft_json_add_array(json, "last");
     struct raft_json *terms = raft_json_add_array(json, "last_term");
+
     for (uint32_t i = 0; i < report->timeline.nodes_count; i++) {
         uint32_t place = 0;
         while (place < sample->count && sample->ids[place] != report->timeline.nodes[i].id) {
             place++;
         }
+
         if (place < sample->count) {
             raft_json_add_count(last, NULL, sample->last[place]);
             raft_json_add_count(terms, NULL, sample->last_term[place]);
@@ -346,6 +363,7 @@ static struct raft_json *list_faults(const struct report *report)
         if (fault->end != 0 && fault->end < report->timeline.begin) {
             continue;
         }
+
         struct raft_json *json = raft_json_add_object(faults, NULL);
         raft_json_add_string(json, "text", fault->text);
         raft_json_add_number(json, "begin_ms", report_ms(report, fault->begin));
@@ -381,10 +399,12 @@ static struct raft_json *list_leaderless(const struct report *report, const stru
     struct raft_json *json = raft_json_array();
     uint32_t count = raft_leaderless_find(&run, list);
     double least_ms = find_shortest_gap_ms(report, view);
+
     for (uint32_t i = 0; i < count; i++) {
         if (report_ms(report, list[i].end) - report_ms(report, list[i].begin) < least_ms) {
             break; /* The list has the longest first. */
         }
+
         struct raft_json *one = raft_json_add_object(json, NULL);
         raft_json_add_number(one, "begin_ms", report_ms(report, list[i].begin));
         raft_json_add_number(one, "end_ms", report_ms(report, list[i].end));
@@ -415,6 +435,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     struct raft_json *json = new_object("raftctl.report/1", NULL);
     char when[48];
     print_timestamp(report->timeline.begin, when, sizeof when);
+
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "version", RAFTCTL_VERSION);
     raft_json_add_string(json, "program", report->summary.program);
@@ -427,6 +448,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_integer(json, "quorum", view->quorum);
     raft_json_add_number(json, "election_timeout_ms",
                          (double)view->cluster.election_timeout / 1000);
+
     raft_json_add(json, "nodes", list_nodes(report));
     raft_json_add_bool(json, "new_voters", report->timeline.has_voters);
     raft_json_add_bool(json, "other_voters", report->timeline.has_others);
@@ -436,6 +458,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);
     add_outages(report, view, json);
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
+
     raft_json_add(json, "samples", list_samples(report));
     raft_json_add(json, "faults", list_faults(report));
     raft_json_add(json, "events", list_events(report, false));
@@ -444,6 +467,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
                          report_ms(report, find_all_events_from(report)));
     raft_json_add(json, "checks", checks);
     report_add_record(report, json);
+
     struct raft_json *anew = raft_json_add_array(json, "anew_ms");
     for (size_t i = 0; i < report->anew_count; i++) {
         raft_json_add_number(anew, NULL, report_ms(report, report->anew[i]));
@@ -485,15 +509,18 @@ int report_save_page(const struct call *call, const char *page, struct raft_json
     bool is_stdout = strcmp(path, "-") == 0;
     FILE *file = is_stdout ? stdout : fopen(path, "we");
     bool is_written = file != NULL;
+
     if (is_written) {
         write_page(page, json, file);
         is_written = ferror(file) == 0;
         is_written = (is_stdout ? fflush(file) == 0 : fclose(file) == 0) && is_written;
     }
+
     raft_json_free(&json);
     if (!is_written) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     if (!is_stdout) {
         say(call, "%s: open it in a browser", path);
     }
@@ -505,6 +532,7 @@ int report_save(const struct call *call, struct report *report, const struct raf
 {
     report->is_cut = raft_timeline_known(&report->timeline) > report->timeline.begin;
     report->timeline.begin = raft_timeline_known(&report->timeline);
+
     struct raft_json *json = make_data(report, view, title, checks);
     raft_json_add(json, "situations",
                   report->situations != NULL ? report->situations : raft_json_array());

@@ -42,6 +42,7 @@ static void resume(struct report *report, const struct raft_archive_state *state
     if (state->view.config_index > 0) {
         report->elections.changes++; /* It may be of the gap. */
     }
+
     for (uint32_t i = 0; i < state->faults_count; i++) {
         report_fault(report, &state->faults[i], report->timeline.end);
     }
@@ -83,13 +84,17 @@ void report_add_record(const struct report *report, struct raft_json *json)
         add_gap_json(gaps, 0, 0,
                      "the run is long, so its oldest elections and events may not be listed");
     }
+
     for (size_t i = 0; i < report->gaps_count; i++) {
         const struct raft_archive_gap *gap = &report->gaps[i];
         char text[RAFT_ARCHIVE_GAP_TEXT];
         raft_archive_gap_text(gap, text);
         add_gap_json(gaps, report_ms(report, gap->begin), report_ms(report, gap->end), text);
     }
+
     struct raft_json *commits = raft_json_add_array(json, "commits");
+
+    /* The first point is chosen so that the last commit is always among the points. */
     size_t step = 1 + report->commits_count / COMMITS_MAX;
     for (size_t i = (report->commits_count + step - 1) % step; i < report->commits_count;
          i += step) {

@@ -60,9 +60,11 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
                                           [RAFT_LIVE_OK] = GREEN,
                                           [RAFT_LIVE_UNKNOWN] = YELLOW,
                                           [RAFT_LIVE_BROKEN] = RED};
+
     struct table table;
     table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", NULL});
     table.right = 1 << 2; /* Aligns column 2, COMPARED, to the right. */
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result = check_result(checks, check);
         table_add(&table, PLAIN, "%s", raft_live_name(check));
@@ -72,6 +74,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
         table_add(&table, PLAIN, "%s",
                   result.text[0] == 0 ? raft_live_meaning(check) : result.text);
     }
+
     table_print(&table, stdout, call->colour);
 }
 
@@ -97,6 +100,7 @@ void check_print_broken(const struct raft_view_checks *checks)
         if (messages == NULL) {
             continue; /* It has not failed. */
         }
+
         print_labelled("", raft_json_string(check, "text", NULL));
         print_labelled("  rule: ", raft_json_string(check, "rule", NULL));
         for (size_t k = 0; k < raft_json_count(messages); k++) {
@@ -106,6 +110,7 @@ void check_print_broken(const struct raft_view_checks *checks)
                                                                        : "  usual causes: ",
                        raft_json_string(check, "causes", NULL));
     }
+
     printf("A failed check stays failed until raftctl down.\n");
     raft_json_free(&list);
 }
@@ -137,9 +142,11 @@ static void print_evidence(const struct call *call, const struct raft_view_check
     struct raft_archive_item item;
     struct raft_json *gaps = raft_json_array();
     const char *separator = "";
+
     fprintf(file, "{\"schema\":\"raftctl.evidence/1\"");
     print_and_free(file, ",\"checks\":", status_json_checks(checks));
     print_and_free(file, ",\"status\":", status_json(call->view, NULL));
+
     fprintf(file, ",\"events\":[");
     while (raft_archive_next(record, &item)) {
         if (item.kind == RAFT_ARCHIVE_EVENT) {
@@ -152,6 +159,7 @@ static void print_evidence(const struct call *call, const struct raft_view_check
             run_warn(call, &item.gap);
         }
     }
+
     print_and_free(file, "],\"gaps\":", gaps);
     fprintf(file, "}\n");
     raft_archive_close(&record);
@@ -166,9 +174,11 @@ int check_save(struct call *call, const struct raft_view_checks *checks, const c
         is_written = ferror(file) == 0;
         is_written &= fclose(file) == 0;
     }
+
     if (!is_written) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
+
     say(call, "the evidence is in %s", path);
     return EXIT_DONE;
 }

@@ -81,6 +81,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
 {
     enum raft_live_state worst = check_worst(checks);
     const char *path = options_text(&call->options, "save", NULL);
+
     if (call->json) {
         struct raft_json *json = new_object("raftctl.check/1", call->view->name);
         raft_json_add_bool(json, "ok", worst == RAFT_LIVE_OK);
@@ -96,6 +97,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
         report_down_nodes(call, NULL);
     }
+
     unsigned long long lost = checks->cursor.lost;
     if (worst == RAFT_LIVE_OK && lost > 0) {
         say(call,
@@ -103,14 +105,19 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
             "events as they happen)",
             lost, lost == 1 ? "event was" : "events were", lost == 1 ? "it" : "them");
     }
+
     if (worst != RAFT_LIVE_BROKEN) {
         return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;
     }
+
+    /* The freeze comes before the evidence is saved, so that the state does not change
+     * meanwhile. */
     if (options_given(&call->options, "freeze") &&
         send_to_supervisor(call, request_new(call, "freeze"), FREEZE_TIMEOUT_MS, &call->answer) ==
             EXIT_DONE) {
         say(call, "the cluster is frozen (raftctl thaw lets it go on)");
     }
+
     if (path != NULL) {
         (void)check_save(call, checks, path); /* It prints its error. */
     }
@@ -125,14 +132,17 @@ static int run_check(struct call *call)
         call_warn_ignored(call, "--history", "follow for freeze save");
         return history_judge(call, history);
     }
+
     must(call_open(call, false));
     const struct raft_archive_source source = run_present(call);
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);
     raft_view_checks_read(&checks, call->shm);
+
     if (options_given(&call->options, "follow") || options_given(&call->options, "for")) {
         follow(call, &checks);
     }
+
     int code = conclude(call, &checks);
     raft_view_checks_finish(&checks);
     return code;

@@ -39,6 +39,7 @@ static uint64_t read_types(const struct call *call)
         size_t bytes = strcspn(types, ",");
         char names[256] = "";
         uint64_t bit = 0;
+
         for (uint32_t i = 0; i < RAFT_SHM_EVENT_COUNT; i++) {
             const char *name = raft_shm_event_type_name(i);
             if (strlen(name) == bytes && strncmp(types, name, bytes) == 0) {
@@ -46,10 +47,12 @@ static uint64_t read_types(const struct call *call)
             }
             append(names, sizeof names, "%s%s", i == 0 ? "" : ", ", name);
         }
+
         if (bit == 0) {
             fatal(call, EXIT_USAGE, "no event type \"%.*s\" (there is: %s)", (int)bytes, types,
                   names);
         }
+
         mask |= bit;
         types = types[bytes] == ',' ? types + bytes + 1 : NULL;
     }
@@ -79,11 +82,13 @@ static void print_line(const struct call *call, const struct raft_shm_event *eve
     char text[RAFT_SHM_SENTENCE];
     char when[48];
     char who[16] = "-";
+
     raft_shm_event_text(event, text, sizeof text);
     print_clock(event->real, when, sizeof when);
     if (event->node != 0) {
         snprintf(who, sizeof who, "n%u", event->node);
     }
+
     enum colour colour = colour_of(event);
     bool paint = call->colour && colour != PLAIN;
     printf("%6llu  %s  %-4s %-8s  %s", (unsigned long long)event->seq, when, who,
@@ -101,20 +106,24 @@ static void print_events(struct call *call, uint64_t types, struct raft_archive 
         if (item.kind == RAFT_ARCHIVE_GAP) {
             run_warn(call, &item.gap);
         }
+
         if (item.kind != RAFT_ARCHIVE_EVENT) {
             continue;
         }
+
         /* Unknown types share one bit, which is set only without --type. */
         uint32_t type = event->type < RAFT_SHM_EVENT_COUNT ? event->type : RAFT_SHM_EVENT_COUNT;
         if ((types >> type & 1) == 0) {
             continue;
         }
+
         if (call->json) {
             print_object(status_json_event(event));
         } else {
             print_line(call, event);
         }
     }
+
     if (raft_archive_thinned(archive) > thinned && (types >> RAFT_SHM_EVENT_SUBSTATE & 1) != 0) {
         call_warn(call, "up to seq %llu, routine substates were deleted to save room",
                   (unsigned long long)raft_archive_thinned(archive));

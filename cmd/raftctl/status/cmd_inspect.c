@@ -32,15 +32,18 @@ static struct raft_json *fetch_self(struct call *call, raft_id id)
     char message[256] = "";
     struct raft_json *answer = NULL;
     struct raft_json *self = NULL;
+
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     struct raft_json *request = request_new(call, "inspect");
     enum raft_error error =
         raft_control_request(path, request, TIMEOUT_MS, &answer, message, sizeof message);
     raft_json_free(&request);
+
     if (error == RAFT_OK) {
         self = raft_json_take(answer, "self");
     }
     raft_json_free(&answer);
+
     if (self == NULL) {
         say(call, "n%u did not answer: %s", id, message[0] != 0 ? message : raft_error_text(error));
     }
@@ -96,6 +99,7 @@ static void print_lines(const struct raft_json *json, bool colour)
     struct table table;
     struct json_level levels[LEVELS_MAX] = {{.value = json}};
     char name[NAME_BYTES] = "";
+
     table_init(&table, 2);
     for (uint32_t depth = 1; depth > 0;) {
         const struct raft_json *member = next_member(&levels[depth - 1], name);
@@ -108,6 +112,7 @@ static void print_lines(const struct raft_json *json, bool colour)
             add_line(&table, name, member);
         }
     }
+
     table_print(&table, stdout, colour);
 }
 
@@ -116,22 +121,26 @@ static int run_inspect(struct call *call)
     raft_id id = 0;
     must(call_open_node(call, &id));
     const struct raft_view_node *node = raft_view_find(call->view, id);
+
     struct raft_json *json = raft_json_object();
     raft_fields_add(json, call->view, node, false); /* the fields of `status` */
     raft_json_add_string(json, "schema", "raftctl.inspect/1");
     raft_json_add_string(json, "cluster", call->view->name);
     raft_fields_add(json, call->view, node, true); /* the extra ones */
+
     struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
     if (self != NULL) {
         raft_json_add(json, "self", self);
     } else {
         raft_json_add_null(json, "self");
     }
+
     if (call->json) {
         raft_json_print(json, stdout, false);
     } else {
         print_lines(json, call->colour);
     }
+
     raft_json_free(&json);
     return EXIT_DONE;
 }

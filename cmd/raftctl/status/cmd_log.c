@@ -54,14 +54,17 @@ static bool parse_range(const char *text, struct log_range *range)
     char first[32];
     range->first = 1;
     range->last = -1;
+
     if (dots == NULL) {
         bool ok = parse_index(text, &range->first);
         range->last = range->first;
         return ok && range->first != 0;
     }
+
     if ((size_t)(dots - text) >= sizeof first) {
         return false;
     }
+
     snprintf(first, sizeof first, "%.*s", (int)(dots - text), text);
     return (first[0] == 0 || parse_index(first, &range->first)) &&
            (dots[2] == 0 || parse_index(dots + 2, &range->last)) && range->first != 0 &&
@@ -120,11 +123,13 @@ static void explain_empty(const struct call *call, raft_id id)
                     : say)(call, "no entry of that range was read in the messages of n%u", id);
         return;
     }
+
     if (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG) &&
         node->node.first <= node->node.last) {
         snprintf(holds, sizeof holds, " (it holds %" PRIu64 " to %" PRIu64 ")", node->node.first,
                  node->node.last);
     }
+
     say(call, "n%u has no entries in that range%s", id, holds);
 }
 
@@ -150,14 +155,17 @@ static int show(struct call *call, raft_id id, const struct log_range *range)
     for (size_t i = 0; call->json && i < raft_json_count(entries); i++) {
         raft_json_print(raft_json_at(entries, i), stdout, false);
     }
+
     if (!call->json) {
         print_table(call, entries);
     }
+
     if (raft_json_count(entries) == 0) {
         explain_empty(call, id);
     } else {
         (void)warn_of_unread(call);
     }
+
     raft_json_free(&entries);
     return EXIT_DONE;
 }
@@ -248,12 +256,14 @@ static void print_json(struct raft_json *logs[2], int64_t from, bool has_conflic
         raft_json_add_bool(json, "conflict", has_conflict);
         raft_json_add_bool(json, "equal", differ_at == NO_DIFFERENCE);
     }
+
     raft_json_add_known(json, "differ_at", differ_at != NOT_COMPARED, differ_at);
     for (int i = 0; i < 2; i++) {
         bool is_known = last_index(logs[i]) > 0 || is_empty(logs[i]);
         raft_json_add_known(json, i == 0 ? "last" : "other_last", is_known, last_index(logs[i]));
     }
     raft_json_add_known(json, "compared_from", differ_at != NOT_COMPARED, from);
+
     print_object(json);
 }
 
@@ -333,6 +343,7 @@ static bool find_end(const struct call *call, raft_id id, struct raft_last *end)
         *end = log_fetch_end(call, id);
         return true;
     }
+
     *end = (struct raft_last){node->node.snapshot_index, node->node.snapshot_term};
     bool is_known = node->node.written != 0 && raft_view_knows(node, RAFT_KNOWN_LOG);
     return end->index == node->node.last && (end->index != 0 || is_known);
@@ -359,6 +370,7 @@ static int report_not_compared(const struct call *call, const raft_id ids[2],
         print_json(logs, 0, false, NOT_COMPARED);
         return EXIT_INCONCLUSIVE;
     }
+
     printf("not compared: the logs of n%u and n%u hold no common index\n", ids[0], ids[1]);
     for (int i = 0; i < 2; i++) {
         if (first_index(logs[i]) == 0 || is_snapshot(raft_json_at(logs[i], 0))) {
@@ -389,11 +401,14 @@ static int diff(struct call *call, raft_id id, const char *other)
 {
     raft_id ids[2] = {id, find_node(call, other)};
     struct raft_json *logs[2] = {NULL, NULL};
+
     logs[0] = log_fetch_to_compare(call, ids[0]);
     logs[1] = log_fetch_to_compare(call, ids[1]);
     add_snapshot(call, ids[0], logs[0]);
     add_snapshot(call, ids[1], logs[1]);
+
     int code = can_compare(logs) ? compare(call, ids, logs) : report_not_compared(call, ids, logs);
+
     raft_json_free(&logs[0]);
     raft_json_free(&logs[1]);
     return code;
@@ -403,6 +418,7 @@ static int run_log(struct call *call)
 {
     struct log_range range = {-LAST_ENTRIES, -1};
     const char *other = options_text(&call->options, "diff", NULL);
+
     if (call->argc == 2 && other != NULL) {
         return complain(call, EXIT_USAGE, "--diff compares whole logs, \"%s\" is too much",
                         call->argv[1]);
@@ -415,13 +431,16 @@ static int run_log(struct call *call)
         return complain(call, EXIT_USAGE, "which node? For example: raftctl log leader %s",
                         call->argv[0]);
     }
+
     if (call->argc == 2) {
         read_range(call, &range);
     }
+
     must(call_open(call, true));
     if (call->argc == 0) {
         return log_terms(call);
     }
+
     raft_id id = find_node(call, call->argv[0]);
     return other != NULL ? diff(call, id, other) : show(call, id, &range);
 }

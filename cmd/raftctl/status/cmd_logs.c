@@ -105,6 +105,7 @@ static void add_node(const struct call *call, struct sources *sources, raft_id i
             return;
         }
     }
+
     raft_paths_node_log(&call->paths, id, path, sizeof path);
     add_source(sources, name, path);
 }
@@ -119,6 +120,7 @@ static void add_new_members(const struct call *call, struct sources *sources)
     if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
         return; /* The cluster is being deleted. */
     }
+
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         add_node(call, sources, spec.nodes[i].id);
     }
@@ -137,6 +139,7 @@ static void choose_nodes(struct call *call, struct raft_target *target)
         must(call_target(call, call->argv[0], target));
         return;
     }
+
     must(call_spec(call, &spec));
     if (call->argc > 0) {
         must(call_stored_node(call, &spec, call->argv[0], &target->ids[target->count++]));
@@ -153,9 +156,11 @@ static void choose_sources(struct call *call, struct sources *sources)
     if (!is_about_supervisor(call)) {
         choose_nodes(call, &target);
     }
+
     for (uint32_t i = 0; i < target.count; i++) {
         add_node(call, sources, target.ids[i]);
     }
+
     if (call->argc == 0 || is_about_supervisor(call)) {
         raft_paths_supervisor_log(&call->paths, path, sizeof path);
         add_source(sources, "sup", path);
@@ -171,6 +176,7 @@ static void print_line(const struct call *call, const struct log_file *source, c
         print_object(json);
         return;
     }
+
     printf("%s%-3s |%s ", print_colour(call->colour, source->colour), source->name,
            print_colour(call->colour, PLAIN));
     raft_text_print(stdout, line);
@@ -184,6 +190,7 @@ static void take_line(const struct call *call, struct log_file *source, bool is_
     if (merges) {
         (void)line_time(source->line, &source->us); /* Else the former time stays. */
     }
+
     if (is_wanted && merges) {
         source->kept = raft_array_reserve(source->kept, &source->kept_room, source->kept_count + 1,
                                           sizeof *source->kept);
@@ -214,6 +221,7 @@ static void print_merged(const struct call *call, const struct sources *sources)
         print_line(call, source, source->kept[source->kept_next].text);
         source->kept_next++;
     }
+
     for (struct log_file *one = sources->list; one < sources->list + sources->count; one++) {
         for (size_t i = 0; i < one->kept_count; i++) {
             free(one->kept[i].text);
@@ -253,6 +261,8 @@ static bool open_next(struct log_file *source)
     char rotated[PATH_MAX + sizeof RAFT_PROCESS_LOG_FORMER];
     struct stat mine = {0};
     struct stat other;
+
+    /* The rotated file is next, unless there is none or it is the one that was just read. */
     snprintf(rotated, sizeof rotated, "%s" RAFT_PROCESS_LOG_FORMER, source->path);
     bool is_open = source->file != NULL && fstat(fileno(source->file), &mine) == 0;
     bool is_newest_next = stat(rotated, &other) != 0 || (is_open && is_same_file(&mine, &other));
@@ -260,6 +270,7 @@ static bool open_next(struct log_file *source)
     if (next == NULL) {
         return false;
     }
+
     if (source->file != NULL) {
         fclose(source->file);
     }
@@ -278,6 +289,7 @@ static void read_file(const struct call *call, struct log_file *source, uint64_t
             source->line[source->partial++] = (char)(c == 0 ? ' ' : c);
             continue;
         }
+
         source->line[source->partial] = 0;
         source->partial = 0;
         take_line(call, source, source->lines++ >= first);
@@ -293,6 +305,7 @@ static void read_lines(const struct call *call, struct log_file *source, uint64_
     if (source->file == NULL && !open_next(source)) {
         return;
     }
+
     read_file(call, source, first);
     while (is_replaced(source)) {
         read_file(call, source, first); /* lines that were added just before the rotation */
@@ -311,6 +324,7 @@ static int print_all(const struct call *call, struct sources *sources)
     bool follows = options_given(&call->options, "follow");
     bool limited = options_given(&call->options, "lines");
     uint64_t limit = options_number(&call->options, "lines", 0);
+
     for (uint32_t i = 0; i < sources->count; i++) {
         struct log_file *source = &sources->list[i];
         uint64_t first = 0;
@@ -322,6 +336,7 @@ static int print_all(const struct call *call, struct sources *sources)
             first = source->lines > limit ? source->lines - limit : 0;
             close_source(source);
         }
+
         read_lines(call, source, first);
         if (source->file == NULL && errno != ENOENT) {
             code = complain(call, exit_of_errno(errno), "cannot read %s: %s", source->path,
@@ -331,6 +346,7 @@ static int print_all(const struct call *call, struct sources *sources)
             take_line(call, source, true);
         }
     }
+
     print_merged(call, sources);
     return code;
 }
@@ -370,18 +386,24 @@ static int follow(const struct call *call, struct sources *sources)
     if (fd < 0) {
         return complain(call, exit_of_errno(errno), "cannot follow %s: %s", data, strerror(errno));
     }
+
     bool more = true;
     while (more) {
         if (call->argc == 0 || strcmp(call->argv[0], "all") == 0) {
             add_new_members(call, sources);
         }
+
+        /* The files are read once more before the first wait, because inotify does not report what
+         * was written before its start. */
         for (uint32_t i = 0; i < sources->count; i++) {
             read_lines(call, &sources->list[i], 0);
         }
+
         print_merged(call, sources);
         more = stat(data, &now) == 0 && now.st_ino == first.st_ino && fflush(stdout) == 0 &&
                wait_for_change(fd);
     }
+
     close(fd);
     return EXIT_DONE;
 }
@@ -391,10 +413,12 @@ static int run_logs(struct call *call)
     struct sources sources = {0};
     must(call_open(call, true));
     choose_sources(call, &sources);
+
     int code = print_all(call, &sources);
     if (options_given(&call->options, "follow")) {
         code = follow(call, &sources);
     }
+
     for (uint32_t i = 0; i < sources.count; i++) {
         close_source(&sources.list[i]);
         free(sources.list[i].kept);

@@ -53,13 +53,16 @@ static void choose_format(const struct call *call, struct status_request *reques
     if (output == NULL) {
         return;
     }
+
     if (strcmp(output, "wide") == 0 || strcmp(output, "json") == 0) {
         request->format = strcmp(output, "wide") == 0 && !call->json ? FORMAT_WIDE : FORMAT_JSON;
         return;
     }
+
     if (call->json) {
         fatal(call, EXIT_USAGE, "either --json, which prints all fields, or -o %s", output);
     }
+
     request->format = FORMAT_FIELDS;
     request->fields = output;
     for (const char *at = output;; at++) {
@@ -70,6 +73,7 @@ static void choose_format(const struct call *call, struct status_request *reques
                   "commit,pid)",
                   (int)bytes, at);
         }
+
         at += bytes;
         if (*at == 0) {
             return;
@@ -86,6 +90,7 @@ static void print_fields(const struct call *call, const char *fields,
         if (!status_is_wanted(only, view->nodes[i].id)) {
             continue;
         }
+
         const char *at = fields;
         for (bool more = true; more; at++) {
             size_t bytes = strcspn(at, ",");
@@ -104,6 +109,7 @@ static bool read_checks(const struct call *call, struct status_request *request)
     if (call->shm == NULL) {
         return false;
     }
+
     if (request->checks.live == NULL) {
         raft_view_checks_init(&request->checks);
     }
@@ -119,18 +125,21 @@ static void print_status(const struct call *call, struct status_request *request
     bool is_raftnode = raft_view_can(call->view, RAFT_CAN_REPORT);
     bool has_checks = !is_raftnode && read_checks(call, request);
     uint32_t failed = 0; /* The first so many results are the failed ones. */
+
     for (enum raft_live_check check = 0; has_checks && check < RAFT_LIVE_COUNT; check++) {
         raft_live_result(request->checks.live, check, &results[failed]);
         if (results[failed].state == RAFT_LIVE_BROKEN) {
             failed++;
         }
     }
+
     status_print(call, only, request->format == FORMAT_WIDE, failed > 0);
     if (call->view->clients.slots != 0 && call->argc == 0) {
         char clients[1024];
         (void)raft_view_clients_text(call->view, clients, sizeof clients);
         printf("clients: %s\n", clients);
     }
+
     explain_status(call, only);
     for (uint32_t i = 0; i < failed; i++) {
         say(call, "UNSAFE: %.*s (raftctl check says more)", (int)strcspn(results[i].text, "\n"),
@@ -156,6 +165,7 @@ static int show(struct call *call, struct status_request *request)
     if (code != EXIT_DONE) {
         return code;
     }
+
     struct raft_json *json = NULL;
     switch (request->format) {
     case FORMAT_TABLE:
@@ -176,6 +186,7 @@ static int show(struct call *call, struct status_request *request)
         print_fields(call, request->fields, only);
         break;
     }
+
     return status_exit(call->view);
 }
 
@@ -215,19 +226,23 @@ static int watch(struct call *call, struct status_request *request)
     struct status_summary shown = {.seq = UINT64_MAX}; /* differs from any real one */
     bool more = true;
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
+
     while (more) {
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
+
         struct status_summary summary = summarize(call->view);
         if (memcmp(&summary, &shown, sizeof shown) != 0 || !view_runs(call->view)) {
             shown = summary;
             code = show(call, request);
         }
+
         more = fflush(stdout) == 0 && view_runs(call->view) && code != EXIT_USAGE &&
                code != EXIT_NO_SUCH &&
                exit_watcher_wait(exit_watcher, call->shm, bell, find_sleep_ns(call));
     }
+
     exit_watcher_stop(&exit_watcher);
     return code;
 }
@@ -250,13 +265,16 @@ static int run_status(struct call *call)
 {
     struct status_request request = {.fields = NULL};
     choose_format(call, &request);
+
     must(call_open(call, true));
     if (call->view == NULL) {
         return call_stopped(call);
     }
+
     if (call->view->is_probed) { /* The view was made without the status table. */
         explain_unreadable_table(call);
     }
+
     int code =
         options_given(&call->options, "watch") ? watch(call, &request) : show(call, &request);
     raft_view_checks_finish(&request.checks);

@@ -18,6 +18,7 @@ static int64_t complete_time(const char *at, struct tm *date)
             us += (*at - '0') * unit;
         }
     }
+
     bool has_zone = (*at == 'Z' || *at == '+' || *at == '-') && strptime(at, "%z", &zone) != NULL;
     return (int64_t)(has_zone ? timegm(date) - zone.tm_gmtoff : mktime(date)) * SECOND_US + us;
 }

@@ -37,6 +37,8 @@ struct raft_json *log_fetch_to_compare(struct call *call, raft_id id)
 {
     struct raft_json *entries;
     int code = log_try_fetch(call, id, &(struct log_range){1, -1}, &entries);
+
+    /* For a comparison, exit code 1 would say that the logs differ. */
     must(code == EXIT_FALSE ? EXIT_INCONCLUSIVE : code);
     return entries;
 }
@@ -46,13 +48,18 @@ struct raft_last log_fetch_end(const struct call *call, raft_id id)
     char directory[PATH_MAX];
     char what[PATH_MAX + 64];
     struct raft_json *lines = NULL;
+
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
     must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : EXIT_INCONCLUSIVE);
+
     int64_t last = raft_json_integer(raft_json_at(lines, 0), "last", -1);
     int64_t term = raft_json_integer(raft_json_at(lines, 0), "snapshot_term", 0);
     raft_json_free(&lines);
+
+    /* A log without entries is empty or ends with its snapshot. Anything else has got entries since
+     * they were fetched. */
     if (last != 0 && term == 0) {
         fatal(call, EXIT_INCONCLUSIVE, "the log of n%u changes while it is read: try again", id);
     }
@@ -96,11 +103,13 @@ static int fetch_part(struct call *call, raft_id id, int64_t first, int64_t last
         raft_json_free(&call->answer);
         int code = send_to_node(call, id, request, TIMEOUT_MS, &call->answer);
         const struct raft_json *answer = call->answer;
+
         if (code != EXIT_DONE || raft_json_count(raft_json_get(answer, "entries")) > 0 ||
             !had_entries(answer, first, last) || !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)) {
             return code;
         }
     }
+
     return complain(call, EXIT_INCONCLUSIVE,
                     "n%u removes entries of its log while they are read: try again", id);
 }
@@ -113,29 +122,34 @@ static int fetch_from_node(struct call *call, raft_id id, const struct log_range
     int64_t last = range->last;
     struct raft_json *all = raft_json_array();
     bool more = true;
+
     while (more) {
         int code = fetch_part(call, id, first, last);
         if (code != EXIT_DONE) {
             raft_json_free(&all);
             return code;
         }
+
         const struct raft_json *answer = call->answer;
         /* If a snapshot has replaced the next entries, drops the earlier parts to avoid a gap. */
         if (raft_json_integer(answer, "first", 0) > first) {
             raft_json_free(&all);
             all = raft_json_array();
         }
+
         const struct raft_json *part = raft_json_get(answer, "entries");
         size_t count = raft_json_count(part);
         for (size_t i = 0; i < count; i++) {
             add_entry(all, id, raft_json_at(part, i));
         }
+
         int64_t end = raft_json_integer(answer, "last", 0);
         int64_t reached =
             count > 0 ? raft_json_integer(raft_json_at(part, count - 1), "index", 0) : end;
         more = count > 0 && reached < end && (last < 0 || reached < last);
         first = reached + 1;
     }
+
     *entries = all;
     return EXIT_DONE;
 }
@@ -152,10 +166,12 @@ static int fetch_from_files(const struct call *call, raft_id id, const struct lo
     bool is_other_program =
         call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
                            : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec);
+
     if (is_other_program) {
         return complain(call, EXIT_FALSE,
                         "n%u is down, and raftctl cannot read the files of its program", id);
     }
+
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(first, sizeof first, "%lld", (long long)range->first);
     snprintf(last, sizeof last, "%lld", (long long)range->last);
@@ -165,6 +181,7 @@ static int fetch_from_files(const struct call *call, raft_id id, const struct lo
     if (run_raftnode(call, argv, what, &lines) != EXIT_DONE) {
         return EXIT_FALSE;
     }
+
     *entries = raft_json_array();
     for (size_t i = 0; i < raft_json_count(lines); i++) {
         add_entry(*entries, id, raft_json_at(lines, i));

@@ -38,6 +38,7 @@ static int fetch_logs(struct call *call, struct logs *logs)
     const struct log_range range = {-ENTRIES, -1}; /* counted from the end */
     int64_t last = 0;
     int64_t highest_term = 0;
+
     for (uint32_t i = 0; i < logs->count; i++) {
         if (can_answer(call, logs->ids[i])) {
             int code = log_try_fetch(call, logs->ids[i], &range, &logs->entries[i]);
@@ -45,6 +46,7 @@ static int fetch_logs(struct call *call, struct logs *logs)
                 result = code;
             }
         }
+
         size_t count = raft_json_count(logs->entries[i]);
         for (size_t j = 0; j < count; j++) {
             const struct raft_json *entry = raft_json_at(logs->entries[i], j);
@@ -54,6 +56,7 @@ static int fetch_logs(struct call *call, struct logs *logs)
             highest_term = MAX(highest_term, term);
         }
     }
+
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;
     logs->width = snprintf(NULL, 0, "%" PRId64, highest_term);
     return result;
@@ -65,6 +68,7 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
     size_t count = raft_json_count(logs->entries[i]);
     int64_t next = logs->first;
     text[0] = 0;
+
     for (size_t j = 0; j < count; j++) {
         const struct raft_json *entry = raft_json_at(logs->entries[i], j);
         int64_t index = raft_json_integer(entry, "index", 0);
@@ -112,6 +116,7 @@ static void print_json(const struct call *call, raft_id id, const struct raft_js
     bool is_known = entries != NULL && (raft_json_count(entries) > 0 || !is_unread(call, id));
     raft_json_add_known(json, "first", is_known,
                         raft_json_integer(raft_json_at(entries, 0), "index", 0));
+
     struct raft_json *terms = raft_json_add_array(json, "terms");
     for (size_t i = 0; i < raft_json_count(entries); i++) {
         raft_json_add_integer(terms, NULL, raft_json_integer(raft_json_at(entries, i), "term", 0));
@@ -130,9 +135,11 @@ static void print_table(const struct call *call, const struct logs *logs)
     table_add(&table, BOLD, "ID");
     table_add(&table, BOLD, "COMMIT");
     table_add(&table, BOLD, "TERMS FROM INDEX %" PRId64, logs->first);
+
     for (uint32_t i = 0; i < logs->count; i++) {
         char text[TEXT_BYTES] = "paused: it cannot answer";
         const struct raft_view_node *node = call->view != NULL ? &call->view->nodes[i] : NULL;
+
         if (logs->entries[i] != NULL) {
             write_terms(logs, i, text);
             if (text[0] == 0) {
@@ -143,12 +150,14 @@ static void print_table(const struct call *call, const struct logs *logs)
         } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
             snprintf(text, sizeof text, "not running: it cannot answer");
         }
+
         const char *name = node != NULL ? node->service.name : "";
         table_add(&table, PLAIN, "n%u%s%s", logs->ids[i], name[0] != 0 ? " " : "", name);
         bool is_known = node != NULL && raft_field_knows(call->view, node, RAFT_KNOWN_COMMIT);
         table_add(&table, PLAIN, is_known ? "%" PRIu64 : "-", is_known ? node->node.commit : 0);
         table_add(&table, PLAIN, "%s", text);
     }
+
     table_print(&table, stdout, call->colour);
 }
 
@@ -170,12 +179,14 @@ int log_terms(struct call *call)
     struct logs logs = {.count = 0};
     list_nodes(call, &logs);
     int code = fetch_logs(call, &logs);
+
     for (uint32_t i = 0; call->json && i < logs.count; i++) {
         print_json(call, logs.ids[i], logs.entries[i]);
     }
     if (!call->json) {
         print_table(call, &logs);
     }
+
     for (uint32_t i = 0; i < logs.count; i++) {
         raft_json_free(&logs.entries[i]);
     }

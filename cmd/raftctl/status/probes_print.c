@@ -22,14 +22,17 @@ static struct raft_json *await_results(struct call *call, const struct raft_view
         uint32_t bell = raft_shm_bell(call->shm); /* read first, so that no change is missed */
         uint64_t now = raft_clock_ms();
         struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
+
         if (note != NULL && raft_json_integer(note, "read_ms", INT64_MAX) > (int64_t)began) {
             return note;
         }
+
         if (now >= began + FRESH_MS) {
             say(call, "a probe of n%u has no new answer after %d s: its reading is an old one",
                 node->id, FRESH_MS / 1000);
             return note;
         }
+
         raft_json_free(&note);
         (void)raft_shm_bell_wait(call->shm, bell, (began + FRESH_MS - now) * 1000000);
     }
@@ -54,15 +57,18 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     struct raft_json *list = raft_json_array();
     const char *asked = options_text(&call->options, "cluster", own_name);
     bool lacks_recipe = spec != NULL && spec->recipe[0] == 0;
+
     if (lacks_recipe || !open_servers(call, asked, &stored)) {
         return list;
     }
+
     if (spec != NULL && strcmp(spec->recipe, stored.recipe) != 0) {
         say(call,
             "cluster %s runs with another recipe (to use this one: raftctl down, then up -f FILE)",
             call->paths.name);
         return list;
     }
+
     uint64_t began = raft_clock_ms();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
@@ -93,6 +99,7 @@ void probes_print(const struct call *call, struct raft_json *list)
         const struct raft_json *read = raft_json_get(probe, "read");
         const char *failure = raft_json_string(probe, "failure", NULL);
         bool has_all_values = true;
+
         printf("%s, probe of line %lld:", raft_json_string(probe, "node", ""),
                (long long)raft_json_integer(probe, "line", 0));
         for (size_t k = 0; failure == NULL && raft_json_key(read, k) != NULL; k++) {
@@ -101,16 +108,19 @@ void probes_print(const struct call *call, struct raft_json *list)
             print_escaped(value != NULL ? "=" : " ", value != NULL ? value : "not found");
             has_all_values &= value != NULL;
         }
+
         if (failure != NULL) {
             print_escaped(" it fails: ", failure);
         }
         if (raft_json_integer(probe, "http_status", 0) >= 300) {
             printf(" (HTTP %lld)", (long long)raft_json_integer(probe, "http_status", 0));
         }
+
         const char *answer = raft_json_string(probe, "answer", "");
         if (answer[0] != 0 && (!has_all_values || call->verbose)) {
             print_escaped("\n  in: ", answer);
         }
+
         printf("\n");
     }
     raft_json_free(&list);

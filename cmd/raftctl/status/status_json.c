@@ -30,6 +30,7 @@ void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
         [RAFT_LINK_DELAY] = {"delay_ms", 1000},
         [RAFT_LINK_JITTER] = {"jitter_ms", 1000},
     };
+
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
         if (shape->quality[i] != 0) {
             raft_json_add_number(to, qualities[i].key, shape->quality[i] / qualities[i].unit);
@@ -45,6 +46,7 @@ struct raft_json *status_json_faults(const struct raft_view *view)
         if (fault->id == 0) {
             continue;
         }
+
         struct raft_json *json = raft_json_add_object(faults, NULL);
         char text[RAFT_SIDES_TEXT];
         raft_json_add_id(json, "id", 'f', fault->id);
@@ -53,10 +55,12 @@ struct raft_json *status_json_faults(const struct raft_view *view)
         raft_fault_target(fault, view->faults.ids, text, sizeof text);
         raft_json_add_string(json, "target", text);
         raft_json_add_string(json, "rule", fault->rule[0] != 0 ? fault->rule : NULL);
+
         if (raft_link_is_shaped(&fault->link)) {
             const char *key = raft_fault_row(raft_fault_kind_of(fault))->command;
             status_json_add_link(raft_json_add_object(json, key), &fault->link);
         }
+
         raft_json_add_count(json, "since", fault->since);
         raft_json_add_count(json, "age_ms", (view->now - fault->made) / 1000);
         bool ends = fault->until != 0;
@@ -71,11 +75,13 @@ void status_json_add_clients(struct raft_json *json, const struct raft_view *vie
     if (view->clients.slots == 0) {
         return;
     }
+
     struct raft_json *clients = raft_json_add_array(json, "clients");
     for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
         if ((view->clients.slots >> slot & 1) == 0) {
             continue;
         }
+
         struct raft_json *client = raft_json_add_object(clients, NULL);
         raft_json_add_string(client, "name", view->clients.names[slot]);
         struct raft_json *faults = raft_json_add_array(client, "faults");
@@ -98,9 +104,11 @@ struct raft_json *status_json_links(const struct raft_view *view)
             struct raft_link shape;
             bool is_cut = raft_faults_is_cut(&view->faults, view->now, from, to);
             bool is_bad = raft_faults_link(&view->faults, view->now, from, to, &shape);
+
             if (i == j || (!is_cut && !is_bad)) {
                 continue;
             }
+
             struct raft_json *json = raft_json_add_object(links, NULL);
             raft_json_add_id(json, "from", 'n', from);
             raft_json_add_id(json, "to", 'n', to);
@@ -132,6 +140,7 @@ struct raft_json *status_json_config(const struct raft_view *view)
     bool runs_servers =
         raft_view_can(view, RAFT_CAN_CONTROL) && !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
     bool is_read = !runs_servers && (view->config_index != 0 || view->config_committed);
+
     if (raft_view_can(view, RAFT_CAN_REPORT) || is_read) {
         raft_json_add_count(json, "index", view->config_index);
         raft_json_add_bool(json, "committed", view->config_committed);
@@ -139,6 +148,7 @@ struct raft_json *status_json_config(const struct raft_view *view)
         raft_json_add_null(json, "index");
         raft_json_add_null(json, "committed");
     }
+
     raft_json_add_bool(json, "joint", view->joint);
     raft_json_add(json, "voters", list_members(config, RAFT_MEMBER_VOTER, 0));
     raft_json_add(json, "leaving", list_members(config, RAFT_MEMBER_OLD_VOTER, RAFT_MEMBER_VOTER));
@@ -155,6 +165,7 @@ struct raft_json *status_json_breaks(const struct raft_view *view)
         if (breakpoint->id == 0) {
             continue;
         }
+
         struct raft_json *json = raft_json_add_object(list, NULL);
         raft_json_add_id(json, "id", 'b', breakpoint->id);
         raft_json_add_string(json, "point", raft_point_name(breakpoint->point));
@@ -175,10 +186,12 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     raft_json_add_count(json, "seq", view->seq);
     raft_json_add_string(json, "cluster", view->name);
     raft_json_add_string(json, "health", raft_health_name(view->health));
+
     struct raft_reason cause;
     bool has_cause = raft_reasons_frozen(view, &cause) || raft_reasons_view(view, &cause);
     raft_json_add_string(json, "cause", has_cause ? cause.text : NULL);
     raft_json_add_string(json, "advice", has_cause && cause.more[0] != 0 ? cause.more : NULL);
+
     raft_json_add_bool(json, "supervised", view->supervised);
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_bool(json, "edited", view->edited);
@@ -196,12 +209,14 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     } else {
         raft_json_add_null(json, "config");
     }
+
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (status_is_wanted(only, view->nodes[i].id)) {
             raft_fields_add(raft_json_add_object(nodes, NULL), view, &view->nodes[i], false);
         }
     }
+
     raft_json_add(json, "links", status_json_links(view));
     raft_json_add(json, "faults", status_json_faults(view));
     status_json_add_clients(json, view);
@@ -239,6 +254,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
     const struct raft_shm_event_data *data = &event->data;
     raft_json_add_string(json, "change",
                          data->change != 0 ? raft_shm_change_name(data->change) : NULL);
+
     if (data->kind[0] != '\0') {
         raft_json_add_string(json, "kind", data->kind);
         struct raft_json *sides = raft_json_add_array(json, "sides");
@@ -277,6 +293,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
 {
     struct raft_json *json = new_object("raftctl.event/1", NULL);
     char text[RAFT_SHM_SENTENCE];
+
     print_timestamp(event->real, text, sizeof text);
     raft_json_add_count(json, "seq", event->seq);
     raft_json_add_string(json, "time", text);
@@ -285,6 +302,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     raft_json_add_id(json, "node", 'n', event->node);
     raft_shm_event_text(event, text, sizeof text);
     raft_json_add_string(json, "text", text);
+
     struct raft_json *numbers = raft_json_add_array(json, "numbers");
     /* A refusal holds the reason and a time. Users get only the reason. */
     bool is_refusal =
@@ -295,6 +313,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
                         (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->numbers[2]));
     raft_json_add_known(numbers, NULL, event->numbers[3] != RAFT_UNREAD,
                         (int64_t)event->numbers[3]);
+
     add_event_data(json, event);
     return json;
 }
@@ -304,15 +323,18 @@ static void add_failure_details(struct raft_json *json, const struct raft_json *
 {
     const struct raft_json *lines = raft_json_get(verdict, "messages");
     int64_t time = raft_json_integer(verdict, "cluster_time_ms", -1);
+
     raft_json_add_string(json, "text",
                          raft_json_string(verdict, "text", raft_json_string(json, "text", NULL)));
     raft_json_add_string(json, "rule", raft_json_string(verdict, "rule", raft_live_meaning(check)));
     raft_json_add_string(json, "node", raft_json_string(verdict, "node", NULL));
     raft_json_add_known(json, "cluster_time_ms", time >= 0, time);
+
     struct raft_json *messages = raft_json_add_array(json, "messages");
     for (size_t i = 0; i < raft_json_count(lines); i++) {
         raft_json_add_string(messages, NULL, raft_json_string_at(lines, i));
     }
+
     /* Lost data can break each rule. Only a change while a node is down is noticed as an edit. */
     const char *causes = raft_json_string(verdict, "causes", NULL);
     char all[RAFT_SHM_NOTE_BYTES] = "";
@@ -322,6 +344,7 @@ static void add_failure_details(struct raft_json *json, const struct raft_json *
         causes != NULL && strchr(causes, '\n') == strrchr(causes, '\n'); /* for a third */
     bool is_proved = raft_json_bool(verdict, "cause_is_proved", false);
     raft_json_add_string(json, "causes", has_room && !is_proved ? all : causes);
+
     if (is_proved) {
         raft_json_add_bool(json, "cause_is_proved", true);
     }
@@ -335,12 +358,14 @@ struct raft_json *status_json_check(enum raft_live_check check,
                                          [RAFT_LIVE_OK] = "held",
                                          [RAFT_LIVE_UNKNOWN] = "unknown",
                                          [RAFT_LIVE_BROKEN] = "broken"};
+
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "name", raft_live_name(check));
     raft_json_add_string(json, "state", states[result->state]);
     raft_json_add_count(json, "compared", result->judged);
     bool has_text = result->state != RAFT_LIVE_OK && result->text[0] != 0;
     raft_json_add_string(json, "text", has_text ? result->text : NULL);
+
     if (result->state == RAFT_LIVE_BROKEN) {
         add_failure_details(json, verdict, check);
     }

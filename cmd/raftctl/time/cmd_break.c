@@ -61,6 +61,7 @@ static struct raft_break check_add_arguments(const struct call *call)
     const char *type = options_text(&call->options, "type", NULL);
     const char *condition = options_text(&call->options, "if", NULL);
     const char *action = options_text(&call->options, "then", "freeze");
+
     if (call->argc < 2) {
         fatal(call, EXIT_USAGE, "add needs a point, such as before-process or role=leader");
     }
@@ -73,6 +74,7 @@ static struct raft_break check_add_arguments(const struct call *call)
                         : "is too much (--type, --node and --if narrow a breakpoint)",
               is_action ? extra : "");
     }
+
     must_succeed(call, raft_break_read_point(&breakpoint, call->argv[1], message, sizeof message),
                  message);
     if (type != NULL) {
@@ -101,6 +103,7 @@ static void refuse_if_unsupported(const struct call *call, uint32_t point)
               "before-send, before-process, role=leader or the like",
               call->argv[1]);
     }
+
     if (strcmp(options_text(&call->options, "then", "freeze"), "freeze") == 0) {
         call_stoppable(call); /* exits if this cluster cannot be frozen */
     }
@@ -114,16 +117,19 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
     if (unread == NULL && raft_view_reads_traffic(call->view)) {
         unread = "raftctl reads the messages of this server, but cannot hold one of them";
     }
+
     uint32_t point = breakpoint->point;
     /* Traffic that is not decoded has the type `other`, and only the point before-process. */
     uint64_t seen = of_clients | (point == RAFT_POINT_BEFORE_PROCESS ? 1U << RAFT_BREAK_OTHER : 0);
     bool sees_types = breakpoint->types != 0 ? (breakpoint->types & ~seen) == 0
                                              : point == RAFT_POINT_BEFORE_PROCESS;
+
     if ((breakpoint->types & of_clients) != 0 &&
         !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
         call_warn(call, "request and reply hit only raftctl's own put, get and cas, not your "
                         "client: run that with raftctl exec, and use partition one-way");
     }
+
     if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
         call_warn(call, "it never hits: only raftctl's own nodes report this point");
     } else if (point == RAFT_POINT_ROLE) {
@@ -168,11 +174,13 @@ static void add_nodes(const struct call *call, struct raft_json *request, const 
     if (!options_given(&call->options, option)) {
         return;
     }
+
     must(call_target(call, options_text(&call->options, option, ""), &nodes));
     struct raft_json *ids = raft_json_add_array(request, key);
     for (uint32_t i = 0; i < nodes.count; i++) {
         raft_json_add_integer(ids, NULL, nodes.ids[i]);
     }
+
     snprintf(later, sizeof later, "%s_later", key);
     raft_json_add_bool(request, later, nodes.later);
 }
@@ -181,9 +189,11 @@ static int add_break(struct call *call)
 {
     static const char *const texts[] = {"type", "if", "then"};
     static const char verb[] = "break add ";
+
     const struct raft_break breakpoint = check_add_arguments(call);
     must(call_open(call, false));
     refuse_if_unsupported(call, breakpoint.point);
+
     static struct raft_json *request; /* static, so that it is no leak if add_nodes() exits */
     request = request_new(call, "break");
     raft_json_add_string(request, "op", "add");
@@ -198,16 +208,19 @@ static int add_break(struct call *call)
     raft_json_add_bool(request, "once", options_given(&call->options, "once"));
     add_nodes(call, request, "node", "nodes");
     add_nodes(call, request, "peer", "peers");
+
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     /* Confirms with the arguments as they were typed, or else with the point alone. */
     bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
     print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
                  begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
+
     if (options_given(&call->options, "once") && !options_given(&call->options, "count") &&
         breakpoint.action != RAFT_BREAK_FREEZE) {
         call_warn(call, "--once removes it only after the cluster has stopped, and this action "
                         "does not stop it: use --count 1 to act on one hit");
     }
+
     if (!raft_view_can(call->view, RAFT_CAN_BREAK_INSIDE)) {
         warn_of_unseen_point(call, &breakpoint);
         warn_of_unknown_fields(call, &breakpoint);
@@ -251,26 +264,34 @@ static int remove_breaks(struct call *call)
 {
     uint64_t ids[RAFT_BREAKS_MAX] = {0}; /* by place in the list, so each is removed once */
     bool is_all = false;
+
     if (call->argc < 2) {
         fatal(call, EXIT_USAGE, "which one? b1, b2 .. or all (break ls lists them)");
     }
+
+    /* Each id is parsed before the cluster is opened, so that a usage error is reported first. */
     for (int i = 1; i < call->argc; i++) {
         is_all |= read_id(call, call->argv[i]) == 0;
     }
+
     call_warn_ignored(call, "rm", add_options);
     must(call_open(call, false));
+
+    /* All ids are looked up before the first removal, so that an unknown one removes nothing. */
     for (int i = 1; i < call->argc; i++) {
         uint64_t id = read_id(call, call->argv[i]);
         if (id != 0) {
             ids[find_break(call, id)] = id;
         }
     }
+
     int64_t removed = is_all ? send_removal(call, 0) : 0;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX && !is_all; i++) {
         if (ids[i] != 0) {
             removed += send_removal(call, ids[i]);
         }
     }
+
     raft_json_add_integer(call->answer, "removed", removed); /* the sum of all answers */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
                  removed == 1 ? "" : "s");
@@ -282,6 +303,7 @@ static void print_breaks(const struct call *call)
     struct table table;
     table_begin(&table, (const char *[]){"ID", "HITS", "BREAKPOINT", NULL});
     table.right = 1 << 1; /* HITS */
+
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
         const struct raft_break *breakpoint = &call->view->breaks.list[i];
         if (breakpoint->id != 0) {
@@ -290,6 +312,7 @@ static void print_breaks(const struct call *call)
             table_add(&table, PLAIN, "%s", breakpoint->text);
         }
     }
+
     if (table.count > table.columns) { /* more than the headings */
         table_print(&table, stdout, call->colour);
     } else {
@@ -305,6 +328,7 @@ static int list_breaks(struct call *call)
     }
     call_warn_ignored(call, "ls", add_options);
     must(call_open(call, false));
+
     if (!call->json) {
         print_breaks(call);
         return EXIT_DONE;
@@ -326,11 +350,13 @@ static int run_break(struct call *call)
     const char *verb = call->argv[0];
     struct raft_break breakpoint;
     char message[512];
+
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verb, verbs[i].name) == 0 || strcmp(verb, verbs[i].alias) == 0) {
             return verbs[i].run(call);
         }
     }
+
     bool is_point = raft_break_read_point(&breakpoint, verb, message, sizeof message) == RAFT_OK;
     return complain(call, EXIT_USAGE, "there is no break %s%s%s", verb,
                     is_point ? "; did you mean break add " : " (there is: ls, add, rm)",

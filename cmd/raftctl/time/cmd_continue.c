@@ -60,6 +60,7 @@ static void print_hit(const struct call *call, uint64_t after)
         if (!is_freezing_hit(&event, NULL)) {
             continue;
         }
+
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(&event, text, sizeof text);
         if (call->json) {
@@ -82,18 +83,23 @@ static int run_continue(struct call *call)
     if (waits && !has_freezing_breakpoint(call)) {
         fatal(call, EXIT_FALSE, "no breakpoint would stop the cluster (raftctl break add POINT)");
     }
+
     const struct raft_json *answer =
         must_send_to_supervisor(call, request_new(call, "thaw"), TIMEOUT_MS);
+
     if (!waits) {
         print_change(call, answer, NULL, "%s",
                      raft_json_bool(answer, "already", false) ? "not frozen" : "thawed");
         return EXIT_DONE;
     }
+
+    /* Only a hit after the event of this thaw counts. */
     struct waiting waiting = {.after = (uint64_t)raft_json_integer(answer, "seq", 0),
                               .timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
                               .is_awaited = is_freezing_hit,
                               .late = "no breakpoint has stopped the cluster, and time goes "
                                       "on (raftctl break ls shows the hits)"};
+
     must(waiting_for(call, &waiting, "frozen"));
     print_hit(call, waiting.after);
     return EXIT_DONE;

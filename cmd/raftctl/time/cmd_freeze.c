@@ -47,6 +47,7 @@ static int run_freeze_or_thaw(struct call *call)
     bool is_freeze = call->command == &command_freeze;
     struct raft_target nodes = {.count = 0}; /* none = the whole cluster */
     char names[512];
+
     must(call_open(call, false));
     if (is_freeze) {
         call_stoppable(call);
@@ -54,11 +55,13 @@ static int run_freeze_or_thaw(struct call *call)
     if (call->argc > 0) {
         must(call_target(call, call->argv[0], &nodes));
     }
+
     struct raft_json *request = request_new(call, call->command->name);
     if (call->argc > 0) {
         request_add_nodes(request, &nodes);
     }
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+
     bool is_unchanged = raft_json_bool(answer, "already", false);
     names_of(&nodes, names, sizeof names);
     if (is_freeze) {

@@ -100,12 +100,14 @@ static void pass_all(struct call *call, const char *target)
 {
     struct raft_target nodes;
     bool is_passed = false;
+
     parked_find(call, target, true, &nodes);
     /* Delayed messages come first: a request makes a node send those that are due, and they then
      * wait at the other nodes. */
     for (uint32_t n = 0; n < nodes.count; n++) {
         is_passed |= pass_delayed(call, nodes.ids[n]);
     }
+
     for (uint32_t n = 0; n < nodes.count; n++) {
         struct raft_json *held = raft_json_take(parked_ask(call, nodes.ids[n], "held"), "held");
         for (size_t i = 0; i < raft_json_count(held); i++) {
@@ -118,6 +120,7 @@ static void pass_all(struct call *call, const char *target)
         }
         raft_json_free(&held);
     }
+
     if (!is_passed) {
         say(call, "no messages wait there");
     }
@@ -129,17 +132,20 @@ static void pass_messages(struct call *call)
     if (call->argc == 1) {
         fatal(call, EXIT_USAGE, "%s which message? raftctl held lists them: n2.7", call->argv[0]);
     }
+
     for (int i = 1; i < call->argc; i++) {
         if (strchr(call->argv[i], '.') != NULL) {
             (void)parse_name(call, call->argv[i]); /* Nothing is passed if a name is wrong. */
         }
     }
+
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
         if (strchr(call->argv[i], '.') == NULL) {
             pass_all(call, call->argv[i]);
             continue;
         }
+
         char node[24];
         struct raft_target nodes;
         struct message_name message = parse_name(call, call->argv[i]);
@@ -206,6 +212,7 @@ static void add_timer(struct table *table, raft_id id, const char *name, int64_t
 static void add_node(struct table *table, raft_id id, const struct raft_json *held)
 {
     add_messages(table, id, held);
+
     int64_t delayed = raft_json_integer(held, "delayed", 0);
     if (delayed > 0) {
         table_add(table, PLAIN, "n%u", id);
@@ -213,10 +220,12 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
         table_add(table, PLAIN, "%" PRId64 " message%s that a link delays", delayed,
                   delayed == 1 ? "" : "s");
     }
+
     add_count(table, id, raft_json_integer(held, "writes", 0), "finished write");
     int64_t listed = add_http(table, id, held);
     add_count(table, id, raft_json_integer(held, "requests", 0) - listed, "request");
     add_count(table, id, raft_json_integer(held, "lost", 0), "lost message");
+
     int64_t timer = raft_json_integer(held, "timer", -1);
     int64_t election = raft_json_integer(held, "election_timer", -1);
     int64_t now = raft_json_integer(held, "now", 0);
@@ -229,6 +238,7 @@ static struct raft_json *node_json(raft_id id, struct raft_json *held)
 {
     static const char *const keys[] = {"now",  "timer", "writes",     "requests",       "http",
                                        "lost", "held",  "timer_name", "election_timer", "delayed"};
+
     struct raft_json *node = raft_json_object();
     raft_json_add_id(node, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
@@ -248,13 +258,16 @@ static void list_held(struct call *call)
     struct raft_target nodes;
     struct table table;
     char target[ARGUMENTS_TEXT];
+
     (void)raft_target_join(call->argc, call->argv, target,
                            sizeof target); /* A longer list is cut. */
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? target : NULL, true, &nodes);
+
     struct raft_json *json = new_object("raftctl.held/1", call->paths.name);
     struct raft_json *all = raft_json_add_array(json, "nodes");
     table_begin(&table, (const char *[]){"ID", "WAY", "INPUT", NULL});
+
     for (uint32_t i = 0; i < nodes.count; i++) {
         struct raft_json *answer = parked_ask(call, nodes.ids[i], "held");
         if (!raft_view_knows(raft_view_find(call->view, nodes.ids[i]), RAFT_KNOWN_TIMER)) {
@@ -263,11 +276,13 @@ static void list_held(struct call *call)
         add_node(&table, nodes.ids[i], answer);
         raft_json_add(all, NULL, node_json(nodes.ids[i], answer));
     }
+
     if (call->json) {
         raft_json_print(json, stdout, false);
     } else {
         table_print(&table, stdout, call->colour);
     }
+
     raft_json_free(&json);
     table_free(&table);
 }

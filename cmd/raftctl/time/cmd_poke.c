@@ -54,12 +54,15 @@ static int run_poke(struct call *call)
     struct raft_target nodes;
     char what[256] = "";
     raft_id id = 0;
+
     for (int i = 1; i < call->argc; i++) {
         read_field(call, call->argv[i], &edit);
         append(what, sizeof what, " %s", call->argv[i]);
     }
+
     must(call_open_node(call, &id));
     parked_find(call, call->argv[0], false, &nodes); /* Fails unless the node is frozen. */
+
     struct raft_json *request =
         edit.first > 0 ? make_log_request(call, id, &edit) : request_new(call, "poke");
     if (edit.term >= 0) {
@@ -68,12 +71,15 @@ static int run_poke(struct call *call)
     if (edit.vote >= 0) {
         raft_json_add_integer(request, "vote", edit.vote);
     }
+
+    /* An edit marks the cluster for ever, so one that changes nothing is not sent. */
     if (edit.term < 0 && edit.vote < 0 && raft_json_get(request, "truncate") == NULL &&
         raft_json_count(raft_json_get(request, "append")) == 0) {
         raft_json_free(&request);
         say(call, "n%u has this log already", id);
         return EXIT_DONE;
     }
+
     const struct raft_json *answer = must_send_to_node(call, id, request, PARKED_TIMEOUT_MS);
     print_change(call, answer, &nodes, "edited n%u:%s", id, what);
     return EXIT_DONE;
@@ -89,6 +95,7 @@ static void read_field(const struct call *call, const char *text, struct edit *e
     } else if (strncmp(text, "log=", 4) == 0) {
         field = &edit->first;
     }
+
     if (field == NULL) {
         fatal(call, EXIT_USAGE, "\"%s\": there is term=5, vote=n3, log=1,1,2 (raftctl help poke)",
               text);
@@ -96,6 +103,7 @@ static void read_field(const struct call *call, const char *text, struct edit *e
     if (*field >= 0) {
         fatal(call, EXIT_USAGE, "%.*s is given twice", (int)strcspn(text, "="), text);
     }
+
     const char *value = strchr(text, '=') + 1;
     if (field == &edit->term) {
         uint64_t term = 0;
@@ -134,6 +142,7 @@ static void read_log(const struct call *call, const char *text, struct edit *edi
     const char *at = colon != NULL ? colon + 1 : text;
     edit->first =
         colon != NULL ? read_number(call, text, text, (size_t)(colon - text), "index") : 1;
+
     for (bool has_more = *at != 0; has_more;) {
         size_t bytes = strcspn(at, ",");
         int64_t term = read_number(call, text, at, bytes, "term");
@@ -158,18 +167,22 @@ static struct raft_json *make_log_request(struct call *call, raft_id id, struct 
                               : (int64_t)node->node.last + 1;
     int64_t last = first + (int64_t)count - 1;
     uint32_t same = 0; /* how many of the wanted terms the log has already */
+
     if (edit->first < first || edit->first > last + 1) {
         fatal(call, EXIT_USAGE,
               "log: n%u has the entries %" PRId64 " to %" PRId64
               ", so it can change from index %" PRId64 " to %" PRId64,
               id, first, last, first, last + 1);
     }
+
+    /* Entries that keep their term are left alone, so that they keep their content. */
     while (same < edit->count && edit->first + same <= last &&
            raft_json_integer(raft_json_at(entries, (size_t)(edit->first + same - first)), "term",
                              0) == edit->terms[same]) {
         same++;
     }
     raft_json_free(&entries);
+
     struct raft_json *request = request_new(call, "poke");
     struct raft_json *terms = raft_json_add_array(request, "append");
     for (uint32_t i = same; i < edit->count; i++) {
@@ -178,6 +191,7 @@ static struct raft_json *make_log_request(struct call *call, raft_id id, struct 
     if (edit->first + same <= last) {
         raft_json_add_integer(request, "truncate", edit->first + same);
     }
+
     int64_t newest = edit->count > 0 ? edit->terms[edit->count - 1] : 0;
     if (edit->term < 0 && newest > (int64_t)node->node.term) {
         edit->term = newest;

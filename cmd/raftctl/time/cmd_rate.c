@@ -33,12 +33,14 @@ static int64_t read_ppm(const struct call *call)
     if (end != text && *end == 'x') {
         end++;
     }
+
     if (end == text || *end != 0 || !isfinite(rate) || rate < 0 || rate > rate_max) {
         fatal(call, EXIT_USAGE, "\"%s\" is no rate: 0.1 is slow motion, 1 is real time", text);
     }
     if (rate == 0) {
         fatal(call, EXIT_USAGE, "rate 0 is raftctl freeze");
     }
+
     return (int64_t)(rate * REAL_RATE_PPM + 0.5);
 }
 
@@ -63,6 +65,7 @@ static int run_rate(struct call *call)
     if (call->argc == 0) {
         return print_rate(call);
     }
+
     call_stoppable(call); /* Ends the program if the nodes' clock cannot be controlled. */
     struct raft_json *request = request_new(call, "rate");
     raft_json_add_integer(request, "ppm", ppm);

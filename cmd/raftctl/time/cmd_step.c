@@ -100,6 +100,7 @@ static void step_client_input(struct call *call, const struct next_step *choice,
         append(passed->text, sizeof passed->text, "%s %.60s at n%u",
                passed->text[0] != '\0' ? "," : ":", command, choice->id);
     }
+
     if (choice->is_client) {
         passed->count++;
     }
@@ -111,15 +112,19 @@ static void step_message(struct call *call, const struct raft_target *nodes)
 {
     struct next_step choice = find_next(call, nodes);
     struct passed passed = {.count = 0};
+
     while (passed.count < MANY_STEPS &&
            (choice.is_client || (choice.next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
         step_client_input(call, &choice, &passed);
         choice = find_next(call, nodes);
     }
+
     if (passed.count > 0 && !call->json && !call->quiet) {
         printf("passed %llu input%s of clients%s\n", (unsigned long long)passed.count,
                passed.count == 1 ? "" : "s", passed.text);
     }
+
+    /* After the inputs of clients, no timer fires in the same command. */
     if (passed.count == 0 || is_waiting_input(&choice)) {
         step_node(call, choice.id);
     }
@@ -202,17 +207,21 @@ static int run_step(struct call *call)
     struct raft_target nodes;
     bool is_all = options_given(&call->options, "all");
     bool to_message = options_given(&call->options, "message");
+
     if (until != NULL && is_all) {
         return complain(call, EXIT_USAGE, "--all and --until exclude each other");
     }
     if (to_message && (until != NULL || is_all)) {
         return complain(call, EXIT_USAGE, "--message excludes --all and --until");
     }
+
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? call->argv[0] : NULL, false, &nodes);
+
     if (until != NULL || is_all) {
         return is_all ? step_all(call, &nodes) : step_until(call, &nodes, until);
     }
+
     for (uint64_t i = 0; i < options_number(&call->options, "count", 1); i++) {
         if (to_message) {
             step_message(call, &nodes);

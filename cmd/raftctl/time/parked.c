@@ -25,6 +25,7 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
     char condition[1024] = "frozen "; /* "frozen n1,n3" is true when these nodes have parked. */
     struct raft_target named;
     uint32_t frozen_count = 0;
+
     must(call_target(call, target != NULL ? target : "all", &named));
     *nodes = (struct raft_target){.count = 0};
     for (uint32_t i = 0; i < named.count; i++) {
@@ -39,9 +40,11 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
             nodes->ids[nodes->count++] = id;
         }
     }
+
     if (nodes->count == 0) {
         refuse(call, &named);
     }
+
     if (frozen_count > 0) {
         struct waiting waiting = {.after = call->view->seq, .timeout_ms = PARKED_TIMEOUT_MS};
         must(waiting_for(call, &waiting, condition));
@@ -82,6 +85,7 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
     const struct raft_json *changes = raft_json_get(answer, "changes");
     const struct raft_json *notes = raft_json_get(answer, "notes");
     const struct raft_json *sent = raft_json_get(answer, "sent");
+
     if (call->json) {
         print_json(call, id, answer);
     }
@@ -89,6 +93,7 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
         print_seq(call, "", (uint64_t)raft_json_integer(answer, "seq", 0));
         return;
     }
+
     printf("n%u %s\n", id, raft_json_string(input, "text", "processed an input"));
     for (size_t i = 0; i < raft_json_count(changes); i++) {
         const struct raft_json *change = raft_json_at(changes, i);
@@ -102,6 +107,7 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
         print_value_of(change, "to");
         printf("\n");
     }
+
     for (size_t i = 0; i < raft_json_count(notes); i++) {
         printf("  %s\n", raft_json_string_at(notes, i));
     }
