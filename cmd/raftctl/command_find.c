@@ -133,6 +133,7 @@ const char *command_nearest(const char *word)
             return synonyms[i].command;
         }
     }
+
     const char *command = find_by_prefix(word);
     return command != NULL ? command : find_nearest(word);
 }
@@ -169,11 +170,13 @@ static const char *find_nearest(const char *name)
         if ((command->flags & COMMAND_HIDDEN) != 0) {
             continue;
         }
+
         size_t mistakes = raft_text_mistakes(name, command->name);
         if (mistakes < limit) {
             limit = mistakes;
             nearest = command->name;
         }
+
         if (command->alias != NULL && raft_text_mistakes(name, command->alias) < limit) {
             limit = raft_text_mistakes(name, command->alias);
             nearest = command->alias;

@@ -17,22 +17,28 @@ static void choose_cluster(struct call *call);
 int command_line_run(struct call *call, int argc, char **argv)
 {
     parse_command_line(call, argc, argv);
+
     call->json = options_given(&call->options, "json");
     call->quiet = options_given(&call->options, "quiet");
     call->verbose = options_given(&call->options, "verbose");
     call->colour = print_wants_colour(options_text(&call->options, "color", "auto"), stdout);
     call->argc = call->options.argc;
     call->argv = call->options.argv;
+
     check_json(call);
+
+    /* Help comes before the check of the arguments, because it needs none of them. */
     if (options_given(&call->options, "help")) {
         bool is_named = call->typed[0] != 0; /* false for a bare `raftctl --help` */
         call->argv = &call->command->name;   /* `raftctl X --help` runs as `raftctl help X` */
         call->argc = is_named ? 1 : 0;
         return command_help.run(call);
     }
+
     if (options_given(&call->options, "version")) {
         return command_version.run(call);
     }
+
     check_arguments(call);
     join_targets(call);
     choose_cluster(call);
@@ -83,26 +89,32 @@ static _Noreturn void refuse_global_options(const struct call *call, int argc, c
 static void parse_command_line(struct call *call, int argc, char **argv)
 {
     char message[256] = "";
+
     options_add(&call->options, global_options);
     if (!options_parse(&call->options, argc, argv, true, message, sizeof message)) {
         refuse_global_options(call, argc, argv, message);
     }
+
     if (call->options.argc == 0) {
         call->command = choose_default(call);
         return;
     }
+
     call->command = command_find(call->options.argv[0]);
     if (call->command == NULL) {
         command_describe_unknown(call->options.argv[0], message, sizeof message);
         fatal(call, EXIT_USAGE, "no command %s%s", call->options.argv[0], message);
     }
+
     int used = argc - call->options.argc + 1; /* words up to and including the command's name */
     store_typed(call, argc - used + 1, argv + used - 1);
     if (used < argc && command_find_verb(call->command, argv[used]) != NULL) {
         call->command = command_find_verb(call->command, argv[used++]);
     }
+
     options_free(&call->options);
     options_add(&call->options, call->command->options);
+
     if ((call->command->flags & COMMAND_OPTIONLESS) != 0) {
         call->options.argv = raft_calloc((size_t)(argc - used) + 1, sizeof *call->options.argv);
         for (int i = used; i < argc; i++) {
@@ -110,13 +122,16 @@ static void parse_command_line(struct call *call, int argc, char **argv)
         }
         return;
     }
+
     if ((call->command->flags & COMMAND_SIGNALS) != 0) {
         translate_signal(argc - used, argv + used); /* accepts -9 and the like */
     }
+
     if (options_parse(&call->options, argc - used, argv + used, false, message, sizeof message) &&
         options_environment(&call->options, message, sizeof message)) {
         return;
     }
+
     if (call->options.has_unknown && call->command->app != NULL) { /* It may be a key or a value. */
         fatal(call, EXIT_USAGE,
               "%s; for a word that begins with - write -- before it: raftctl %s -- %s", message,
@@ -143,10 +158,12 @@ static void check_arguments(const struct call *call)
         fatal(call, EXIT_USAGE, "an argument is missing: raftctl %s %s%s", command->name,
               command->usage, has_targets ? " (all means every node)" : "");
     }
+
     if (call->argc > 0 && command_find_verb(command, call->argv[0]) != NULL) {
         fatal(call, EXIT_USAGE, "the options stand behind both words: raftctl %s %s [options]",
               command->name, call->argv[0]);
     }
+
     if (command->args_max >= 0 && call->argc > command->args_max) {
         fatal(call, EXIT_USAGE, "one argument too many, \"%s\": raftctl %s%s%s",
               call->argv[command->args_max], command->name, command->usage[0] != 0 ? " " : "",
@@ -179,13 +196,16 @@ static void choose_cluster(struct call *call)
         /* An unset variable in a script must not reach the default cluster. */
         fatal(call, EXIT_USAGE, "--cluster: the name is empty");
     }
+
     if ((call->command->flags & COMMAND_NO_CLUSTER) != 0) {
         return;
     }
+
     if (asked == NULL) {
         must(cluster_file_name(call, name, sizeof name));
         asked = name[0] != 0 ? name : NULL;
     }
+
     must_succeed(call, raft_paths_choose(asked, name, sizeof name, message, sizeof message),
                  message);
     must(call_choose(call, name));

@@ -34,11 +34,14 @@ int main(int argc, char **argv)
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
     ending_prepare(&call, argc - 1, argv + 1);
+
     /* Removes the owner's bits from the umask: new files must be usable by this user. */
     umask(umask(077) & 077);
+
     /* A closed pipe or a file size limit makes a write fail instead of ending the program. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
+
     end_program(command_line_run(&call, argc - 1, argv + 1));
 }
 

@@ -170,15 +170,18 @@ static int write_report(const struct call *call, const char *path,
 static void check_options(const struct call *call, const struct failover_plan *plan)
 {
     bool varies = options_given(&call->options, "vary");
+
     if (plan->times == 0 && (varies || !options_given(&call->options, "compare"))) {
         fatal(call, EXIT_USAGE, "--times 0 measures nothing: it needs --compare, and no --vary");
     }
+
     if (plan->timeout_ms == 0) {
         fatal(call, EXIT_USAGE, "--timeout: 0 would end at once: give a time (500ms, 30s)");
     }
     if (plan->timeout_ms + plan->keep_ms > UINT32_MAX) {
         fatal(call, EXIT_USAGE, "--keep-fault: together with --timeout it is longer than 49 days");
     }
+
     if (plan->times == 0 && plan->command != NULL) {
         fatal(call, EXIT_USAGE, "--times 0 measures nothing: leave out the command");
     }

@@ -159,6 +159,7 @@ static void describe_seen(const char *word, const char *base, double ms,
     char size[FAILOVER_TEXT];
     char range[FAILOVER_TEXT];
     failover_interval_text(interval, range);
+
     if (interval.low < 0) {
         raft_text_format(text, FAILOVER_TEXT, "%s than %s (too many were over to say how much)",
                          word, base);

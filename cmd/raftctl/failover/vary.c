@@ -85,6 +85,7 @@ static size_t measure_value(const char *list)
     int depth = 0;
     char quote = 0;
     const char *at = list;
+
     for (; *at != 0 && (*at != ',' || depth > 0 || quote != 0); at++) {
         if (*at == quote) {
             quote = 0;
@@ -98,6 +99,7 @@ static size_t measure_value(const char *list)
             depth--;
         }
     }
+
     return (size_t)(at - list);
 }
 

@@ -408,6 +408,7 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
 {
     bool is_opening_key = (model->mode == TOP_MODE_HELP && key == '?') ||
                           (model->mode == TOP_MODE_MORE && key == 'm');
+
     if (key == TOP_KEY_ESCAPE || key == 'q' || is_opening_key) {
         model->mode = TOP_MODE_NODES;
     } else if (key == KEY_CTRL_C) {

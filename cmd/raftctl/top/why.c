@@ -124,9 +124,11 @@ static void advise_start(const struct top_model *model, char *text, size_t bytes
 {
     char targets[TOP_COMMAND_BYTES];
     bool has_tags = top_model_targets(model, targets, sizeof targets);
+
     for (uint32_t i = 0; i < model->view.nodes_count && text[0] == '\0'; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         bool is_paused = node->process == RAFT_SHM_PROCESS_PAUSED;
+
         if (raft_view_is_voter(node) && (is_paused || node->process == RAFT_SHM_PROCESS_DOWN)) {
             raft_text_append(text, bytes, "%s", has_tags ? "Press Esc. " : "");
             if (node->id != model->selected) {

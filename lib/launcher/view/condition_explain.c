@@ -382,8 +382,12 @@ bool raft_condition_lacks_node(const struct raft_condition *condition, const str
         struct raft_target target;
         char why[160];
         char id[16];
+
         snprintf(id, sizeof id, "n%u", term->id);
         const char *text = term->id != 0 ? id : term->target;
+
+        /* A term about a node that does not exist can be true, which is rarely what the user has
+         * meant. */
         if (term->holds &&
             raft_target_parse(text, view, NULL, &target, why, sizeof why) != RAFT_OK &&
             target.lacks_node) {

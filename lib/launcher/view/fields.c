@@ -242,6 +242,7 @@ static void print_process(const struct raft_field_cell *cell)
 {
     const struct raft_shm_service *service = &cell->node->service;
     const char *name = raft_view_process_name(cell->node);
+
     if (raft_view_is_down(cell->node) && service->exit_signal != 0) {
         write_text(cell, "%s: signal %d", name, service->exit_signal);
     } else if (raft_view_is_down(cell->node) && !raft_view_can(cell->view, RAFT_CAN_REPORT) &&
@@ -269,6 +270,7 @@ static void print_state(const struct raft_field_cell *cell)
 {
     const struct raft_view_node *node = cell->node;
     const char *name = raft_role_name((enum raft_role)node->node.role);
+
     if (!has_role(node)) {
         name = "-";
     } else if (node->id == cell->view->leader) {
@@ -282,6 +284,7 @@ static void print_state(const struct raft_field_cell *cell)
         const char *non_member = is_local_server ? "no vote" : "no member";
         name = node->member != 0 ? raft_view_member_name(node->member) : non_member;
     }
+
     write_text(cell, "%s", name);
 }
 
