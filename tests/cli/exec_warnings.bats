@@ -7,6 +7,11 @@ load cli.bash
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" && cluster_up 2; }
 teardown() { cluster_down; }
 
+@test "a refused fault for clients says how to cut one off" {
+  run -2 raftctl pause client
+  assert_line '  To cut a client off, run it with raftctl exec NAME -- COMMAND.'
+}
+
 @test "a partition warns if it shows two clients apart" {
   for name in a b c; do raftctl exec "$name" -- true; done
   for partition in 'a,n1 b,n2' 'isolate a,b'; do

@@ -53,7 +53,7 @@ static void explain_lookalike(int argc, char *const *argv)
     }
 }
 
-/* Tells a user who has tried to make a fault for clients what is possible instead. */
+/* Tells a user whose fault for clients was refused how to make one. */
 static void explain_client_fault(const struct command *command, int argc, char *const *argv)
 {
     if (command == NULL || command->group != GROUP_FAULTS || strcmp(command->name, "chaos") == 0) {
@@ -62,8 +62,8 @@ static void explain_client_fault(const struct command *command, int argc, char *
 
     for (int i = 0; i < argc; i++) {
         if (strstr(argv[i], "client") != NULL) {
-            fputs("  Faults never cut clients off. After pause NODE, its clients get no answer;\n"
-                  "  after partition isolate NODE, they reach a node without a majority.\n",
+            fputs("  To cut a client off, run it with raftctl exec NAME -- COMMAND.\n"
+                  "  Then use partition isolate NAME, or link NAME delay=300ms.\n",
                   stderr);
             return;
         }

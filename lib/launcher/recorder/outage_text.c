@@ -74,7 +74,7 @@ static void describe_stall(const struct raft_outage_cause *cause, char text[RAFT
 
 void raft_outage_describe_cause(const struct raft_outage_cause *cause, char text[RAFT_OUTAGE_TEXT])
 {
-    static const char *const losses[] = {[RAFT_FAILOVER_UNKNOWN] = "lost its majority",
+    static const char *const losses[] = {[RAFT_FAILOVER_UNKNOWN] = "lost its role",
                                          [RAFT_FAILOVER_DOWN] = "went down",
                                          [RAFT_FAILOVER_PAUSED] = "was paused",
                                          [RAFT_FAILOVER_FROZEN] = "was frozen",

@@ -33,7 +33,7 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "01:00:00.030  n2 lost role  n4     11   ~3.0 ms\n"
            "~ is approximate: it counts from when the old leader was last seen to work\n"
            "\n2 outages, the longest 24 ms\n"
-           "  at 0.0 s  ~3.0 ms  n2 lost its majority; n4 leads\n"
+           "  at 0.0 s  ~3.0 ms  n2 lost its role; n4 leads\n"
            "  at 0.1 s    24 ms  n4 lost its quorum; until the run ended\n");
     expect("timeline --last 37ms",
            "     01:00:00.037                   01:00:00.055                   01:00:00.074\n"
