@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds and reads the cluster file of a command. */
+/* Finds and reads the cluster file of a command. The file `origin` in a cluster's data directory
+ * holds the path of the cluster file that has made the cluster. */
 #include "cluster/cluster_file.h"
 
 #include <errno.h>
@@ -46,7 +47,7 @@ const char *cluster_file_like(const struct call *call)
     return cluster_file_recipe(call, like);
 }
 
-/* It is found relative to the installed programs. */
+/* The recipes are found relative to the installed programs. */
 const char *cluster_file_recipe(const struct call *call, const char *like)
 {
     static char real_path[PATH_MAX];
@@ -98,7 +99,6 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
     return &last_file;
 }
 
-/* Gets the cluster's name from the file in the working directory; "" = there is none. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes)
 {
     const char *path = find_default();
@@ -116,6 +116,7 @@ void cluster_file_warn_unused(const struct call *call, uint32_t nodes)
         return;
     }
 
+    /* `up N` replaces the number of nodes on purpose, so that setting needs no warning. */
     const uint32_t used = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_COUNT;
     if ((last_file.given & ~used) != 0) {
         call_warn(call, "up %u ignores the settings in %s, except its name (raftctl up uses them)",

@@ -19,12 +19,15 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
         return;
     }
 
+    /* The ring reuses its oldest columns, so the new ones start from 0. */
     uint64_t new_columns = column > rates->column ? column - rates->column : 0;
     for (uint64_t i = 0; i < new_columns && i < TOP_RATES_COLUMNS; i++) {
         rates->counts[(column - i) % TOP_RATES_COLUMNS] = 0;
     }
     rates->column += new_columns;
 
+    /* A commit index of 0 is unknown, and a rise from it would count the whole log. The index falls
+     * when the node that knew it stops. */
     uint64_t rise = rates->commit != 0 && commit > rates->commit ? commit - rates->commit : 0;
 
     /* After a long gap, the rise is spread evenly over the columns of the gap. Each gets the

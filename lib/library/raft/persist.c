@@ -74,7 +74,8 @@ bool raft_persist_is_installing(const struct raft *r)
 }
 
 /* The commit index is usually stored with the next entry. After the removal or demotion of a voter
- * it gets its own persist: a host must know after a restart that this vote no longer counts. */
+ * it gets its own persist: a host must know after a restart that this vote no longer counts. Each
+ * step calls this, so that persist is issued as soon as no other is open and the disk has space. */
 void raft_persist_removal(struct raft *r)
 {
     r->persists.commit_dirty =
@@ -95,6 +96,8 @@ void raft_persist_flush(struct raft *r)
         note_truncation(r, p->truncate);
     }
 
+    /* Opens the next slot. An idle disk begins with this persist now; else it is still busy with an
+     * older one. */
     struct raft_persist_slot *slot = slot_at(r, p->count);
     if (p->count == 0) {
         p->moved = r->now;
@@ -147,6 +150,7 @@ uint64_t raft_persist_upto(const struct raft *r, raft_index index)
 {
     uint64_t after = raft_persist_hard(r);
 
+    /* Persists complete in order, so the newest one that writes an entry up to `index` decides. */
     for (uint32_t i = r->persists.count; i > 0; i--) {
         const struct raft_persist_slot *slot = slot_at(r, i - 1);
         if (slot->append_first != 0 && slot->append_first <= index) {

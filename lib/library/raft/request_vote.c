@@ -17,22 +17,27 @@ void raft_receive_vote(struct raft *r, const struct raft_message *message)
     if (is_refused(r, message, &reason)) {
         raft_effect_trace(r, RAFT_TRACE_VOTE_REFUSED, message->from, (uint64_t)reason, pre);
         reply_vote(r, message, false);
+
+        /* Only this reason says that our log is newer, so that the cluster may need this node as
+         * its leader. */
         if (reason == RAFT_VOTE_REASON_LOG) {
             note_vote_request(r);
         }
         return;
     }
 
+    /* A first vote in this term must be written. It needs a free slot, unless this step writes the
+     * term anyway. */
     if (!pre && r->vote == 0 && !r->persists.hard_dirty && !raft_persist_has_slot(r)) {
         return; /* Treated as lost: there is no room to write the vote. */
     }
 
     raft_effect_trace(r, RAFT_TRACE_VOTE_GRANTED, message->from, message->term, pre);
 
-    /* Raft paper figure 2: granting a vote resets the timer. A pre-vote changes nothing. Nor does a
-     * vote that is repeated after its reply has left: a candidate that receives nothing asks again
-     * with each heartbeat, and would keep the others from starting an election. While a slow disk
-     * holds the reply back, the candidate is right to ask again. */
+    /* Raft paper figure 2: granting a vote resets the timer. A pre-vote does not. Nor does a
+     * request that is repeated after our reply has left: a candidate that receives nothing asks
+     * again with each heartbeat, and would keep the others from starting an election. While a slow
+     * disk holds the reply back, a repeated request still resets the timer. */
     bool has_replied = r->vote != 0 && r->persists.hard <= r->persists.completed;
     if (!pre && !has_replied) {
         raft_role_vote(r, message->from);
@@ -45,8 +50,8 @@ void raft_receive_vote(struct raft *r, const struct raft_message *message)
     }
 }
 
-/* The candidate counts this node as a voter, and its log is shorter than ours. If no leader
- * appears, this node must campaign, even if its own log does not yet list it as a voter. */
+/* The candidate counts this node as a voter, and its log is older than ours. If no leader appears,
+ * this node must campaign, even if its own log does not yet list it as a voter. */
 static void note_vote_request(struct raft *r)
 {
     if (r->role == RAFT_ROLE_FOLLOWER && !raft_members_may_campaign(r)) {
@@ -100,8 +105,9 @@ static bool is_refused(const struct raft *r, const struct raft_message *message,
     return false;
 }
 
-/* Raft paper 5.4.1: the log with the later last term is newer; with equal last terms, the longer
- * one. Entries that the disk has lost count as if they were there (repair.c). */
+/* Whether the candidate's log is older than ours. Raft paper 5.4.1: the log with the later last
+ * term is newer; with equal last terms, the longer one. Entries that our disk has lost count as if
+ * they were there (repair.c). */
 static bool is_log_behind(const struct raft *r, const struct raft_vote *vote)
 {
     const struct raft_last last = {vote->last_index, vote->last_term};
@@ -119,6 +125,9 @@ static void reply_vote(struct raft *r, const struct raft_message *message, bool 
         .id = message->id,
         .vote_reply = {.pre = message->vote.pre, .granted = granted},
     };
+
+    /* Raft paper figure 2: the term and the vote are on disk before the reply leaves. A granted
+     * pre-vote promises nothing, so it does not wait. */
     raft_persist_flush(r);
     raft_send_after(r, message->from, &reply, grants_pre_vote ? 0 : raft_persist_hard(r));
 }

@@ -6,7 +6,6 @@
 
 static void begin(struct raft *r, const struct raft_event *event);
 
-/* Raft paper 5.2: a node starts as a follower. An only voter elects itself at once. */
 void raft_start(struct raft *r, const struct raft_event *event)
 {
     ASSERT(!r->started);
@@ -21,10 +20,18 @@ void raft_start(struct raft *r, const struct raft_event *event)
 
     r->term = event->start.term;
     r->vote = event->start.vote;
+
+    /* The nonce is random for each start, so a reply to a request from before the restart matches
+     * no new request. */
     r->next_id = event->start.nonce == 0 ? 1 : event->start.nonce;
+
+    /* The whole log was read from the disk. */
     r->persists.durable = r->log_terms.last;
 
     raft_effect_add(r, RAFT_EFFECT_SUBSTATE)->substate.substate = RAFT_SUBSTATE_STARTING;
+
+    /* The snapshot holds only committed entries. Those after it are committed in the usual way, so
+     * that the host gets the effects for them. */
     r->commit = r->snapshot.index;
     raft_commit_to(r, event->start.commit, 0);
 
@@ -38,8 +45,7 @@ void raft_start(struct raft *r, const struct raft_event *event)
     r->started = true;
 }
 
-/* Begins in the role that the event names. A role other than follower comes from a start state
- * (force.c). */
+/* Raft paper 5.2: a node starts as a follower. Another role comes from a start state (force.c). */
 static void begin(struct raft *r, const struct raft_event *event)
 {
     raft_members_reset_timer(r);
@@ -55,6 +61,8 @@ static void begin(struct raft *r, const struct raft_event *event)
 
     switch (event->start.role) {
     case RAFT_ROLE_FOLLOWER:
+        /* An only voter has no leader to wait for, so it campaigns at once, unless a lease from
+         * before the restart may still run. */
         if (raft_election_is_alone(r) && !raft_lease_is_granted(r) && raft_election_can_start(r)) {
             raft_election_campaign(r, false);
         }

@@ -10,8 +10,8 @@
 #include "shm/clients.h"
 #include "shm/layout.h"
 
-/* A read fails only if the writer publishes twice in the meantime. After a few tries the reader
- * also yields the processor. */
+/* A try to read fails if the writer publishes once and begins another write in the meantime. After
+ * a few tries the reader also yields the processor. */
 enum { TRIES_PLAIN = 4, TRIES_MAX = 256 };
 
 void raft_shm_words_store(raft_shm_word *words, const void *payload, size_t bytes)
@@ -42,6 +42,8 @@ void raft_shm_pair_write(struct raft_shm_pair *pair, raft_shm_word *words, const
     uint64_t newest = first > second ? first : second;
     uint64_t version = ((newest >> 1) + 1) << 1 | (exists ? 1 : 0); /* lowest bit: it exists */
 
+    /* Version 0 must be visible before any new byte is, so that a reader of this copy sees the
+     * change when it checks the version again. */
     atomic_store_explicit(&pair->version[copy], 0, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
 
@@ -71,6 +73,7 @@ uint64_t raft_shm_pair_read(const struct raft_shm_pair *pair, const raft_shm_wor
             break;
         }
 
+        /* The copy is valid only if its version is the same after the bytes were read. */
         raft_shm_words_load(words + copy * (bytes / sizeof(uint64_t)), payload, bytes);
         atomic_thread_fence(memory_order_acquire);
         if (atomic_load_explicit(&pair->version[copy], memory_order_relaxed) == version) {
@@ -94,7 +97,9 @@ void raft_shm_node_write(struct raft_shm *shm, uint32_t slot, const struct raft_
     ASSERT(shm->writable && slot < RAFT_NODES_MAX);
     struct raft_shm_node_cell *cell = &shm->table->nodes[slot];
 
-    /* Wakes the readers when the node freezes or goes on, and when it starts or stops holding. */
+    /* Wakes the readers when the node freezes or goes on, and when it starts or stops holding
+     * messages. Both facts are packed into one word, which is compared with that of the last
+     * write. */
     uint64_t gate_state = record->parked << 1 | (record->held_in + record->held_out != 0);
     raft_shm_pair_write(&cell->pair, cell->words[0], record, sizeof *record, true);
 
@@ -183,7 +188,8 @@ bool raft_shm_service_read(const struct raft_shm *shm, uint32_t slot,
 }
 
 /* `lacks` is a mask of the abilities that the nodes do not have. Adds the bits that an older
- * supervisor does not write. The oldest one writes no bit at all. */
+ * supervisor does not write. There are three cases: the mask is complete, it has no bit at all (the
+ * oldest supervisor), or it has none of the bits of the two groups below. */
 static uint32_t complete_lacks(const struct raft_shm_cluster *record)
 {
     const uint32_t of_programs = RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT;
@@ -227,7 +233,8 @@ void raft_shm_slot_clear(struct raft_shm *shm, uint32_t slot)
     struct raft_shm_node_cell *node = &shm->table->nodes[slot];
     struct raft_shm_service_cell *service = &shm->table->services[slot];
 
-    /* Clears only the votes: a new process clears its other marks. An unused slot has none. */
+    /* Clears only the marks of votes (marks.h), which outlive a restart of the node. A new process
+     * clears the other kinds itself. An unused slot has no marks. */
     if (raft_shm_node_read(shm, slot, &(struct raft_shm_node){0})) {
         raft_shm_marks_clear(shm, slot, RAFT_SHM_MARK_VOTE, 1);
     }

@@ -31,6 +31,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
         return;
     }
 
+    /* While a peer fetches this snapshot, a newer one should not replace it (snapshot.c). */
     node->served_at = node->now;
     struct raft_node_serve *slot = find_slot(node, packet->from, fetch);
     if (slot == NULL) {
@@ -57,6 +58,8 @@ static void check_image(struct raft_native *node, const struct raft_fetch *fetch
         *check = (struct raft_node_image_check){.index = fetch->index, .checksum = RAFT_HASH_SEED};
     }
 
+    /* Chunks may be read out of order or twice. One after a gap, or without new bytes, adds
+     * nothing. */
     if (fetch->offset > check->bytes || fetch->offset + data.bytes <= check->bytes) {
         return;
     }
