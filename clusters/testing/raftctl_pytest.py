@@ -10,6 +10,7 @@
 Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it
 ends. A failed test shows the status and the last events, and keeps the logs and a report. So does
 a test in which a node crashed: it gets a warning, or an error after `cluster.fail_on_crash = True`.
+A warning of `cluster(..)`, such as for a fault without effect, becomes a warning of the test.
 
     RAFTCTL_BIN               the program; the default is the raftctl of PATH
     RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
@@ -21,6 +22,7 @@ import os
 import re
 import secrets
 import shutil
+import signal
 import subprocess
 import warnings
 from collections.abc import Iterator
@@ -30,6 +32,13 @@ import pytest
 
 DEFAULTS = ("RAFTCTL_CLUSTER", "RAFTCTL_TIMEOUT", "RAFTCTL_SEED", "RAFTCTL_TIMING", "RAFTCTL_APP")
 NOT_RUNNING = 3  # an exit code
+
+
+def _warn(message: str, stacklevel: int) -> None:
+    """Adds a warning to pytest's summary. Also with -W error, the test keeps its result."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("always")
+        warnings.warn(message, stacklevel=stacklevel + 1)
 
 
 class Cluster:
@@ -73,6 +82,10 @@ class Cluster:
         if result.returncode != 0:
             pytest.fail(f"{' '.join(result.args)}: exit code {result.returncode}\n"
                         f"{result.stdout}{result.stderr}")
+
+        # pytest hides the output of a test that passes, and it may pass because of this warning.
+        for line in re.findall(r"(?m)^raftctl: [^:]+: warning: .*", result.stderr):
+            _warn(line, stacklevel=2)
         return result.stdout.removesuffix("\n")
 
     def up(self, *words: object) -> None:
@@ -135,6 +148,7 @@ class Cluster:
         """Ends the commands of start(), and deletes the clusters."""
         for process in self._started:
             process.terminate()
+            process.send_signal(signal.SIGCONT)  # A paused client gets SIGTERM only when it runs.
             try:
                 process.wait(30)
             except subprocess.TimeoutExpired:
@@ -174,8 +188,6 @@ def cluster(request: pytest.FixtureRequest,
             message = "\n".join([*crashes, _report_failure(made, request)])
             if made.fail_on_crash:
                 pytest.fail(message, pytrace=False)
-            with warnings.catch_warnings():
-                warnings.simplefilter("always")  # also with -W error, the test keeps its result
-                warnings.warn(message, stacklevel=1)
+            _warn(message, stacklevel=1)
     finally:
         made.close()

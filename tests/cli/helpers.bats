@@ -134,3 +134,27 @@ END
   cd kept/test_failure.*/default
   assert_equal "$(echo *)" "events.txt n1.log report.html status.txt supervisor.log"
 }
+
+@test "the fixture for pytest shows a fault without effect, and ends a paused client by SIGTERM" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import os, pathlib, signal
+
+def test_idle(cluster):
+    global client
+    cluster.up(1)
+    client = cluster.start("exec", "app", "--", "sh", "-c", "echo > started; exec sleep 600")
+    cluster("partition", "isolate", "app")
+    cluster("heal")
+    pathlib.Path("started").read_text()
+    client.send_signal(signal.SIGTSTP)
+    os.waitpid(client.pid, os.WUNTRACED)
+
+def test_after():
+    assert client.returncode == -signal.SIGTERM
+END
+  mkfifo -m 666 started
+  run -0 as_user /usr/bin/python3 -m pytest -q -W error --basetemp homes
+  assert_output --partial 'test_app.py:8: UserWarning: raftctl: heal: warning: client app has never tried'
+  assert_output --partial '2 passed, 1 warning'
+}
