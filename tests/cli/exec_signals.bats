@@ -86,3 +86,9 @@ END
   wait "$job" || code=$?
   assert_equal "$code" 9
 }
+
+@test "a wrapper that a signal ends gets no advice about daemons" {
+  # shellcheck disable=SC2016 # for the other shell
+  run -137 raftctl exec app -- sh -c 'tail -f /dev/null & until grep -q tail /proc/$!/comm; do :; done; kill -KILL $$'
+  assert_line 'raftctl: exec: warning: sh has ended, so exec has killed what it left running: tail'
+}

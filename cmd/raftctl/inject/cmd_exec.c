@@ -202,8 +202,9 @@ static void flush_relay(const struct call *call, struct raft_relay *relay)
 }
 
 /* A start script ends with 0, and its user believes that the application runs. */
-static void warn_of_killed(const struct call *call, const struct raft_family_killed *killed)
+static void warn_of_killed(const struct call *call, const struct raft_foreground_end *end)
 {
+    const struct raft_family_killed *killed = &end->killed;
     if (killed->count == 0) {
         return;
     }
@@ -212,10 +213,11 @@ static void warn_of_killed(const struct call *call, const struct raft_family_kil
     if (killed->count > 1) {
         append(others, sizeof others, " and %u more", killed->count - 1);
     }
-    call_warn(call,
-              "%s has ended, so exec has killed what it left running: %s%s. Keep a daemon in the "
-              "foreground",
-              call->argv[1], killed->name, others);
+
+    /* A wrapper that a signal has ended also leaves a program that was in the foreground. */
+    const char *advice = WIFSIGNALED(end->status) ? "" : ". Keep a daemon in the foreground";
+    call_warn(call, "%s has ended, so exec has killed what it left running: %s%s%s", call->argv[1],
+              killed->name, others, advice);
 }
 
 static int pass_end(const struct call *call, struct raft_foreground_end end)
@@ -262,7 +264,7 @@ static int run_exec(struct call *call)
     serve(call, &command, relay);
 
     const struct raft_foreground_end end = raft_foreground_finish(&command);
-    warn_of_killed(call, &end.killed);
+    warn_of_killed(call, &end);
     flush_relay(call, relay);
     raft_relay_close(&relay);
     return pass_end(call, end);
