@@ -15,24 +15,26 @@
 #include "base/clock.h"
 #include "chaos/setup.h"
 #include "common/explain.h"
+#include "data/read_back.h"
 #include "failover/election.h"
 #include "failover/repeater.h"
 #include "failover/writer.h"
 #include "inject/undo.h"
 
 enum {
-    LOOK_MS = 20,          /* between two looks at the cluster; no figure depends on it */
-    PATIENCE_MS = 30000,   /* the least time that a cluster gets to settle */
-    CATCH_UP_TIMEOUTS = 4, /* a follower may never show its role or the last commit index */
-    TIE_TIMEOUTS = 5,      /* without a leader, before break_tie() */
-    FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
-    WRITES_BEFORE = 3,     /* in each round, before the fault */
-    SUCCESSES_BEFORE = 2,  /* the same for the user's command */
-    FIRST_RUN_MS = 10000,  /* the least time that it gets for its first run */
-    SPOILED_MAX = 10,      /* rounds in a row */
-    READS_MAX = 3,         /* of one key without an answer */
-    STALE_MS = 2000,       /* a stale read may miss a write for so long */
-    AFTER_SIGNAL_MS = 2000 /* for reading the keys back */
+    LOOK_MS = 20,           /* between two looks at the cluster; no figure depends on it */
+    PATIENCE_MS = 30000,    /* the least time that a cluster gets to settle */
+    CATCH_UP_TIMEOUTS = 4,  /* a follower may never show its role or the last commit index */
+    TIE_TIMEOUTS = 5,       /* without a leader, before break_tie() */
+    FIRST_WRITE_MS = 2000,  /* if all writes fail for so long, and at least two, none will work */
+    WRITES_BEFORE = 3,      /* in each round, before the fault */
+    SUCCESSES_BEFORE = 2,   /* the same for the user's command */
+    FIRST_RUN_MS = 10000,   /* the least time that it gets for its first run */
+    SPOILED_MAX = 10,       /* rounds in a row */
+    READS_MAX = 3,          /* in a row without an answer, at each node */
+    READS_STALL_MS = 15000, /* the reads end after so long without an answer */
+    STALE_MS = 2000,        /* a stale read may miss a write for so long */
+    AFTER_SIGNAL_MS = 2000  /* for reading the keys back */
 };
 enum { MS_NS = 1000000 };
 
@@ -652,50 +654,70 @@ static void play_round(struct experiment *run)
     }
 }
 
-/* Reads one key: at the leader, or if reads may be stale at each node until one has it. A miss
- * counts only in a settled cluster. False: a node did not answer. */
-static bool read_back(struct experiment *run, struct raft_acked_write *write, bool is_settled)
-{
-    const struct raft_target *nodes = &run->before.nodes;
-    uint32_t count = run->subject.has_stale_reads ? nodes->count : 1;
-    bool has_answers = true;
+/* The state of the reads at the end of an experiment. */
+struct write_reader {
+    struct experiment *run;
+    uint64_t end_ms;   /* after a signal, the reads go on until then */
+    uint32_t failures; /* in a row */
+};
 
-    for (uint32_t i = 0; i < count && write->state == RAFT_ACKED_UNREAD; i++) {
-        uint64_t value = 0;
-        const struct raft_client_target target = {
-            .hint = find_leader(run), .only = run->subject.has_stale_reads ? nodes->ids[i] : 0};
-        if (!failover_writer_read(&run->writer, write, target, &value)) {
-            has_answers = false;
-        } else if (is_settled || value == write->value) {
-            raft_acked_note(&run->writer.acked, write, UINT64_C(1) << i, value);
-        }
+static bool send_get(void *context, struct client_request *get)
+{
+    const struct write_reader *reader = context;
+    return failover_writer_read(&reader->run->writer, get, reader->run->subject.has_stale_reads);
+}
+
+static bool may_read_on(void *context, const struct client_request *get, bool has_counted)
+{
+    struct write_reader *reader = context;
+    struct experiment *run = reader->run;
+    (void)get;
+
+    reader->failures = has_counted ? 0 : reader->failures + 1;
+    if (reader->failures >= READS_MAX * run->before.nodes.count) {
+        return false;
     }
-    return has_answers || write->state != RAFT_ACKED_UNREAD;
+
+    if (look_after(run, 0)) {
+        reader->end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
+        return true;
+    }
+    return run->code >= EXIT_SIGNAL && raft_clock_ms() <= reader->end_ms;
+}
+
+static void read_writes(struct experiment *run)
+{
+    bool is_settled = look_after(run, run->subject.has_stale_reads ? STALE_MS * 1000 : 0);
+    if (!is_settled && run->code < EXIT_SIGNAL) {
+        return;
+    }
+
+    struct read_back round = {.acked = &run->writer.acked,
+                              .nodes = run->before.nodes,
+                              .leader = find_leader(run),
+                              .is_stale = run->subject.has_stale_reads,
+                              .stall_ms = READS_STALL_MS};
+    read_back_begin(&round);
+
+    /* After a signal the nodes have had no time to catch up, so a miss never counts. */
+    if (!is_settled) {
+        round.settled_ms = UINT64_MAX;
+    }
+
+    struct write_reader reader = {.run = run, .end_ms = raft_clock_ms() + AFTER_SIGNAL_MS};
+    read_back_run(&round, &(struct read_back_client){send_get, may_read_on, &reader});
 }
 
 static void check_writes(struct experiment *run)
 {
-    struct raft_acked *acked = &run->writer.acked;
-    char text[4 * FAILOVER_TEXT];
-    bool is_settled = look_after(run, run->subject.has_stale_reads ? STALE_MS * 1000 : 0);
-    uint64_t end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
-    uint32_t failures = 0; /* in a row */
+    read_writes(run);
 
-    raft_acked_begin(
-        acked, run->subject.has_stale_reads ? (UINT64_C(1) << run->before.nodes.count) - 1 : 0);
-    for (size_t i = 0; i < acked->count && failures < READS_MAX; i += failures == 0) {
-        if (look_after(run, 0)) {
-            end_ms = raft_clock_ms() + AFTER_SIGNAL_MS;
-        } else if (run->code < EXIT_SIGNAL || raft_clock_ms() > end_ms) {
-            break;
-        }
-        failures = read_back(run, &acked->writes[i], is_settled) ? 0 : failures + 1;
-    }
-
-    run->result->lost = raft_acked_count(acked, RAFT_ACKED_LOST);
-    run->result->checked = run->result->lost + raft_acked_count(acked, RAFT_ACKED_KEPT);
-    if (run->result->lost > 0) {
-        raft_acked_describe(acked, text, sizeof text);
+    const struct read_back_counts counts = read_back_count(&run->writer.acked);
+    run->result->lost = counts.lost;
+    run->result->checked = counts.lost + counts.kept;
+    if (counts.lost > 0) {
+        char text[4 * FAILOVER_TEXT];
+        raft_acked_describe(&run->writer.acked, text, sizeof text);
         show_progress(run, "");
         fprintf(stderr, "%s%s\n", run->label, text);
         run->code = EXIT_VIOLATED;

@@ -196,17 +196,16 @@ uint64_t failover_writer_find(struct failover_writer *writer, struct failover_sp
     return first;
 }
 
-bool failover_writer_read(struct failover_writer *writer, const struct raft_acked_write *write,
-                          struct raft_client_target target, uint64_t *value)
+bool failover_writer_read(struct failover_writer *writer, struct client_request *get, bool is_stale)
 {
+    /* A stale read tests one node. Any other read may follow the leader through an election. */
+    const struct raft_client_target target = {
+        .hint = get->node, .only = is_stale ? get->node : 0, .timeout_ms = ANSWER_MS};
     struct raft_client_answer answer;
-    /* Unlike chaos, this run has not tried the recipe, so a wrong rule may return any text. */
-    struct client_request request = {.facts = {.action = RAFT_HISTORY_GET, .object = write->key},
-                                     .doubts_text = writer->is_server};
-    target.timeout_ms = ANSWER_MS;
+    client_request_send(APP_KV, writer->pool.threads[0].client, &get->facts, &target, &answer);
 
-    client_request_send(APP_KV, writer->pool.threads[0].client, &request.facts, &target, &answer);
-    bool is_done = client_request_read(&request, &answer);
-    *value = request.facts.result;
-    return is_done && (request.result[0] != 0 || !writer->is_server);
+    /* Unlike chaos, this run has not tried the recipe, so a wrong rule may return any text. */
+    get->doubts_text = writer->is_server;
+    bool is_done = client_request_read(get, &answer);
+    return is_done && (get->result[0] != 0 || !writer->is_server);
 }

@@ -15,6 +15,7 @@
 #include "data/ask.h"
 #include "data/client_keys.h"
 #include "data/client_pool.h"
+#include "data/client_request.h"
 #include "history/acked.h"
 
 struct failover_writer {
@@ -53,8 +54,8 @@ uint64_t failover_writer_last(struct failover_writer *writer);
  * after.begun, or ended after after.ended. 0 = not yet. */
 uint64_t failover_writer_find(struct failover_writer *writer, struct failover_span after);
 
-/* Reads the key of a write while no thread runs. *value is 0 if it is missing. False: no answer. */
-bool failover_writer_read(struct failover_writer *writer, const struct raft_acked_write *write,
-                          struct raft_client_target target, uint64_t *value);
+/* Sends a get while no thread runs, and puts the outcome into it. False: no answer. */
+bool failover_writer_read(struct failover_writer *writer, struct client_request *get,
+                          bool is_stale);
 
 #endif
