@@ -327,6 +327,22 @@ static void few_answers_prove_no_linearizability(void **state)
     expect_part("PASSED", false);
 }
 
+static void a_server_without_requests_is_told_what_is_missing(void **state)
+{
+    (void)state;
+    chaos.recipe = &recipe;
+    chaos.clients = NULL;
+    chaos.acked.kept = 0;
+    report(0, false);
+    expect_output("PASSED: only availability was checked.");
+    expect_output("has a leader; the log was not tested\n  to judge safety, the recipe needs");
+    expect_output("\n    put: {http: ");
+
+    fixture.view.cluster.lacks = RAFT_CAN_USE_TRANSPORT; /* Its traffic is read. */
+    report(0, false);
+    expect_output("raftctl check says why the traffic does not show");
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 static void a_pass_counts_only_the_situations_of_its_run(void **state)
@@ -386,6 +402,7 @@ int main(void)
         TEST(a_short_run_is_called_short),
         TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
         TEST(a_pass_names_a_foreign_fault),
+        TEST(a_server_without_requests_is_told_what_is_missing),
         TEST(few_answers_prove_no_linearizability),
         cmocka_unit_test_setup_teardown(a_pass_counts_only_the_situations_of_its_run, set_up,
                                         tear_down),

@@ -518,6 +518,12 @@ static void without_clients_the_roles_decide(void **state)
                                 ? "wait --timeout 61000ms stable;"
                                 : "wait --timeout 60000ms leader & converged | leader & commit+1;");
     }
+
+    view.cluster.lacks = RAFT_CAN_USE_TRANSPORT; /* Roles from the traffic may be incomplete. */
+    set_leader(4);
+    assert_int_equal(run_part(chaos_demand_work), EXIT_INCONCLUSIVE);
+    expect_output("does not show one stable leader");
+
     chaos.recipe = NULL;
     world.failing = NULL;
     view.cluster.lacks = RAFT_CAN_SHOW_ROLE;
