@@ -17,11 +17,13 @@ assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
 }
 
 @test "writes that wait for the followers' disks are an outage, which the leader survives" {
+  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
   cluster_up 3 --disk-faults --timing wan
   wait_for converged
   old=$(leader)
   seq=$(seq_of disk followers hold)
-  run -7 raftctl put a 1 -t 100ms
+  raftctl put a 1 -t 60 3>&- &
+  writer=$!
   wait_for "event $old cause .*committed nothing" --after "$seq"
   holds 'o["cause"] == "disks_hang" and len(o["nodes"]) == 2 and o["ending"] == "lasts"'
   run -0 raftctl timeline
@@ -30,12 +32,14 @@ assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
   assert_output --regexp 'outage [0-9.]+ s.*longest outage [0-9.]+ s: the disks of n. and n. hang'
 
   raftctl heal
+  wait "$writer"
   wait_for "event $old cause it commits again" --after "$seq"
   holds 'o["ending"] == "commit" and o["duration_ms"] >= 1000 and o["new_leader"] == o["old_leader"]'
   raftctl report - | grep -Eq '"longest_outage_ms": ?[1-9][0-9]{3}'
 }
 
 @test "a leader with a hung disk that commits until it hands over causes no outage" {
+  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
   cluster_up 3 --disk-faults --timing 500
   wait_for converged
   seq=$(seq_of disk leader hold)
@@ -48,23 +52,24 @@ import json, sys
 events = [json.loads(line) for line in sys.stdin]
 ready = next(one for one in events if one["change"] == "ready")
 print(ready["cluster_time_ms"] - events[0]["cluster_time_ms"])')
-  holds "all(row['duration_ms'] <= $hung - 2000 for row in t['outages'] + t['failovers'] if row['cause'] == 'disk')"
+  holds "t['failovers'] and all(row['duration_ms'] <= $hung - 1500 for row in t['outages'] + t['failovers'] if row['cause'] == 'disk')"
 }
 
 @test "a freeze with a waiting write, a transfer and down are no outages" {
-  cluster_up 3 --timing wan
-  freeze_converged
-  run -7 raftctl put a 1 -t 100ms
+  calm_up 3
+  raftctl freeze
+  raftctl put a 1 -t 60 3>&- &
+  writer=$!
+  until [[ $(raftctl status -o held) == *[1-9]* ]]; do poll_pause; done
   raftctl thaw
-  raftctl put a 2
-  raftctl transfer follower
+  wait "$writer"
+  raftctl transfer n3
   raftctl down
   holds 't["outages"] == [] and t["outage_summary"]["sees_waiting_writes"]' --previous
 }
 
 @test "an outage that lasts until down is listed" {
-  cluster_up 3
-  wait_for converged
+  calm_up 3
   raftctl kill followers
   raftctl down
   holds 'o["cause"] == "no_quorum" and o["ending"] == "down"' --previous

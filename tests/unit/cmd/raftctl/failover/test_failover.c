@@ -53,6 +53,25 @@ static void only_the_first_timeout_and_leader_of_other_nodes_count(void **state)
     assert_true(election.leader == 3 && election.term == 6 && !election.is_spoiled);
 }
 
+static void a_hung_disk_counts_from_the_handover(void **state)
+{
+    struct failover_election election = {.hit = 1, .hit_seq = 2};
+    struct raft_shm_event trace = {.seq = 3,
+                                   .real = 35,
+                                   .type = RAFT_SHM_EVENT_TRACE,
+                                   .node = 1,
+                                   .trace = {.code = RAFT_TRACE_DISK_HANGS, .hung_ms = 2000}};
+    (void)state;
+    begin(&election);
+    failover_election_event(&election, &(struct raft_shm_event){.seq = 2, .real = 20});
+
+    failover_election_event(&election, &trace);
+    trace.trace.code = RAFT_TRACE_TRANSFER_STARTED;
+    failover_election_event(&election, &trace);
+    change_role(&election, 4, 2, RAFT_ROLE_LEADER);
+    assert_true(election.hit_at == 35 && election.leader_at == 40);
+}
+
 static void an_election_before_the_fault_spoils_the_round(void **state)
 {
     struct failover_election election = {.hit = 1, .hit_seq = 2};
@@ -135,6 +154,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_first_timeout_and_leader_of_other_nodes_count),
+        cmocka_unit_test(a_hung_disk_counts_from_the_handover),
         cmocka_unit_test(an_election_before_the_fault_spoils_the_round),
         cmocka_unit_test(the_last_term_is_a_split_vote_if_it_has_no_leader),
         cmocka_unit_test(rounds_that_are_over_count_as_the_longest_also_after_json),
