@@ -2,6 +2,10 @@
  *
  * Copies a status table and the results of commands into the dashboard's model. It is the same for
  * running and simulated clusters.
+ *
+ * Commands run one after the other, and the prompt line shows the current one. A command "beside"
+ * is a client's command that waits in the background while others run, such as a put to a frozen
+ * cluster. A "gap" is a range of events that are missing in the archive.
  */
 #include "top/source.h"
 
@@ -11,8 +15,8 @@
 #include "base/text.h"
 #include "control/exits.h"
 
-enum { NEWER_EVENTS = 20000 }; /* than the view, in one read: a flood must not block the screen */
-enum { PROMPT_COLUMNS = 76 };  /* for a command and its output, on a terminal of 80 */
+enum { NEWER_EVENTS = 20000 }; /* One read goes at most this far past the view's last event. */
+enum { PROMPT_COLUMNS = 76 };  /* The room for a command and its output on 80 columns. */
 
 /* The event list shows the sentence about a gap as an event of the cluster. */
 static void list_gap(struct top_model *model, const struct raft_archive_gap *gap)
@@ -31,9 +35,12 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
     model->is_deleted = false;
     model->gone = model->view.health == RAFT_HEALTH_DOWN && !model->view.supervised;
 
+    /* Reads the new events. Those that arrive meanwhile are limited, so that a flood cannot block
+     * the screen. */
     while (raft_archive_cursor(archive).next <= model->view.seq + NEWER_EVENTS &&
            raft_archive_next(archive, &item)) {
         if (item.is_in_gap) {
+            /* Events after it are missing, so it is only listed and changes no state. */
             top_eventlog_add(&model->log, &item.event);
         } else if (item.kind == RAFT_ARCHIVE_EVENT) {
             top_model_event(model, &item.event);
@@ -64,7 +71,9 @@ static void join_lines(const char *output, struct top_prompt *prompt)
     }
 }
 
-/* A page would hide what a change of the cluster causes. So only a long answer gets one. */
+/* Shows an output of several lines on the prompt line, or as a page that covers the nodes. A page
+ * would hide the effect of a command that changes the cluster, so only a long output of another
+ * command gets one. */
 static void show_lines(struct top_model *model, const struct top_outcome *outcome)
 {
     struct top_prompt joined = model->prompt;
@@ -89,7 +98,8 @@ static bool is_shown_by_caption(const struct top_model *model, const struct top_
 /* Puts the result of a command on the prompt line and into the list of events. */
 static void note_result(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
 {
-    /* A command with a seq has its own event. One that a freeze held gets a line anyway. */
+    /* A command that has changed the cluster prints the number of its event (seq), so the list
+     * shows it already. One that had to wait for a frozen cluster gets a line for its end too. */
     bool was_held = outcome->is_beside && !outcome->is_unfrozen;
     bool has_event = outcome->result.has_seq && !was_held;
 
@@ -109,7 +119,7 @@ static bool may_offer_force(const struct top_model *model, const struct top_outc
     return model->mode == TOP_MODE_NODES && outcome->result.can_force && is_one_command;
 }
 
-/* Shows the result of a command. A command "beside" (is_beside) has waited in the background. */
+/* Shows the result of a command that has ended. */
 static void show_end(struct top_model *model, uint64_t real, const struct top_outcome *outcome)
 {
     struct top_prompt prompt_before = model->prompt;

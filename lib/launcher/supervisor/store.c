@@ -34,9 +34,8 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     return is_program || about.st_size > 0;
 }
 
-/* Did the node start with an empty store, and may it not vote yet? The record of an ended process
- * is ignored if the node's folder was changed after that end. A node that waits as a copy does not
- * count here: it has data, and copies can elect a leader beside an empty node
+/* Did the node start with an empty store, and may it not vote yet? A node that waits as a copy does
+ * not count here: it has data, and copies can elect a leader beside an empty node
  * (node/founding/copies.c). */
 static bool lacks_vote(const struct raft_supervisor *supervisor, const struct raft_spec_node *node)
 {
@@ -50,6 +49,9 @@ static bool lacks_vote(const struct raft_supervisor *supervisor, const struct ra
         service.incarnation != record.incarnation) {
         return false;
     }
+
+    /* The record of an ended process counts only if the node's directory has not changed since that
+     * end: the user may have put the store back. */
     raft_paths_node_data(&supervisor->paths, node->id, folder, sizeof folder);
     return service.pid != 0 ||
            (stat(folder, &about) == 0 &&
@@ -121,7 +123,8 @@ static void explain_lost_store(const struct raft_supervisor *supervisor, struct 
     char shown[120]; /* The rest of the failure needs room. */
     raft_text_format(shown, sizeof shown, "%s/n%u", supervisor->paths.data, child->id);
 
-    if (has_intact_majority(count)) { /* a user's program */
+    /* With an intact majority, may_start_empty() refuses only a user's program. */
+    if (has_intact_majority(count)) {
         raft_text_format(
             text, bytes,
             "its store is gone: put %s back, or begin anew: raftctl down, then up --fresh", shown);
