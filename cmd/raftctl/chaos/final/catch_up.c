@@ -266,7 +266,6 @@ struct chaos_standstill chaos_catch_up_judge(const struct chaos *chaos,
     describe_standstill(chaos, check, progress, result.seen, sizeof result.seen);
 
     if (check->watch.counted_ms - progress->moved_counted_ms <= chaos_patience_ms(chaos)) {
-        result.is_busy = true;
         append(result.advice, sizeof result.advice,
                "the machine was too busy for a proof: try again with less load");
         return result;

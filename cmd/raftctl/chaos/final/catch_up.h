@@ -41,7 +41,6 @@ struct chaos_catch_up {
 
 struct chaos_standstill {
     bool is_proof;    /* that the cluster is wrong */
-    bool is_busy;     /* no proof, because the nodes could not run for long enough */
     char seen[200];   /* "its commit index has stayed at 8 for 60 s, and .." */
     char advice[200]; /* where to look for the cause, or how to get a proof */
 };

@@ -36,6 +36,8 @@ static const struct attempt {
 struct rivalry {
     raft_id first, second; /* 0 = no two candidates were seen */
     raft_term term;
+    uint64_t delay_ms;
+    uint64_t lag_ms; /* how long it took to resume the other nodes */
 };
 
 static uint64_t choose_rivals(const struct chaos_stage *stage, uint32_t count)
@@ -76,7 +78,9 @@ static bool is_race_decided(struct chaos_stage *stage, void *context)
         raft_term term = find_campaign(stage, &view->nodes[i]);
         for (uint32_t k = i + 1; term != 0 && k < view->nodes_count; k++) {
             if (find_campaign(stage, &view->nodes[k]) == term) {
-                *rivalry = (struct rivalry){view->nodes[i].id, view->nodes[k].id, term};
+                rivalry->first = view->nodes[i].id;
+                rivalry->second = view->nodes[k].id;
+                rivalry->term = term;
                 return true;
             }
         }
@@ -95,7 +99,9 @@ static bool let_time_pass(struct chaos_stage *stage, uint64_t ms)
     return true;
 }
 
-static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct attempt *attempt)
+/* lag_ms: the longest of the earlier attempts. */
+static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct attempt *attempt,
+                                uint64_t lag_ms)
 {
     /* The estimate is never below the configured timeout. A failover shows a shorter timer. */
     uint64_t timeout_ms = chaos_stage_timeout_ms(stage);
@@ -103,7 +109,7 @@ static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct at
         timeout_ms = MIN(timeout_ms, stage->slowest_ms);
     }
 
-    uint64_t ms = timeout_ms * attempt->delay_percent / 100;
+    uint64_t ms = MAX(timeout_ms * attempt->delay_percent / 100, 2 * lag_ms);
     return MIN(MAX(ms, DELAY_MS_MIN), DELAY_MS_MAX);
 }
 
@@ -112,7 +118,7 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
 {
     /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
     uint64_t timer_ms = 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
-    uint64_t delay_ms = choose_delay_ms(stage, attempt);
+    uint64_t delay_ms = rivalry->delay_ms;
     uint64_t rivals = choose_rivals(stage, attempt->rivals);
 
     /* The delay begins in the pause, so that no heartbeat is on its way when the rivals wake. */
@@ -123,13 +129,19 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
     }
 
     uint64_t race_ms = 2 * delay_ms;
-    if (attempt->awaits_rivals) {
-        race_ms += timer_ms;
-    } else if (!chaos_stage_resume(stage, chaos_stage_all(stage) & ~rivals)) {
+    if (attempt->awaits_rivals &&
+        chaos_stage_await(stage, race_ms + timer_ms, is_race_decided, rivalry) == CHAOS_ENDED) {
         return false;
     }
-    if (chaos_stage_await(stage, race_ms, is_race_decided, rivalry) == CHAOS_ENDED ||
-        !chaos_stage_revive(stage)) {
+
+    uint64_t begin_ms = raft_clock_ms();
+    if (!chaos_stage_resume(stage, chaos_stage_all(stage) & ~rivals)) {
+        return false;
+    }
+    rivalry->lag_ms = raft_clock_ms() - begin_ms;
+
+    if (!attempt->awaits_rivals &&
+        chaos_stage_await(stage, race_ms, is_race_decided, rivalry) == CHAOS_ENDED) {
         return false;
     }
 
@@ -144,12 +156,14 @@ bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind k
         return chaos_stage_skip(stage, "it needs a probe that shows the term");
     }
 
+    uint64_t lag_ms = 0;
+    const char *reason = "no two candidates were seen in one term (try again)";
     for (size_t i = 0; i < sizeof attempts / sizeof attempts[0]; i++) {
         if (i > 0 && !chaos_stage_settle(stage, UINT64_MAX)) {
             return false;
         }
 
-        struct rivalry rivalry = {.term = 0};
+        struct rivalry rivalry = {.delay_ms = choose_delay_ms(stage, &attempts[i], lag_ms)};
         if (!play_attempt(stage, &attempts[i], &rivalry)) {
             return false;
         }
@@ -158,12 +172,16 @@ bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind k
                                     "the nodes were not seen to follow one leader afterwards");
         }
 
-        if (rivalry.term != 0) {
+        /* Without the other nodes nobody has won when the delayed requests arrive. */
+        if (rivalry.lag_ms >= rivalry.delay_ms) {
+            lag_ms = MAX(lag_ms, rivalry.lag_ms);
+            reason = "the machine was too busy to resume the voters in time (try again)";
+        } else if (rivalry.term != 0) {
             stage->row->ms = raft_clock_ms() - stage->fault_ms;
             append(stage->row->text, sizeof stage->row->text, "n%u and n%u in term %" PRIu64,
                    rivalry.first, rivalry.second, rivalry.term);
             return true;
         }
     }
-    return chaos_stage_skip(stage, "no two candidates were seen in one term (try again)");
+    return chaos_stage_skip(stage, "%s", reason);
 }

@@ -117,9 +117,7 @@ static void judge_standstill(struct chaos_stage *stage, const struct chaos_catch
     const struct chaos_standstill standstill = chaos_catch_up_judge(stage->chaos, check);
     char text[sizeof standstill.seen + 32] = "";
     append(text, sizeof text, "n%u does not catch up: %s", check->stuck, standstill.seen);
-    if (standstill.is_busy) {
-        (void)chaos_stage_skip(stage, "%s; %s", text, standstill.advice);
-    } else if (standstill.is_proof) {
+    if (standstill.is_proof) {
         (void)chaos_stage_fail(stage, "%s", text);
         append(stage->row->advice, sizeof stage->row->advice, "%s", standstill.advice);
     } else {

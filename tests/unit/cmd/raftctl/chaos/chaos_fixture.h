@@ -26,6 +26,7 @@ static struct world {
     uint64_t ms;
     char commands[8192];  /* each is followed by ; */
     const char *failing;  /* commands with this beginning fail */
+    uint64_t command_ms;  /* how long each command takes */
     bool has_misfit;      /* a command has named a node in the wrong state */
     bool is_guarded;      /* the guard process runs */
     char saved[64];       /* the file of the evidence */
@@ -82,6 +83,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     }
     (void)snprintf(message, bytes, "unused");
     child->output = failure;
+    world.ms += world.command_ms;
     if (world.failing != NULL && strncmp(command, world.failing, strlen(world.failing)) == 0) {
         return EXIT_FALSE;
     }

@@ -352,6 +352,16 @@ static void a_node_that_refuses_all_appends_is_no_pass(void **state)
     expect_output("INCONCLUSIVE: 1 of 11 situations; 4 were not tried\n");
 }
 
+static void a_busy_machine_does_not_hide_a_node_that_stays_behind(void **state)
+{
+    (void)state;
+    servers.refuses = servers.is_starved = true;
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "ooooo----o?");
+    expect_output("n9 does not catch up: ");
+    expect_output("the machine was too busy for a proof");
+    assert_in_range(chaos_now_ms(&chaos), 120000, 239000); /* It waits for n9 only once. */
+}
+
 static void a_later_failure_replaces_a_doubt(void **state)
 {
     (void)state;
@@ -548,6 +558,18 @@ static void a_cluster_that_never_has_a_leader_fails(void **state)
     expect_output("no leader in 60 s: n2 is follower in term 3, ");
 }
 
+static void two_candidates_get_a_longer_delay_if_the_voters_come_too_late(void **state)
+{
+    (void)state;
+    world.command_ms = 400;
+    play(UINT64_MAX, 0, "ooooo----oo");
+    const char *first = strstr(world.commands, "delay=250ms");
+    assert_non_null(first);
+    const char *second = strstr(first + 1, "delay=");
+    assert_non_null(second);
+    assert_int_equal(strtoul(second + strlen("delay="), NULL, 10), 2 * (400 + LOOK_MS));
+}
+
 static void two_candidates_are_claimed_only_if_they_were_seen(void **state)
 {
     (void)state;
@@ -639,6 +661,7 @@ int main(void)
         TEST(a_fault_that_the_user_ends_accuses_nobody),
         TEST(a_node_that_the_user_kills_accuses_nobody),
         TEST(a_node_that_refuses_all_appends_is_no_pass),
+        TEST(a_busy_machine_does_not_hide_a_node_that_stays_behind),
         TEST(a_later_failure_replaces_a_doubt),
         TEST(a_node_that_stays_behind_fails_if_no_correct_leader_is_so_slow),
         TEST(nodes_that_keep_the_machine_busy_are_judged),
@@ -651,6 +674,7 @@ int main(void)
         TEST(a_majority_that_cannot_elect_fails_in_any_situation),
         TEST(a_failed_failover_is_not_awaited_again),
         TEST(a_cluster_that_never_has_a_leader_fails),
+        TEST(two_candidates_get_a_longer_delay_if_the_voters_come_too_late),
         TEST(two_candidates_are_claimed_only_if_they_were_seen),
         TEST(a_removed_member_is_not_awaited),
         TEST(a_death_at_any_time_gets_a_verdict),
