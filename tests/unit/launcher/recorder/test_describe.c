@@ -170,6 +170,27 @@ static void an_act_of_the_user_names_its_nodes(void **state)
            "Breakpoint b5 has stopped it. Its timer does not fire");
 }
 
+static void each_fault_of_a_step_gets_a_sentence(void **state)
+{
+    (void)state;
+    add(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_FAULT, .text = "hang n2"));
+    add(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_FAULT, .has_ended = 1, .text = "hang n2"));
+    expect(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_LOSS, .text = "a write is lost"),
+           "A disk gets a fault: hang n2. A fault of a disk ends: hang n2. On n2 a write is lost.",
+           "");
+
+    add(FACT(NETWORK, 0, .has_hidden_cuts = 1, .text = "a"));
+    expect(FACT(NETWORK, 0, .has_hidden_cuts = 1, .text = "b"),
+           "The network gets a fault: a. The network gets a fault: b.", "Single links are cut");
+}
+
+static void a_vote_names_only_a_known_term(void **state)
+{
+    (void)state;
+    expect(FACT(ANSWER, 2, .peer = 4, .term = 3), "n2 votes for n4 in term 3.", "");
+    expect(FACT(ANSWER, 2, .peer = 4), "n2 votes for n4.", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +205,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_commit_is_explained_only_if_the_copies_are_seen, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_act_of_the_user_names_its_nodes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(each_fault_of_a_step_gets_a_sentence, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_vote_names_only_a_known_term, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,10 +55,43 @@ static void a_change_that_one_node_has_does_not_count_for_the_others(void **stat
     raft_shm_close(&shm);
 }
 
+/* Returns how many facts the open step has after these two. */
+static uint32_t count_open_facts(struct raft_fact one, struct raft_fact other)
+{
+    struct raft_recording *recording = raft_recording_create(false);
+    (void)raft_recording_info(recording, 1);
+    (void)raft_recording_info(recording, 2);
+    one.node = 1;
+    other.node = 2;
+
+    raft_facts_record(recording, &one, NULL);
+    raft_facts_record(recording, &other, NULL);
+
+    uint32_t count = recording->facts.count;
+    raft_recording_free(&recording);
+    return count;
+}
+
+static void facts_share_a_step_only_if_one_sentence_fits_their_members(void **state)
+{
+    const struct raft_fact voter = {.kind = RAFT_FACT_MEMBERS, .member = 1 + RAFT_RECORDING_VOTER};
+    const struct raft_fact whole = {.kind = RAFT_FACT_MEMBERS, .first = 2};
+    const struct raft_fact ask = {.kind = RAFT_FACT_ASK};
+    const struct raft_fact other_ask = {.kind = RAFT_FACT_ASK, .has_other_members = true};
+    (void)state;
+
+    assert_int_equal(count_open_facts(voter, voter), 2);
+    assert_int_equal(count_open_facts(voter, whole), 1);
+    assert_int_equal(count_open_facts(whole, voter), 1);
+    assert_int_equal(count_open_facts(ask, ask), 2);
+    assert_int_equal(count_open_facts(ask, other_ask), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_that_one_node_has_does_not_count_for_the_others),
+        cmocka_unit_test(facts_share_a_step_only_if_one_sentence_fits_their_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
