@@ -115,64 +115,94 @@ static uint64_t find_down(const struct raft_scene *scene, bool skips_members)
     return places;
 }
 
+/* Puts a space after the earlier sentences of the step. */
+static void begin_sentence(struct raft_describe *out)
+{
+    if (out->text[0] != '\0') {
+        SAY(" ");
+    }
+}
+
+/* Names a fault. Those of disks are facts of the kind NETWORK too. */
+static void describe_fault(const struct raft_fact *fact, struct raft_describe *out)
+{
+    begin_sentence(out);
+    if (fact->disk == RAFT_FACT_DISK_LOSS) {
+        SAY("On n%u %s.", fact->node, fact->text);
+    } else if (fact->disk == RAFT_FACT_DISK_FAULT) {
+        SAY("%s: %s.", fact->has_ended ? "A fault of a disk ends" : "A disk gets a fault",
+            fact->text);
+    } else {
+        SAY("%s: %s.", fact->has_ended ? "A fault of the network ends" : "The network gets a fault",
+            fact->text);
+    }
+
+    /* Several faults of one step need this reason only once. */
+    if (fact->has_hidden_cuts && out->why.text[0] == '\0') {
+        WHY("Single links are cut, which the picture does not show: a node may reach "
+            "only some of the others. man raftctl-faults explains each kind. ");
+    }
+}
+
+/* Writes "n1 and n2 | n3", and returns the number of sides. */
+static uint32_t write_sides(const struct raft_scene *scene, char text[RAFT_SCENE_TEXT])
+{
+    uint32_t count = 0;
+    text[0] = '\0';
+
+    for (uint32_t i = 0; i < scene->count; i++) {
+        uint64_t places = raft_scene_side(scene, i);
+        if (places == 0) {
+            continue;
+        }
+
+        /* Former members that are down are named only if the side has no other node. */
+        uint64_t present = places & ~find_down(scene, true);
+        struct raft_scene_group side = raft_scene_group(scene, present != 0 ? present : places);
+        raft_text_append(text, RAFT_SCENE_TEXT, "%s%s", count == 0 ? "" : " | ", side.names);
+        count++;
+    }
+
+    return count;
+}
+
+static void describe_sides(const struct raft_scene *scene, bool has_hidden_cuts,
+                           struct raft_describe *out)
+{
+    char sides[RAFT_SCENE_TEXT];
+    uint32_t count = write_sides(scene, sides);
+
+    begin_sentence(out);
+    if (count > 1) {
+        SAY("The network is split: %s.%s", sides,
+            has_hidden_cuts ? " More links are cut within a side." : "");
+    } else if (has_hidden_cuts) {
+        SAY("Some links are cut. The picture does not show which.");
+    } else if (scene->has_bad_links) {
+        SAY("The split ends, but the network has other faults.");
+    } else {
+        SAY("The network is whole again.");
+    }
+}
+
 /* A fact with a text names a fault. A fact without a text means that the sides have changed. */
 void raft_describe_network(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *split = NULL;
-
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
-        if (fact->text[0] == '\0') {
+        if (fact->text[0] != '\0') {
+            describe_fault(fact, out);
+        } else {
             split = fact;
         }
-
-        /* Faults of disks are facts of the kind NETWORK too. */
-        if (fact->disk == RAFT_FACT_DISK_LOSS) {
-            SAY("%sOn n%u %s.", out->text[0] != '\0' ? " " : "", fact->node, fact->text);
-        } else if (fact->disk == RAFT_FACT_DISK_FAULT) {
-            SAY("%s%s: %s.", out->text[0] != '\0' ? " " : "",
-                fact->has_ended ? "A fault of a disk ends" : "A disk gets a fault", fact->text);
-        } else if (fact->text[0] != '\0') {
-            SAY("%s%s: %s.", out->text[0] != '\0' ? " " : "",
-                fact->has_ended ? "A fault of the network ends" : "The network gets a fault",
-                fact->text);
-        }
-
-        if (fact->text[0] != '\0' && fact->has_hidden_cuts && out->why.text[0] == '\0') {
-            WHY("Single links are cut, which the picture does not show: a node may reach "
-                "only some of the others. man raftctl-faults explains each kind. ");
-        }
     }
 
-    if (split == NULL) {
-        return;
+    /* The sides may change several times in one step. Only their last state is told. */
+    if (split != NULL) {
+        describe_sides(&recording->past, split->has_hidden_cuts != 0, out);
+        explain_majority(recording, out);
     }
-
-    SAY("%s", out->text[0] != '\0' ? " " : "");
-    const struct raft_scene *scene = &recording->past;
-    uint32_t count = 0;
-    char sides[RAFT_SCENE_TEXT] = "";
-    for (uint32_t i = 0; i < scene->count; i++) {
-        uint64_t places = raft_scene_side(scene, i);
-        if (places != 0) {
-            /* Former members that are down are named only if the side has no other node. */
-            uint64_t present = places & ~find_down(scene, true);
-            struct raft_scene_group side = raft_scene_group(scene, present != 0 ? present : places);
-            raft_text_append(sides, sizeof sides, "%s%s", count++ == 0 ? "" : " | ", side.names);
-        }
-    }
-
-    if (count > 1) {
-        SAY("The network is split: %s.%s", sides,
-            split->has_hidden_cuts ? " More links are cut within a side." : "");
-    } else if (split->has_hidden_cuts) {
-        SAY("Some links are cut. The picture does not show which.");
-    } else {
-        SAY(scene->has_bad_links ? "The split ends, but the network has other faults."
-                                 : "The network is whole again.");
-    }
-
-    explain_majority(recording, out);
 }
 
 /* Says for each node of the step what kind of member it has become. */

@@ -143,50 +143,83 @@ static void explain_refusal(const struct raft_fact *fact, bool is_one, struct ra
     }
 }
 
+static const char *choose_verb(const struct raft_fact *answer, bool is_one)
+{
+    if (answer->is_pre) {
+        return answer->refusal == 0 ? "would vote" : "would not vote";
+    }
+    if (answer->refusal == 0) {
+        return is_one ? "votes" : "vote";
+    }
+    return is_one ? "refuses to vote" : "refuse to vote";
+}
+
+/* Gives the most exact reason that is known for an answer. */
+static void explain_answer(const struct raft_recording *recording, bool is_one,
+                           struct raft_describe *out)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    if (fact->refusal == 0 && fact->is_pre) {
+        WHY("These answers are not votes, and promise nothing.");
+        return;
+    }
+
+    /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED. */
+    if (!is_refused_for(fact, RAFT_VOTE_REASON_VOTED) && fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
+        const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
+        compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
+        return;
+    }
+
+    /* These details differ between voters, so they are given only for a single one. */
+    if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one) {
+        if (raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
+            WHY("It is a leader itself.");
+            return;
+        }
+        if (fact->leader_heard > 0) { /* It is 1 + the milliseconds. */
+            WHY("It has heard its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
+            return;
+        }
+    }
+
+    if (fact->refusal != 0) {
+        explain_refusal(fact, is_one, out);
+    }
+}
+
+/* A vote is stored before it is sent, so the trouble of a disk explains why it arrives late or
+ * never. `voters` is a mask of places. */
+static void explain_disks(const struct raft_recording *recording, uint64_t voters,
+                          struct raft_describe *out)
+{
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_recording_info *info = &recording->infos[i];
+        if (info->disk != NULL && (voters & raft_describe_bit(recording, info->id)) != 0) {
+            WHY("%sThe disk of n%u %s. Its vote is sent only when it is stored.",
+                out->why.text[0] != '\0' ? " " : "", info->id, info->disk);
+        }
+    }
+}
+
 /* fact->node is a voter, and fact->peer the candidate. */
 void raft_describe_answer(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
-    struct raft_scene_group group = raft_describe_nodes(recording);
-    bool is_one = group.count == 1;
-    bool is_yes = fact->refusal == 0;
+    struct raft_scene_group voters = raft_describe_nodes(recording);
+    bool is_vote = fact->refusal == 0 && !fact->is_pre;
 
-    const char *verb = is_yes ? "would vote" : "would not vote";
-    if (!fact->is_pre && is_yes) {
-        verb = is_one ? "votes" : "vote";
-    } else if (!fact->is_pre) {
-        verb = is_one ? "refuses to vote" : "refuse to vote";
+    SAY("%s %s for n%u", voters.names, choose_verb(fact, voters.count == 1), fact->peer);
+
+    /* A refusal does not name its term, and a pre-vote begins none. */
+    if (is_vote && fact->term != 0) {
+        SAY(" in term %" PRIu64, fact->term);
     }
+    SAY(".");
 
-    bool is_vote = is_yes && !fact->is_pre; /* A refusal does not name its term. */
-    SAY("%s %s for n%u", group.names, verb, fact->peer);
-    SAY(is_vote && fact->term != 0 ? " in term %" PRIu64 "." : ".", fact->term);
-
-    /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED.
-     * `leader_heard` is 1 + the milliseconds; 0 = not known. */
-    if (is_yes && fact->is_pre) {
-        WHY("These answers are not votes, and promise nothing.");
-    } else if (!is_refused_for(fact, RAFT_VOTE_REASON_VOTED) &&
-               fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
-        compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
-    } else if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one &&
-               raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
-        WHY("It is a leader itself.");
-    } else if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one && fact->leader_heard > 0) {
-        WHY("It has heard its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
-    } else if (!is_yes) {
-        explain_refusal(fact, is_one, out);
-    }
-
-    /* A vote is stored before it is sent, so the trouble of a disk explains why it arrives late or
-     * never. */
-    for (uint32_t i = 0; i < recording->present.count && is_vote; i++) {
-        const struct raft_recording_info *info = &recording->infos[i];
-        if (info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0) {
-            WHY("%sThe disk of n%u %s. Its vote is sent only when it is stored.",
-                out->why.text[0] != '\0' ? " " : "", info->id, info->disk);
-        }
+    explain_answer(recording, voters.count == 1, out);
+    if (is_vote) {
+        explain_disks(recording, voters.places, out);
     }
 }
 
@@ -224,11 +257,10 @@ void raft_describe_won(const struct raft_recording *recording, struct raft_descr
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool is_majority = fact->votes > fact->voters / 2;
-    bool is_unelected = fact->peer != 0; /* Here `peer` is a flag: no election was seen. */
 
-    SAY("n%u %s the leader", fact->node, is_unelected ? "acts as" : "becomes");
+    SAY("n%u %s the leader", fact->node, fact->is_unelected ? "acts as" : "becomes");
     SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
-    WHY("%s", is_unelected ? "It was not seen to ask for votes in this term." : "");
+    WHY("%s", fact->is_unelected ? "It was not seen to ask for votes in this term." : "");
 
     /* A joint configuration has no single majority, and 0 votes means that they were not read. */
     if (recording->past.is_joint || fact->votes == 0) {

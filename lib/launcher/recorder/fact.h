@@ -16,7 +16,7 @@
     X(ASK, "ask")         /* a candidate asks for votes */                                         \
     X(ANSWER, "answer")   /* to the candidate `peer` */                                            \
     X(SPLIT, "split")                                                                              \
-    X(WON, "won")       /* peer != 0: its election was not seen */                                 \
+    X(WON, "won")                                                                                  \
     X(LEAVE, "leave")   /* a leader steps down */                                                  \
     X(WRITE, "write")   /* a leader appends entries */                                             \
     X(MISFIT, "reject") /* a follower lacks the entry before the new ones */                       \
@@ -86,6 +86,8 @@ struct raft_fact {
     enum raft_fact_kind kind;
     bool is_pre;            /* ASK, ANSWER: of a pre-vote */
     bool has_other_members; /* ASK: the node may use other members than the scene has */
+    bool is_unelected;      /* WON: it acts as the leader, but its election was not seen */
+    bool is_recorded;       /* ANSWER that a node's info stores: false = it is held back */
     bool is_late;           /* in the first fact: the step may have been reported with a delay */
     raft_id node;
     raft_id peer;
@@ -105,6 +107,7 @@ struct raft_fact {
     union {
         raft_index first;
         uint64_t earlier_candidate; /* ASK: a node that has asked since this one timed out */
+        uint64_t refusing_leader;   /* ANSWER: the voter, if it refuses because it leads; or 0 */
         uint64_t failed_at;         /* BROKEN: the time, or 0 */
     };
     union {

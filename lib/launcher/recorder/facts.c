@@ -70,31 +70,70 @@ static size_t find_step_begin(struct raft_recording *recording, const struct raf
     return follows_input ? info->input : recording->count;
 }
 
+/* Has a busy node reported this fact with a delay? Its order among the others is then not known. */
+static bool is_reported_late(const struct raft_recording *recording, const struct raft_fact *fact)
+{
+    if (!is_routine(fact)) {
+        return false;
+    }
+
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
+    return node->is_late && raft_scene_is_own(node);
+}
+
+/* Is this fact the first sign of a new entry? */
+static bool begins_write(const struct raft_recording *recording, const struct raft_fact *fact)
+{
+    /* If the node's log is not seen, only its commit index shows a write. */
+    if (fact->kind == RAFT_FACT_COMMIT || fact->kind == RAFT_FACT_LEARN) {
+        return raft_scene_find(&recording->present, fact->node)->log.last == 0;
+    }
+
+    return fact->kind == RAFT_FACT_WRITE;
+}
+
+static void open_step(struct raft_recording *recording, const struct raft_fact *fact, bool is_late)
+{
+    struct raft_fact *first = &recording->facts.list[0];
+    *first = *fact;
+    recording->facts.count = 1;
+    recording->facts_begin = recording->now;
+
+    if (is_late) {
+        first->is_late = true;
+        first->kind = RAFT_FACT_BUSY;
+    }
+
+    /* A busy step begins only with a write, so that the entry before it is told to its end. */
+    if (recording->routine_left == 0 && begins_write(recording, fact)) {
+        first->kind = RAFT_FACT_BUSY;
+    }
+}
+
 void raft_facts_add(struct raft_recording *recording, const struct raft_fact *fact)
 {
     struct raft_recording_facts *facts = &recording->facts;
-    bool is_busy = raft_facts_are_busy(recording);
-    const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
-    bool is_late = is_routine(fact) && node->is_late && raft_scene_is_own(node);
-    if ((is_busy && is_routine(fact)) || (!is_late && merge_into_open_step(recording, fact))) {
+    bool is_late = is_reported_late(recording, fact);
+
+    /* A busy step absorbs all routine facts. */
+    if (raft_facts_are_busy(recording) && is_routine(fact)) {
         facts->list[0].is_late |= is_late;
         return;
     }
-    if (facts->count > 0 && (is_busy || is_late || !fits_open_step(recording, fact))) {
+
+    /* A late fact joins no other step, because it may be older than that step. */
+    if (!is_late && merge_into_open_step(recording, fact)) {
+        return;
+    }
+    if (!is_late && fits_open_step(recording, fact)) {
+        facts->list[facts->count++] = *fact;
+        return;
+    }
+
+    if (facts->count > 0) {
         raft_facts_end_step(recording, find_step_begin(recording, fact));
     }
-    facts->list[facts->count] = *fact;
-    facts->list[0].is_late |= is_late;
-    /* If the node's log is not seen, a new commit index is the first sign of a write. */
-    bool begins_write = fact->kind == RAFT_FACT_WRITE ||
-                        (is_routine(fact) && node->log.last == 0 && fact->kind != RAFT_FACT_STORE);
-    if (facts->count == 0 && (is_late || (begins_write && recording->routine_left == 0))) {
-        facts->list[0].kind = RAFT_FACT_BUSY;
-    }
-    if (facts->count == 0) {
-        recording->facts_begin = recording->now;
-    }
-    facts->count++;
+    open_step(recording, fact, is_late);
 }
 
 /* Adds a BROKEN step for a failed check. Its sentence is the first line of the failure's text. */
@@ -173,16 +212,50 @@ void raft_facts_expire(struct raft_recording *recording, uint64_t time)
     }
 }
 
-/* Do the sentence and the reason of the last fact fit this one too? */
-static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact)
+/* `way` shares its memory with the variant of each kind, such as a cause or a role (fact.h). */
+static bool is_same_act(const struct raft_fact *one, const struct raft_fact *other)
 {
-    const struct raft_fact *last = &recording->facts.list[recording->facts.count - 1];
-    uint64_t age = recording->now - recording->facts_begin;
-    /* `way`, `number` and `first` share their memory with the details of each kind (fact.h). */
-    if (last->kind != fact->kind || last->way != fact->way || last->is_pre != fact->is_pre ||
-        last->term != fact->term || recording->facts.count == RAFT_FACTS_MAX) {
+    return one->kind == other->kind && one->way == other->way && one->is_pre == other->is_pre &&
+           one->term == other->term;
+}
+
+/* `number` and `first` share their memory with the details of each kind (fact.h). */
+static bool has_same_details(const struct raft_fact *one, const struct raft_fact *other)
+{
+    return one->peer == other->peer && one->number == other->number && one->first == other->first;
+}
+
+/* Can one sentence tell that both candidates ask for votes? `age` is that of the open step. */
+static bool can_ask_together(const struct raft_recording *recording, const struct raft_fact *last,
+                             const struct raft_fact *fact, uint64_t age)
+{
+    /* The reason of a transfer is about a single node. */
+    if (fact->cause == RAFT_FACT_TRANSFER) {
         return false;
     }
+
+    /* The reason names the number of needed votes only for the members of the scene. */
+    if (last->has_other_members != fact->has_other_members) {
+        return false;
+    }
+
+    return recording->is_simulated || age <= TOGETHER_NS;
+}
+
+/* Is there an open step with room, whose sentence and reason fit this fact too? */
+static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact)
+{
+    const struct raft_recording_facts *facts = &recording->facts;
+    if (facts->count == 0 || facts->count == RAFT_FACTS_MAX) {
+        return false;
+    }
+
+    const struct raft_fact *last = &facts->list[facts->count - 1];
+    if (!is_same_act(last, fact)) {
+        return false;
+    }
+
+    uint64_t age = recording->now - recording->facts_begin;
     switch ((int)fact->kind) {
     case RAFT_FACT_START:
         return true;
@@ -192,9 +265,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
     case RAFT_FACT_NETWORK:
         return age <= NETWORK_TOGETHER_NS;
     case RAFT_FACT_ASK:
-        return fact->cause != RAFT_FACT_TRANSFER &&
-               (recording->is_simulated || age <= TOGETHER_NS) &&
-               last->has_other_members == fact->has_other_members;
+        return can_ask_together(recording, last, fact, age);
     case RAFT_FACT_MEMBERS:
         return last->member != 0 && fact->member != 0; /* 0 = a whole configuration */
     case RAFT_FACT_PROBED:
@@ -207,8 +278,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
     case RAFT_FACT_MISFIT:
     case RAFT_FACT_STORE:
     case RAFT_FACT_TIME:
-        return last->peer == fact->peer && last->number == fact->number &&
-               last->first == fact->first;
+        return has_same_details(last, fact);
     default:
         return false;
     }

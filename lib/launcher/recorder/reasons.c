@@ -359,41 +359,85 @@ static void explain_previous_leader(const struct raft_elected *leader, struct ra
     }
 }
 
+static bool is_repairing_voter(const struct raft_view_node *node)
+{
+    return raft_view_is_up(node) && raft_view_is_voter(node) && node->node.lost != 0;
+}
+
+/* Will this node start an election when its timer ends? */
+static bool awaits_timeout(const struct raft_view *view, const struct raft_view_node *node)
+{
+    if (!raft_view_is_up(node) || !node->has_record || !raft_view_is_voter(node)) {
+        return false;
+    }
+
+    /* A node that repairs its log starts no election. */
+    if (is_repairing_voter(node)) {
+        return false;
+    }
+
+    /* Time goes on for the others, but not for a node that is frozen alone. */
+    if (node->frozen && !view->frozen) {
+        return false;
+    }
+
+    return node->node.election_deadline != 0 && node->node.election_deadline < NEVER;
+}
+
+/* Returns the voter whose election timer ends first; NULL = none has a timer. */
+static const struct raft_view_node *find_first_timer(const struct raft_view *view)
+{
+    const struct raft_view_node *first = NULL;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (!awaits_timeout(view, node)) {
+            continue;
+        }
+
+        if (first == NULL || node->node.election_deadline < first->node.election_deadline) {
+            first = node;
+        }
+    }
+
+    return first;
+}
+
+static void explain_missing_timers(const struct raft_view *view, struct raft_reason *reason)
+{
+    bool has_repairing = false;
+    bool has_unknown_timer = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        has_repairing |= is_repairing_voter(node);
+        has_unknown_timer |= raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_TIMER);
+    }
+
+    if (has_repairing) {
+        reason->kind = RAFT_REASON_NODES;
+        SAY("No leader is heard, and a repairing node starts no election.");
+        MORE("If no node has the lost entries, see --accept-loss in raftctl-troubleshooting(7).");
+        return;
+    }
+
+    /* A missing timer is a sign of a start only in a node that shows its timers. */
+    reason->kind = RAFT_REASON_STARTING;
+    SAY("%s", has_unknown_timer ? "No leader is known." : "The nodes are starting.");
+}
+
 /* Names the voter whose election timer ends first. This explanation always applies. */
 static bool explain_timeout(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
-    const struct raft_view_node *first = NULL;
-    bool has_timers = true;
-    bool has_repairing = false;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        has_timers &= !raft_view_is_up(node) || raft_view_knows(node, RAFT_KNOWN_TIMER);
-        bool waits = raft_view_is_up(node) && node->has_record && raft_view_is_voter(node) &&
-                     (view->frozen || !node->frozen) && node->node.election_deadline != 0 &&
-                     node->node.election_deadline < NEVER;
-        bool repairs = raft_view_is_up(node) && raft_view_is_voter(node) && node->node.lost != 0;
-        has_repairing |= repairs;
-        if (waits && !repairs &&
-            (!first || node->node.election_deadline < first->node.election_deadline)) {
-            first = node;
-        }
-    }
-    if (first == NULL && has_repairing) {
-        reason->kind = RAFT_REASON_NODES;
-        SAY("No leader is heard, and a repairing node starts no election.");
-        MORE("If no node has the lost entries, see --accept-loss in raftctl-troubleshooting(7).");
-        return true;
-    }
+    const struct raft_view_node *first = find_first_timer(view);
     if (first == NULL) {
-        reason->kind = RAFT_REASON_STARTING;
-        SAY("%s", has_timers ? "The nodes are starting." : "No leader is known.");
+        explain_missing_timers(view, reason);
         return true;
     }
-    uint64_t deadline = first->node.election_deadline;
-    uint64_t left = deadline > view->now ? deadline - view->now : 0;
+
+    uint64_t deadline_us = first->node.election_deadline;
+    uint64_t left_us = deadline_us > view->now ? deadline_us - view->now : 0;
     reason->kind = RAFT_REASON_TIMEOUT;
-    SAY("No leader is heard: n%u starts an election in %" PRIu64 " ms.", first->id, left / 1000);
+    SAY("No leader is heard: n%u starts an election in %" PRIu64 " ms.", first->id, left_us / 1000);
     explain_previous_leader(&present->elections->leader, reason);
     return true;
 }

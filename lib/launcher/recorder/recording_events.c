@@ -216,6 +216,23 @@ static bool is_role_notice(const struct raft_shm_event *event)
     return event->type == RAFT_SHM_EVENT_LEADER && event->leader.role_news != RAFT_SHM_ROLE_SAME;
 }
 
+/* Makes a step in which a node begins or stops to lead. */
+static void record_leader_step(struct raft_recording *recording, const struct raft_fact *fact,
+                               enum raft_scene_role role, raft_term term)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
+    raft_id vote = term == node->term ? node->vote : 0;
+
+    raft_facts_add(recording, fact);
+    raft_recording_set_node(recording, node->id, role, term, vote);
+    raft_facts_mark_end(recording);
+
+    /* Traces have stored these for this one step. */
+    struct raft_recording_info *info = raft_recording_info(recording, node->id);
+    info->step_down = 0;
+    info->append_receiver = 0;
+}
+
 /* Records the role of a node whose votes are seen. It makes a step only if a leader steps down, or
  * if a node leads although its election was not seen. */
 static void record_role(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -224,32 +241,115 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     enum raft_scene_role role = raft_recording_role_of(read_state(recording, event)->role);
     raft_term term = event->role.term > node->term ? event->role.term : node->term;
-    raft_id vote = term == node->term ? node->vote : 0;
-    bool leads = role == RAFT_SCENE_LEADER;
-    bool wins_unelected = leads && info->append_receiver != 0;
-    bool steps_down = !leads && node->role == RAFT_SCENE_LEADER;
-    if (wins_unelected || steps_down) {
-        /* A program or server reports no reason, so its higher term stands for one. */
-        bool shows_term = term > node->term && !raft_scene_is_own(node);
-        const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
-                                        .node = node->id,
-                                        .term = node->term,
-                                        .step_down =
-                                            shows_term ? 1 + RAFT_STEP_DOWN_TERM : info->step_down};
+
+    /* An election that was seen has its step from the trace WON. */
+    if (role == RAFT_SCENE_LEADER && info->append_receiver != 0) {
         const struct raft_fact win = {
-            .kind = RAFT_FACT_WON, .node = node->id, .peer = info->append_receiver, .term = term};
-        raft_facts_add(recording, leads ? &win : &leave);
-        raft_recording_set_node(recording, event->node, role, term, vote);
+            .kind = RAFT_FACT_WON, .is_unelected = true, .node = node->id, .term = term};
+        record_leader_step(recording, &win, role, term);
+        return;
+    }
+
+    if (role != RAFT_SCENE_LEADER && node->role == RAFT_SCENE_LEADER) {
+        struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
+                                  .node = node->id,
+                                  .term = node->term,
+                                  .step_down = info->step_down};
+
+        /* A program or server reports no reason, so its higher term stands for one. */
+        if (term > node->term && !raft_scene_is_own(node)) {
+            leave.step_down = 1 + RAFT_STEP_DOWN_TERM;
+        }
+
+        record_leader_step(recording, &leave, role, term);
+        return;
+    }
+
+    /* After a timeout the trace of the request follows, and sets the role. */
+    if (role == RAFT_SCENE_CANDIDATE && info->timeout.cause != RAFT_FACT_UNSEEN) {
+        return;
+    }
+
+    /* Only etcd shows a new candidate without a timeout and in the same term. It then asks for
+     * pre-votes. */
+    bool is_new_candidate = role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER;
+    if (is_new_candidate && recording->is_of_servers && term == node->term) {
+        info->is_pre_voting = true;
+    }
+
+    set_role(recording, event->node, role, term);
+}
+
+/* What an event shows of a node, without a trace that says why. */
+struct bare_state {
+    enum raft_scene_role role;
+    raft_term term; /* 0 = not shown */
+    bool is_role_known;
+    bool is_role_lost; /* the event says that the role has become unknown */
+    bool needs_step;
+};
+
+/* Decodes an event that reports the node's own role, or that this role is not known. */
+static struct bare_state decode_role(struct raft_recording *recording,
+                                     const struct raft_shm_event *event)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
+    const struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    enum raft_reading_role read = read_state(recording, event)->role;
+    struct bare_state state = {.role = raft_recording_role_of(read),
+                               .term = raft_shm_term_of(event),
+                               .is_role_known = read != RAFT_READING_UNKNOWN,
+                               .is_role_lost = read == RAFT_READING_UNKNOWN};
+
+    bool has_other_term = state.term != 0 && state.term != node->term;
+    if (state.role != node->role || has_other_term) {
+        state.needs_step = true;
+    } else if (state.is_role_lost) {
+        state.needs_step = !info->lacks_role;
+    } else if (info->lacks_role) {
+        /* A role that is known again needs a step only if the node has no traces. */
+        state.needs_step = !info->has_traces;
+    }
+
+    return state;
+}
+
+/* Decodes an event that only says whom the node follows. It leaves the role as it is. */
+static struct bare_state decode_named_leader(const struct raft_scene_node *node,
+                                             const struct raft_shm_event *event)
+{
+    raft_term term = raft_shm_term_of(event);
+    bool has_other_term = term != 0 && term != node->term;
+
+    return (struct bare_state){
+        .role = node->role,
+        .term = term,
+        .is_role_known = event->leader.id != 0 || raft_scene_knows(node, RAFT_KNOWN_ROLE),
+        .needs_step = has_other_term && node->role == RAFT_SCENE_FOLLOWER,
+    };
+}
+
+static void record_bare_state(struct raft_recording *recording, const struct raft_scene_node *node,
+                              struct bare_state state)
+{
+    /* The fact comes first: it may end an earlier step, which must not show this state yet. */
+    if (state.needs_step) {
+        const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
+                                       .role = state.is_role_known ? state.role : 0,
+                                       .node = node->id,
+                                       .term = state.is_role_lost ? 0 : state.term};
+        raft_facts_add(recording, &fact);
+    }
+
+    struct raft_recording_info *info = raft_recording_info(recording, node->id);
+    info->was_role_seen |= state.is_role_known;
+    info->lacks_role = state.is_role_lost;
+    show_whether_role_is_known(recording, node);
+
+    if (state.needs_step) {
+        raft_id vote = state.term == node->term ? node->vote : 0;
+        raft_recording_set_node(recording, node->id, state.role, state.term, vote);
         raft_facts_mark_end(recording);
-        info->step_down = 0;
-        info->append_receiver = 0;
-    } else if (role != RAFT_SCENE_CANDIDATE || info->timeout.cause == RAFT_FACT_UNSEEN) {
-        /* A candidate that has timed out does not come here: the trace of its request follows, and
-         * sets the role. Only etcd shows a new candidate without a timeout and in the same term. It
-         * then asks for pre-votes. */
-        info->is_pre_voting |= role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER &&
-                               recording->is_of_servers && term == node->term;
-        set_role(recording, event->node, role, term);
     }
 }
 
@@ -257,39 +357,18 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
 static void record_bare_role(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    bool is_leader_event = event->type == RAFT_SHM_EVENT_LEADER;
-    raft_term term = raft_shm_term_of(event);
-    bool names_leader = is_leader_event && event->leader.id != 0;
-    bool reports_role = !is_leader_event || is_role_notice(event);
-    enum raft_reading_role read = read_state(recording, event)->role;
-    bool loses_role = reports_role && read == RAFT_READING_UNKNOWN;
-    enum raft_scene_role role = reports_role ? raft_recording_role_of(read) : node->role;
-    bool is_known =
-        reports_role ? !loses_role : names_leader || raft_scene_knows(node, RAFT_KNOWN_ROLE);
-    const struct raft_fact fact = {.kind = RAFT_FACT_ROLE,
-                                   .role = is_known ? role : 0,
-                                   .node = node->id,
-                                   .term = loses_role ? 0 : term};
-    /* A role that is known again needs a step only if the node has no traces. */
-    bool gains_or_loses_role =
-        reports_role && loses_role != info->lacks_role && (loses_role || !info->has_traces);
-    bool changes_term =
-        term != node->term && term != 0 && (reports_role || role == RAFT_SCENE_FOLLOWER);
-    bool needs_step = role != node->role || gains_or_loses_role || changes_term;
-    if (!raft_scene_runs(node) || (!reports_role && info->lacks_role)) {
+    if (!raft_scene_runs(node)) {
         return;
     }
-    if (needs_step) {
-        raft_facts_add(recording, &fact);
+
+    if (event->type != RAFT_SHM_EVENT_LEADER || is_role_notice(event)) {
+        record_bare_state(recording, node, decode_role(recording, event));
+        return;
     }
-    info->was_role_seen |= is_known;
-    info->lacks_role = loses_role;
-    show_whether_role_is_known(recording, node);
-    if (needs_step) {
-        raft_recording_set_node(recording, node->id, role, term,
-                                term == node->term ? node->vote : 0);
-        raft_facts_mark_end(recording);
+
+    /* A role that was reported as unknown stays so until it is reported again. */
+    if (!raft_recording_info(recording, node->id)->lacks_role) {
+        record_bare_state(recording, node, decode_named_leader(node, event));
     }
 }
 
@@ -344,54 +423,101 @@ static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact
     }
 }
 
+/* Makes a step for a change of a process, unless the scene has this role already. */
+static void record_process_step(struct raft_recording *recording, const struct raft_fact *fact,
+                                enum raft_scene_role role)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, fact->node);
+    if (role == node->role) {
+        return;
+    }
+
+    raft_facts_add(recording, fact);
+    raft_recording_set_node(recording, node->id, role, node->term, node->vote);
+    raft_facts_mark_end(recording);
+}
+
+/* The process of the event only probes the node, so its end is not that of the node. */
+static void record_watcher(struct raft_recording *recording, const struct raft_scene_node *node,
+                           bool is_up)
+{
+    if (!is_up || node->role != RAFT_SCENE_DOWN) {
+        show_whether_role_is_known(recording, node);
+        return;
+    }
+
+    raft_recording_info(recording, node->id)->lacks_role = true; /* until a probe shows it */
+    show_whether_role_is_known(recording, node);
+
+    const struct raft_fact fact = {.kind = RAFT_FACT_START, .node = node->id, .is_watched = 1};
+    record_process_step(recording, &fact, RAFT_SCENE_FOLLOWER);
+}
+
+/* Do the first nodes of the cluster start? Without its first event that is not known. */
+static bool is_cluster_start(const struct raft_recording *recording)
+{
+    if (!recording->is_simulated && !recording->is_whole) {
+        return false;
+    }
+
+    return recording->steps == 0 || raft_facts_are_starts(recording);
+}
+
+static void record_start(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
+    struct raft_fact fact = {
+        .kind = RAFT_FACT_PROCESS, .node = node->id, .process = RAFT_FACT_STARTS};
+
+    if (is_cluster_start(recording)) {
+        fact.kind = RAFT_FACT_START;
+    } else if (node->term > 0) { /* Only a node that has run before has a term. */
+        fact.process = RAFT_FACT_RESTARTS;
+    }
+
+    /* A simulated restart is one event; the end of the former process has none. */
+    if (recording->is_simulated && event->process.is_restart) {
+        fact.process = RAFT_FACT_REBOOTS;
+    }
+
+    /* The role of a probed node is not known until a probe shows it. */
+    raft_recording_info(recording, node->id)->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0;
+    show_whether_role_is_known(recording, node);
+
+    record_process_step(recording, &fact, RAFT_SCENE_FOLLOWER);
+}
+
+/* This is sure only for our own nodes, which report their timers. */
+static bool sends_heartbeats(const struct raft_scene_node *node)
+{
+    return node->role == RAFT_SCENE_LEADER && !node->is_frozen && raft_scene_is_own(node);
+}
+
 /* Records a start, a pause or the end of a process, if it changes the node's role in the scene. */
 static void record_process(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    bool sends_heartbeats = node->role == RAFT_SCENE_LEADER && !node->is_frozen &&
-                            raft_scene_knows(node, RAFT_KNOWN_TIMER);
-    struct raft_fact fact = {
-        .kind = RAFT_FACT_PROCESS, .node = event->node, .has_led = sends_heartbeats};
-    enum raft_scene_role role = node->role;
     uint64_t process = event->process.state;
     bool is_up = process == RAFT_SHM_PROCESS_STARTING || process == RAFT_SHM_PROCESS_UP;
-    if (event->data.change == RAFT_SHM_CHANGE_WATCHER) { /* The process only probes the node. */
-        bool begins = is_up && role == RAFT_SCENE_DOWN;
-        if (begins) {
-            role = RAFT_SCENE_FOLLOWER;
-        }
-        info->lacks_role |= begins;
-        show_whether_role_is_known(recording, node);
-        fact = (struct raft_fact){.kind = RAFT_FACT_START, .node = event->node, .is_watched = 1};
-    } else if (is_up && role == RAFT_SCENE_PAUSED) {
-        role = raft_recording_role_of(read_state(recording, event)->role);
+    struct raft_fact fact = {
+        .kind = RAFT_FACT_PROCESS, .node = node->id, .has_led = sends_heartbeats(node)};
+
+    if (event->data.change == RAFT_SHM_CHANGE_WATCHER) {
+        record_watcher(recording, node, is_up);
+    } else if (is_up && node->role == RAFT_SCENE_DOWN) {
+        record_start(recording, event);
+    } else if (is_up && node->role == RAFT_SCENE_PAUSED) {
+        /* The scene has lost the role during the pause, but the reading has kept it. */
         fact.process = RAFT_FACT_RESUMES;
-    } else if (is_up && role == RAFT_SCENE_DOWN) {
-        bool is_first = (recording->is_simulated || recording->is_whole) &&
-                        (recording->steps == 0 || raft_facts_are_starts(recording));
-        role = RAFT_SCENE_FOLLOWER;
-        info->lacks_role = (node->unknown & RAFT_SHM_POLLED) != 0; /* until a probe shows it */
-        show_whether_role_is_known(recording, node);
-        if (is_first) {
-            fact.kind = RAFT_FACT_START;
-        }
-        fact.process = node->term > 0 && !is_first ? RAFT_FACT_RESTARTS : RAFT_FACT_STARTS;
-        if (recording->is_simulated && event->process.is_restart) {
-            fact.process = RAFT_FACT_REBOOTS;
-        }
+        record_process_step(recording, &fact,
+                            raft_recording_role_of(read_state(recording, event)->role));
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
-        role = RAFT_SCENE_PAUSED;
+        raft_recording_info(recording, node->id)->was_stopped = true;
         fact.process = RAFT_FACT_PAUSED;
-        info->was_stopped = true;
+        record_process_step(recording, &fact, RAFT_SCENE_PAUSED);
     } else if (raft_shm_has_ended(event)) {
-        role = RAFT_SCENE_DOWN;
         read_exit(event, &fact);
-    }
-    if (role != node->role) {
-        raft_facts_add(recording, &fact);
-        raft_recording_set_node(recording, event->node, role, node->term, node->vote);
-        raft_facts_mark_end(recording);
+        record_process_step(recording, &fact, RAFT_SCENE_DOWN);
     }
 }
 

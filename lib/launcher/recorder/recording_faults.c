@@ -90,36 +90,91 @@ void raft_recording_holds(struct raft_recording *recording, bool has_holds, uint
     }
 }
 
+/* A fault of links that begins, ends or is extended to a new node. */
+struct link_change {
+    bool has_begun;
+    bool is_sideless;     /* it is between nodes, and divides them into no sides */
+    bool has_hidden_cuts; /* of the network after the change */
+    bool is_elsewhere;    /* it concerns no node of this recording */
+};
+
+static struct link_change decode_link_change(const struct raft_recording *recording,
+                                             const struct raft_shm_event *event)
+{
+    const struct raft_shm_event_data *data = &event->data;
+    struct link_change change = {.has_begun = event->fault.is_made,
+                                 .is_sideless =
+                                     data->nodes.count == 0 && !event->fault.is_of_clients,
+                                 .has_hidden_cuts = data->cuts == RAFT_SHM_CUTS_HIDDEN};
+
+    /* Without sides, no cut is shown. */
+    if (data->cuts == RAFT_SHM_CUTS_SHOWN && data->network.count == 0) {
+        change.has_hidden_cuts = true;
+    }
+
+    /* A simulated fault may cut only spare nodes, or belong to the former cluster of a story. */
+    if (recording->is_simulated) {
+        change.is_elsewhere = data->detail[0] == '\0' || data->change == RAFT_SHM_CHANGE_NODE_LEFT;
+    }
+
+    return change;
+}
+
+/* Must a sentence name the fault, because the sides cannot show it? Ask before they change. */
+static bool needs_text(const struct raft_recording *recording, const struct raft_shm_event *event,
+                       const struct link_change *change)
+{
+    /* An extended fault was named when it began. */
+    if (change->is_elsewhere || event->data.change == RAFT_SHM_CHANGE_EXTENDED) {
+        return false;
+    }
+
+    /* The fault that ends may be the one that has made the hidden cuts. */
+    if (!change->has_begun && recording->has_hidden_cuts) {
+        return true;
+    }
+
+    return event->fault.has_clients || change->is_sideless || change->has_hidden_cuts;
+}
+
+/* A fault without sides has ended. Its event names no links, so it may have dropped any message
+ * that was sent during such a fault and is not known to wait. */
+static void mark_possible_losses(struct raft_recording *recording)
+{
+    for (size_t i = 0; i < recording->flights_count; i++) {
+        struct raft_recording_flight *flight = &recording->flights[i];
+        if (flight->wait.had_faults && !flight->is_held) {
+            flight->wait.may_be_lost = true;
+        }
+    }
+}
+
 /* Records the sides after a fault begins or ends. If they cannot show the fault, records its text
  * too. */
 static void record_fault(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_shm_event_data *data = &event->data;
-    bool has_begun = event->fault.is_made;
-    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .has_ended = !has_begun};
-    bool has_hidden_cuts = data->cuts == RAFT_SHM_CUTS_HIDDEN ||
-                           (data->cuts == RAFT_SHM_CUTS_SHOWN && data->network.count == 0);
-    bool makes_no_sides = data->nodes.count == 0 && !event->fault.is_of_clients;
-    bool needs_text = event->fault.has_clients || makes_no_sides || has_hidden_cuts ||
-                      (!has_begun && recording->has_hidden_cuts);
-    recording->sides = data->network;
-    recording->has_hidden_cuts = has_hidden_cuts;
+    const struct link_change change = decode_link_change(recording, event);
+    bool is_named = needs_text(recording, event, &change);
+
+    recording->sides = event->data.network;
+    recording->has_hidden_cuts = change.has_hidden_cuts;
     raft_recording_update_sides(recording);
-    /* A simulated fault may cut only spare nodes, or belong to the former cluster of a story. */
-    bool is_elsewhere = recording->is_simulated &&
-                        (data->detail[0] == '\0' || data->change == RAFT_SHM_CHANGE_NODE_LEFT);
-    if (needs_text && !is_elsewhere && data->change != RAFT_SHM_CHANGE_EXTENDED) {
-        fact.has_hidden_cuts = has_hidden_cuts && has_begun;
+
+    if (is_named) {
+        struct raft_fact fact = {.kind = RAFT_FACT_NETWORK,
+                                 .has_hidden_cuts = change.has_hidden_cuts && change.has_begun,
+                                 .has_ended = !change.has_begun};
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_facts_record(recording, &fact, NULL);
     }
-    for (size_t i = 0; i < recording->flights_count && !has_begun && makes_no_sides; i++) {
-        struct raft_recording_flight *flight = &recording->flights[i]; /* Events name no links. */
-        flight->wait.may_be_lost |= flight->wait.had_faults && !flight->is_held;
+
+    if (change.is_sideless && !change.has_begun) {
+        mark_possible_losses(recording);
     }
+
     if (event->type == RAFT_SHM_EVENT_FAULT) {
-        raft_recording_sideless(recording, event->fault.id,
-                                has_begun && makes_no_sides && !is_elsewhere);
+        bool is_present = change.has_begun && change.is_sideless && !change.is_elsewhere;
+        raft_recording_sideless(recording, event->fault.id, is_present);
     }
     update_bad_links(recording);
 }

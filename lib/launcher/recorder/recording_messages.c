@@ -79,44 +79,77 @@ static void record_receive(struct raft_recording *recording, const struct raft_m
     }
 }
 
-/* The log of a user's program is known only from messages. A request that it sends names one of its
- * entries, which no earlier message may have carried: this adds that entry to the scene. A request
- * for votes also shows that the log ends there, and so may cut it. But some programs send the
- * length of the log, and then it ends one entry earlier. */
-static void infer_log(struct raft_recording *recording, const struct raft_message *message)
+/* Returns the entry of its sender's log that a message names; the term RAFT_UNREAD = none. */
+static struct raft_last find_named_entry(const struct raft_message *message)
 {
-    const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
-    bool shows_end = message->type == RAFT_MESSAGE_VOTE;
-    struct raft_last shown = {0, RAFT_UNREAD}; /* stays so if the message names no entry */
-    if (shows_end && !message->vote.pre) {
-        shown = (struct raft_last){message->vote.last_index, message->vote.last_term};
-    } else if (message->type == RAFT_MESSAGE_APPEND) {
-        shown = (struct raft_last){message->append.prev_index, message->append.prev_term};
-    } else if (message->type == RAFT_MESSAGE_SNAPSHOT) {
-        shown = (struct raft_last){message->snapshot.index, message->snapshot.term};
+    if (message->type == RAFT_MESSAGE_VOTE && !message->vote.pre) {
+        return (struct raft_last){message->vote.last_index, message->vote.last_term};
     }
-    bool is_from_messages =
-        node != NULL && recording->infers_logs && (node->unknown & RAFT_SHM_POLLED) == 0;
-    if (!is_from_messages || shown.term == RAFT_UNREAD || message->term < node->term ||
-        (shows_end && node->role != RAFT_SCENE_CANDIDATE)) {
+    if (message->type == RAFT_MESSAGE_APPEND) {
+        return (struct raft_last){message->append.prev_index, message->append.prev_term};
+    }
+    if (message->type == RAFT_MESSAGE_SNAPSHOT) {
+        return (struct raft_last){message->snapshot.index, message->snapshot.term};
+    }
+    return (struct raft_last){0, RAFT_UNREAD};
+}
+
+/* Makes this entry the last one of the node's log in the scene. */
+static void set_last_entry(struct raft_recording *recording, raft_id id, struct raft_last entry)
+{
+    const struct raft_recording_change change = {
+        .kind = RAFT_RECORDING_LOG, .node = id, .entries = {entry.index, entry.term, .count = 1}};
+    raft_recording_change(recording, &change);
+}
+
+/* A request for votes shows where the candidate's log ends, and so may extend, correct or cut it.
+ */
+static void infer_end(struct raft_recording *recording, const struct raft_scene_node *node,
+                      struct raft_last end)
+{
+    /* Some programs send the length of the log, which then ends one entry earlier. Only that entry
+     * is sure, and its term is not known. */
+    if (!recording->is_of_servers && end.index > node->log.last) {
+        if (end.index - 1 > node->log.last) {
+            set_last_entry(recording, node->id, (struct raft_last){end.index - 1, 0});
+        }
         return;
     }
-    bool may_be_length = shows_end && !recording->is_of_servers;
-    if (may_be_length && shown.index == node->log.last + 1) {
-        return; /* As a length, it agrees with the log. */
+
+    bool has_other_term = end.index > 0 && raft_terms_at(&node->log, end.index) != end.term;
+    if (end.index > node->log.last || has_other_term) {
+        set_last_entry(recording, node->id, end);
+    } else if (end.index < node->log.last) {
+        raft_recording_set(recording, RAFT_RECORDING_CUT, node->id, end.index + 1);
     }
-    if (may_be_length && shown.index > node->log.last) {
-        shown = (struct raft_last){shown.index - 1, 0}; /* Only this entry is sure; term unknown. */
+}
+
+/* The log of a user's program is known only from messages. A request that it sends names one of its
+ * entries, which no earlier message may have carried: this adds that entry to the scene. */
+static void infer_log(struct raft_recording *recording, const struct raft_message *message)
+{
+    /* Our own nodes report their logs, and the scene has no log of a probed node. */
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
+    if (node == NULL || !recording->infers_logs || (node->unknown & RAFT_SHM_POLLED) != 0) {
+        return;
     }
-    const struct raft_recording_change set_entry = {
-        .kind = RAFT_RECORDING_LOG,
-        .node = node->id,
-        .entries = {shown.index, shown.term, .count = 1}};
-    if (shown.index > node->log.last ||
-        (shows_end && shown.index > 0 && raft_terms_at(&node->log, shown.index) != shown.term)) {
-        raft_recording_change(recording, &set_entry);
-    } else if (shows_end && shown.index < node->log.last) {
-        raft_recording_set(recording, RAFT_RECORDING_CUT, node->id, shown.index + 1);
+
+    /* A message of an earlier term names the log as it was then. */
+    const struct raft_last named = find_named_entry(message);
+    if (named.term == RAFT_UNREAD || message->term < node->term) {
+        return;
+    }
+
+    /* A node that is no candidate any more may have got entries since it asked. */
+    if (message->type == RAFT_MESSAGE_VOTE) {
+        if (node->role == RAFT_SCENE_CANDIDATE) {
+            infer_end(recording, node, named);
+        }
+        return;
+    }
+
+    if (named.index > node->log.last) {
+        set_last_entry(recording, node->id, named);
     }
 }
 

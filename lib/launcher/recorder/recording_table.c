@@ -3,6 +3,9 @@
  * Merges the two sources of a real run by time: its events, and the "records" from the ring of each
  * node. Both are "pending" from when they are fetched until they are in the recording. The newest
  * ones stay pending, because a node may yet write an earlier one.
+ *
+ * The events come from the archive, which also has stored states and "gaps", where events are
+ * missing. The "view" is the newest state of the run, and adds what no event shows.
  */
 #include "recorder/recording_table.h"
 
@@ -54,6 +57,8 @@ static void add_event(struct raft_recording_table *table, const struct raft_shm_
     if (raft_shm_is_own_act(event)) {
         resume_if_paused(table, event->node, event->real);
     }
+
+    /* A failure comes first, so that its step can include the act that has broken the rule. */
     raft_recording_failures(table, (struct raft_recording_moment){event->time, event->real, event});
     raft_recording_event(table->recording, event, event->real);
 }
@@ -73,7 +78,11 @@ static void move_pending(struct raft_recording_table *table, const struct raft_v
     const struct raft_shm_message *records = table->messages.list;
     size_t event = 0;
     size_t record = 0;
+
+    /* The sentence of a step depends on which fields of its nodes are known. */
     raft_recording_update_masks(table, view);
+
+    /* Both lists are in order. At equal times the event comes first. */
     for (;;) {
         bool has_event = event < table->events_count && table->events[event].real <= settled;
         bool has_record = record < table->messages.count && records[record].real <= settled;
@@ -85,6 +94,7 @@ static void move_pending(struct raft_recording_table *table, const struct raft_v
             break;
         }
     }
+
     table->events_count -= event;
     if (event > 0) {
         memmove(table->events, table->events + event, table->events_count * sizeof *table->events);
@@ -110,9 +120,12 @@ static void move_early(struct raft_recording_table *table, const struct raft_vie
     if (last == 0) {
         return;
     }
+
+    /* The stored state follows these events directly, while the view may be much newer. */
     if (table->recording->present.count == 0) {
         raft_recording_first_members(table, stored->nodes_count > 0 ? stored : view);
     }
+
     fetch_records(table);
     move_pending(table, view, last);
 }
@@ -120,15 +133,31 @@ static void move_early(struct raft_recording_table *table, const struct raft_vie
 static void resume_after_gap(struct raft_recording_table *table,
                              const struct raft_archive_item *item)
 {
-    size_t earlier = 0;
     fetch_records(table);
+
+    /* The stored state replaces all that was before it, so older records must not be applied. */
+    size_t earlier = 0;
     while (earlier < table->messages.count && table->messages.list[earlier].real < item->real) {
         earlier++;
     }
     raft_flows_drop(&table->messages, earlier);
+
     raft_recording_resume(table->recording, item->state, item->real);
     table->resumed = item->state->view.now;
     table->is_in_gap = false;
+}
+
+static void add_pending_event(struct raft_recording_table *table,
+                              const struct raft_shm_event *event)
+{
+    /* The scene is not known within a gap, and a substate makes no step. */
+    if (table->is_in_gap || event->type == RAFT_SHM_EVENT_SUBSTATE) {
+        return;
+    }
+
+    table->events = raft_array_reserve(table->events, &table->events_room, table->events_count + 1,
+                                       sizeof *event);
+    table->events[table->events_count++] = *event;
 }
 
 static void fetch_new(struct raft_recording_table *table, const struct raft_view *view)
@@ -136,21 +165,44 @@ static void fetch_new(struct raft_recording_table *table, const struct raft_view
     struct raft_archive_item item;
     while (raft_archive_next(table->archive, &item)) {
         if (item.kind == RAFT_ARCHIVE_GAP && !table->is_in_gap) {
+            /* The events before a gap must be recorded before its step replaces the scene. */
             move_early(table, view, &item.state->view);
             raft_archive_gap_text(&item.gap, table->recording->gap);
             table->is_in_gap = true;
         } else if (item.is_after_gap) {
             resume_after_gap(table, &item);
         } else if (item.kind == RAFT_ARCHIVE_STATE && table->events_count > PENDING_EVENTS) {
+            /* The events of a long run may not fit into memory at once. */
             move_early(table, view, &item.state->view);
-        } else if (item.kind == RAFT_ARCHIVE_EVENT && !table->is_in_gap &&
-                   item.event.type != RAFT_SHM_EVENT_SUBSTATE) {
-            table->events = raft_array_reserve(table->events, &table->events_room,
-                                               table->events_count + 1, sizeof item.event);
-            table->events[table->events_count++] = item.event;
+        } else if (item.kind == RAFT_ARCHIVE_EVENT) {
+            add_pending_event(table, &item.event);
         }
     }
+
     fetch_records(table);
+}
+
+/* Has the view seen all events that were fetched? It was read before them, so it may be older. */
+static bool is_view_current(const struct raft_recording_table *table, const struct raft_view *view)
+{
+    return view->seq + 1 >= raft_archive_cursor(table->archive).next;
+}
+
+/* May the members of the view replace those of the scene? */
+static bool can_take_members(const struct raft_recording_table *table, const struct raft_view *view)
+{
+    /* The scene shows the members of the leader. */
+    if (view->leader == 0) {
+        return false;
+    }
+
+    /* A pending event will tell the change at its true place. */
+    if (raft_recording_has_pending_config(table)) {
+        return false;
+    }
+
+    /* An older view could undo a change that an event has shown. */
+    return is_view_current(table, view) || view->config_index > table->recording->config_index;
 }
 
 /* Takes the members from the view, because not each kind of node has events for them. */
@@ -162,8 +214,29 @@ static void add_present_members(struct raft_recording *recording, const struct r
             recording->infos[i].config.count = 0;
         }
     }
+
     raft_recording_hide_majorities(recording, view->joint);
     raft_recording_config(recording, view->leader, view->config_index, &view->config, now);
+}
+
+/* In a quiet cluster no event or record follows that would make a failure due. */
+static void add_failures_if_quiet(struct raft_recording_table *table, const struct raft_view *view,
+                                  uint64_t now)
+{
+    if (table->events_count > 0 || table->messages.count > 0) {
+        return;
+    }
+
+    /* A frozen clock would never pass the time of the failure. */
+    raft_time time = view->frozen ? UINT64_MAX : view->now;
+    raft_recording_failures(table, (struct raft_recording_moment){time, now, NULL});
+}
+
+static void end_recording(struct raft_recording_table *table, uint64_t now)
+{
+    /* No later moment will come, so each failure without a step is due. */
+    raft_recording_failures(table, (struct raft_recording_moment){UINT64_MAX, UINT64_MAX, NULL});
+    raft_recording_end(table->recording, now);
 }
 
 void raft_recording_table_read(struct raft_recording_table *table, const struct raft_view *view,
@@ -171,8 +244,12 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
 {
     struct raft_recording *recording = table->recording;
     uint64_t now = table->shm != NULL ? raft_shm_wall(table->shm) : 0;
+
+    /* The time is read first, so that all that has settled by then is fetched. */
     fetch_new(table, view);
     ASSERT(table->events_count == 0 || table->events != NULL);
+
+    /* The first step counts a majority, so all stays pending until the members are known. */
     bool is_first = recording->present.count == 0;
     if (is_first && !is_last && raft_recording_awaits_members(view)) {
         return;
@@ -180,27 +257,29 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
     if (is_first) {
         raft_recording_first_members(table, view);
     }
-    move_pending(table, view, is_last ? UINT64_MAX : now - RAFT_FLOWS_WRITTEN_NS);
-    if (table->events_count == 0 && table->messages.count == 0) { /* A quiet cluster. */
-        raft_time time = view->frozen ? UINT64_MAX : view->now;
-        raft_recording_failures(table, (struct raft_recording_moment){time, now, NULL});
-    }
 
-    /* The rest is what only the view shows. It was read before the events, so it may be older. */
-    bool is_view_current = view->seq + 1 >= raft_archive_cursor(table->archive).next;
-    if (table->events_count == 0 && (is_last || is_view_current)) {
+    /* A node may still write a record of the last few ms. The last read cannot wait for that. */
+    move_pending(table, view, is_last ? UINT64_MAX : now - RAFT_FLOWS_WRITTEN_NS);
+    add_failures_if_quiet(table, view, now);
+
+    /* Only the view shows a death without a supervisor. It must not overtake a pending event, and
+     * an older view may show a node as dead that has started since. */
+    if (table->events_count == 0 && (is_last || is_view_current(table, view))) {
         raft_recording_vanished(recording, view, now);
     }
+
+    /* The fate of a message depends on whether its receiver is down, so the deaths come first. */
     raft_recording_update_flights(recording, view, now, is_first || is_last);
-    bool has_newest_members = is_view_current || view->config_index > recording->config_index;
-    if (view->leader != 0 && has_newest_members && !raft_recording_has_pending_config(table)) {
+
+    if (can_take_members(table, view)) {
         add_present_members(recording, view, now);
     }
+
+    /* A step takes the timers along when it ends, so they are updated before. */
     raft_recording_timers(recording, view, now);
     raft_recording_end_idle_step(recording, now);
+
     if (is_last) {
-        raft_recording_failures(table,
-                                (struct raft_recording_moment){UINT64_MAX, UINT64_MAX, NULL});
-        raft_recording_end(recording, now);
+        end_recording(table, now);
     }
 }

@@ -69,46 +69,58 @@ static raft_id find_other_vote(const struct raft_fact *fact, const struct raft_s
     return voter->term == fact->term && voter->vote != fact->peer ? voter->vote : 0;
 }
 
+static bool knows_last_term(const struct raft_terms *log)
+{
+    return log->last == 0 || raft_terms_last(log) != 0;
+}
+
+/* Compares the ends of two logs: first their terms, then their lengths (Raft paper 5.4.1). */
+static enum raft_fact_logs compare_ends(const struct raft_terms *voter,
+                                        const struct raft_terms *candidate)
+{
+    bool is_longer = voter->last > candidate->last;
+
+    if (raft_terms_last(voter) > raft_terms_last(candidate)) {
+        return RAFT_FACT_HIGHER_TERM;
+    }
+    if (raft_terms_last(voter) == raft_terms_last(candidate)) {
+        return is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER;
+    }
+    if (voter->last == 0) {
+        return RAFT_FACT_EMPTY;
+    }
+    return is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
+}
+
 /* Compares the voter's log with that of the candidate. The result is unknown if the scene lacks one
  * of them, or if they do not explain the answer. */
 static enum raft_fact_logs compare_logs(const struct raft_fact *fact,
                                         const struct raft_scene_node *voter,
                                         const struct raft_scene_node *candidate)
 {
-    /* After its election a node may have another log than its request described. */
-    if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate) ||
-        (candidate->role != RAFT_SCENE_CANDIDATE &&
-         raft_terms_last(&candidate->log) >= fact->term)) {
+    if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate)) {
         return RAFT_FACT_LOGS_UNKNOWN;
     }
-    raft_term own = raft_terms_last(&voter->log);
-    raft_term other = raft_terms_last(&candidate->log);
-    bool is_longer = voter->log.last > candidate->log.last;
-    enum raft_fact_logs logs = is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER;
-    if (own > other) {
-        logs = RAFT_FACT_HIGHER_TERM;
-    } else if (own < other && voter->log.last == 0) {
-        logs = RAFT_FACT_EMPTY;
-    } else if (own < other) {
-        logs = is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
+    if (!knows_last_term(&voter->log) || !knows_last_term(&candidate->log)) {
+        return RAFT_FACT_LOGS_UNKNOWN;
     }
+
+    /* After its election a node may have another log than its request described. */
+    if (candidate->role != RAFT_SCENE_CANDIDATE && raft_terms_last(&candidate->log) >= fact->term) {
+        return RAFT_FACT_LOGS_UNKNOWN;
+    }
+
+    /* A newer log explains only a refusal for the log, and any other log explains only a yes. */
+    enum raft_fact_logs logs = compare_ends(&voter->log, &candidate->log);
     bool has_newer_log = logs == RAFT_FACT_LONGER || logs == RAFT_FACT_HIGHER_TERM;
-    bool fits_answer = fact->refusal == (has_newer_log ? REFUSAL(LOG) : 0);
-    bool knows_terms =
-        (own != 0 || voter->log.last == 0) && (other != 0 || candidate->log.last == 0);
-    return fits_answer && knows_terms ? logs : RAFT_FACT_LOGS_UNKNOWN;
+    uint64_t explained = has_newer_log ? REFUSAL(LOG) : 0;
+    return fact->refusal == explained ? logs : RAFT_FACT_LOGS_UNKNOWN;
 }
 
 static bool is_same_answer(const struct raft_fact *before, const struct raft_fact *answer)
 {
     return before->peer == answer->peer && before->term == answer->term &&
            before->refusal == answer->refusal && before->is_pre == answer->is_pre;
-}
-
-/* An answer is about no entries, so its field `last` is free: 1 = recorded, 0 = held back. */
-static bool is_recorded(const struct raft_fact *answer)
-{
-    return answer->last != 0;
 }
 
 /* Returns NULL for a node that has shown no state: a story may forge a request in its name. */
@@ -129,11 +141,13 @@ static void record_answer(struct raft_recording *recording, struct raft_fact *an
     } else {
         answer->logs = compare_logs(answer, voter, candidate);
     }
-    /* Answers share a step only if `first` is equal. So the leader's refusal is told apart. */
+
+    /* The refusal of a leader has a reason of its own, so it must not share a step. */
     bool leads = voter->role == RAFT_SCENE_LEADER && answer->refusal == REFUSAL(LEADER);
-    answer->first = leads ? voter->id : 0;
+    answer->refusing_leader = leads ? voter->id : 0;
+
     raft_facts_record(recording, answer, NULL);
-    answer->last = 1; /* see is_recorded() */
+    answer->is_recorded = true;
 }
 
 /* Has any voter's equal answer to the candidate's present request been recorded? */
@@ -143,7 +157,7 @@ static bool is_any_recorded(struct raft_recording *recording, const struct raft_
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_fact *fact =
             &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
-        is_found |= is_same_answer(fact, answer) && is_recorded(fact);
+        is_found |= is_same_answer(fact, answer) && fact->is_recorded;
     }
     return is_found;
 }
@@ -155,11 +169,65 @@ static void record_equal_answers(struct raft_recording *recording, const struct 
         struct raft_fact *fact = &raft_recording_peer(&recording->infos[i], answer->peer)->answer;
         const struct raft_scene_node *voter = &recording->present.nodes[i];
         bool runs = voter->role != RAFT_SCENE_DOWN && voter->role != RAFT_SCENE_PAUSED;
-        if (is_same_answer(fact, answer) && !is_recorded(fact) &&
+        if (is_same_answer(fact, answer) && !fact->is_recorded &&
             (voter->id == answer->node || runs)) {
             record_answer(recording, fact, voter);
         }
     }
+}
+
+static struct raft_fact decode_answer(const struct raft_recording *recording,
+                                      const struct raft_shm_event *event)
+{
+    struct raft_fact answer = {.kind = RAFT_FACT_ANSWER,
+                               .is_pre = event->trace.is_pre,
+                               .node = event->node,
+                               .peer = (raft_id)event->trace.peer};
+
+    if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
+        answer.term = event->trace.term;
+        return answer;
+    }
+
+    answer.refusal = 1 + (uint64_t)raft_shm_vote_reason(event);
+    answer.leader_heard = raft_shm_leader_heard(event);
+
+    /* A refusal does not name its term, so it gets that of the candidate, or else of the voter. */
+    const struct raft_scene_node *candidate = find_candidate(recording, answer.peer);
+    const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
+    answer.term = candidate != NULL ? candidate->term : voter->term;
+    return answer;
+}
+
+static bool is_vote(const struct raft_fact *answer)
+{
+    return answer->refusal == 0 && !answer->is_pre;
+}
+
+/* Is the answer the same as an earlier one, and so no news? */
+static bool repeats(const struct raft_fact *answer, const struct raft_fact *earlier,
+                    const struct raft_scene_node *voter)
+{
+    /* A node that crashes before its vote is on its disk may give the same vote anew. */
+    if (is_vote(answer) && answer->term == voter->term && voter->vote == 0) {
+        return false;
+    }
+
+    return is_same_answer(earlier, answer);
+}
+
+static void show_vote(struct raft_recording *recording, const struct raft_scene_node *voter,
+                      const struct raft_fact *vote)
+{
+    /* A user's program may send its vote when it is in a later term already. */
+    if (vote->term < voter->term) {
+        return;
+    }
+
+    /* A vote in its own term does not end the voter's request for pre-votes. */
+    bool still_asks = voter->is_pre && vote->term == voter->term;
+    enum raft_scene_role role = still_asks ? voter->role : RAFT_SCENE_FOLLOWER;
+    raft_recording_set_node(recording, voter->id, role, vote->term, vote->peer);
 }
 
 /* Handles a voter's yes or no. A candidate may ask again and again, and get the same answers. So an
@@ -167,43 +235,36 @@ static void record_equal_answers(struct raft_recording *recording, const struct 
  * recorded after all if an equal answer of another voter is, so that the sentence names both. */
 static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_id id = (raft_id)event->trace.peer; /* of the candidate */
-    const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    const struct raft_scene_node *candidate = find_candidate(recording, id);
-    bool is_yes = event->trace.code == RAFT_TRACE_VOTE_GRANTED;
-    const struct raft_scene_node *term_source = candidate != NULL ? candidate : node;
-    struct raft_fact fact = {.kind = RAFT_FACT_ANSWER,
-                             .is_pre = event->trace.is_pre,
-                             .node = event->node,
-                             .peer = id,
-                             .term = is_yes ? event->trace.term : term_source->term,
-                             .refusal = is_yes ? 0 : 1 + (uint64_t)raft_shm_vote_reason(event),
-                             .leader_heard = is_yes ? 0 : raft_shm_leader_heard(event)};
-    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    const struct raft_fact answer = decode_answer(recording, event);
+    const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
+    struct raft_recording_info *info = raft_recording_info(recording, answer.node);
+
     /* Its answer to this candidate's present request. info->answer is its last one to anybody. */
-    struct raft_fact *to_request = &raft_recording_peer(info, id)->answer;
-    bool is_vote = is_yes && !fact.is_pre;
-    /* A node that crashes before its vote is on its disk may give the same vote anew. */
-    bool is_new_vote = is_vote && fact.term == node->term && node->vote == 0;
-    if ((!is_new_vote && is_same_answer(to_request, &fact)) ||
-        (is_vote && info->voted == fact.term && node->vote == id)) {
-        return; /* It answers a repeated request. */
+    struct raft_fact *to_request = &raft_recording_peer(info, answer.peer)->answer;
+    if (repeats(&answer, to_request, voter)) {
+        return;
     }
-    bool is_as_before = !is_new_vote && is_same_answer(&info->answer, &fact);
-    info->answer = fact;
-    info->may_lack_vote &= !is_vote;
-    if (is_vote) {
-        info->voted = fact.term;
+
+    /* A step has told this vote already, so the candidate has only asked again. */
+    if (is_vote(&answer) && info->voted == answer.term && voter->vote == answer.peer) {
+        return;
     }
-    *to_request = fact;
-    if (!is_any_recorded(recording, &fact) && is_as_before) {
+
+    bool is_as_before = repeats(&answer, &info->answer, voter);
+    info->answer = answer;
+    *to_request = answer;
+    if (is_vote(&answer)) {
+        info->may_lack_vote = false;
+        info->voted = answer.term;
+    }
+
+    if (!is_any_recorded(recording, &answer) && is_as_before) {
         return; /* It is held back. */
     }
-    record_equal_answers(recording, &fact);
-    if (is_vote && fact.term >= node->term) { /* A user's program may send it late. */
-        bool still_asks = node->is_pre && fact.term == node->term; /* for pre-votes */
-        raft_recording_set_node(recording, event->node,
-                                still_asks ? node->role : RAFT_SCENE_FOLLOWER, fact.term, id);
+
+    record_equal_answers(recording, &answer);
+    if (is_vote(&answer)) {
+        show_vote(recording, voter, &answer);
     }
     raft_facts_mark_end(recording);
 }
