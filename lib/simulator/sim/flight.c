@@ -136,11 +136,10 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
         break;
     case RAFT_SIM_EVENT_REFUSAL:
         (void)snprintf(text, bytes, "n%u: the port of n%u has refused a packet", event->number,
-                       (raft_id)event->epoch);
+                       event->peer);
         break;
     case RAFT_SIM_EVENT_DISCONNECT:
-        (void)snprintf(text, bytes, "n%u: its connection to n%u ends", event->number,
-                       (raft_id)event->epoch);
+        (void)snprintf(text, bytes, "n%u: its connection to n%u ends", event->number, event->peer);
         break;
     case RAFT_SIM_EVENT_RELEASE:
         (void)snprintf(text, bytes, "n%u: a hold of its disk ends", event->number);
@@ -152,10 +151,10 @@ static void describe_event(const struct raft_sim_event *event, char *text, size_
         (void)snprintf(text, bytes, "fault: %s",
                        raft_sim_fault_name((enum raft_sim_fault)event->number));
         break;
-    case RAFT_SIM_EVENT_FAULT_END: /* `epoch` holds the kind. For LEADERS this is the crash. */
+    case RAFT_SIM_EVENT_FAULT_END: /* For LEADERS this is the crash. */
         (void)snprintf(text, bytes, "n%u: %sfault %s", event->number,
-                       event->epoch == RAFT_SIM_FAULT_LEADERS ? "" : "end of ",
-                       raft_sim_fault_name((enum raft_sim_fault)event->epoch));
+                       event->ended_fault == RAFT_SIM_FAULT_LEADERS ? "" : "end of ",
+                       raft_sim_fault_name((enum raft_sim_fault)event->ended_fault));
         break;
     }
 }

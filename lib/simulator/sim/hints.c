@@ -9,7 +9,9 @@ static void schedule_hint(struct raft_sim *sim, enum raft_sim_event_kind kind, r
 {
     raft_time delay = raft_sim_draw(sim, raft_sim_stream(RAFT_SIM_STREAM_NETWORK, peer),
                                     sim->options.delay_min, sim->options.delay_max);
-    raft_sim_schedule(sim, sim->now + delay, kind, id, peer);
+
+    struct raft_sim_event hint = {.at = sim->now + delay, .kind = kind, .number = id, .peer = peer};
+    raft_sim_queue_push(&sim->queue, &hint);
 }
 
 void raft_sim_hints_note_packet(struct raft_sim *sim, const struct raft_packet *packet)

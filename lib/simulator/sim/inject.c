@@ -442,5 +442,5 @@ static void plan_next(struct raft_sim *sim, enum raft_sim_fault fault)
 
 static void plan_end(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id, raft_time after)
 {
-    raft_sim_schedule(sim, sim->now + after, RAFT_SIM_EVENT_FAULT_END, id, (uint64_t)fault);
+    raft_sim_schedule_end(sim, sim->now + after, id, fault);
 }

@@ -142,7 +142,7 @@ static void restart_other(struct raft_sim *sim, raft_id leader)
     }
 
     raft_sim_crash(sim, id, UINT32_MAX); /* The disk keeps all unfinished writes. */
-    raft_sim_schedule(sim, sim->now + downtime, RAFT_SIM_EVENT_FAULT_END, id, RAFT_SIM_FAULT_CRASH);
+    raft_sim_schedule_end(sim, sim->now + downtime, id, RAFT_SIM_FAULT_CRASH);
 }
 
 /* Tests leases. Pauses all others for less than an election timeout. Then they answer what the

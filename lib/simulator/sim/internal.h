@@ -97,6 +97,9 @@ struct raft_sim {
 /* world.c */
 void raft_sim_schedule(struct raft_sim *sim, raft_time at, enum raft_sim_event_kind kind,
                        uint32_t number, uint64_t epoch);
+/* Schedules the end of a fault of this node. */
+void raft_sim_schedule_end(struct raft_sim *sim, raft_time at, raft_id id,
+                           enum raft_sim_fault fault);
 struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id);
 /* Delivers a datagram as an event of its own. */
 void raft_sim_deliver(struct raft_sim *sim, struct raft_sim_datagram *datagram);

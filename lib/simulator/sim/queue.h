@@ -13,8 +13,8 @@ enum raft_sim_event_kind {
     RAFT_SIM_EVENT_RELEASE,   /* the time for which a disk is held may be over */
     RAFT_SIM_EVENT_CLIENT,    /* wakes */
     RAFT_SIM_EVENT_FAULT,     /* a fault of kind number is injected */
-    RAFT_SIM_EVENT_FAULT_END, /* a fault ends for node number; epoch: its kind */
-    RAFT_SIM_EVENT_REFUSAL,   /* node number gets this hint (hints.h); epoch: the peer */
+    RAFT_SIM_EVENT_FAULT_END, /* ended_fault ends for node number */
+    RAFT_SIM_EVENT_REFUSAL,   /* node number gets this hint (hints.h) about peer */
     RAFT_SIM_EVENT_DISCONNECT /* the same */
 };
 
@@ -28,6 +28,8 @@ struct raft_sim_event {
     /* DISK: the life of the process. CLIENT: its turn. An event with an older value is ignored.
      * FAULT: 0 = periodic, 1 = single, more = a later step of a fault, in its own encoding. */
     uint64_t epoch;
+    raft_id peer;                       /* REFUSAL, DISCONNECT */
+    uint32_t ended_fault;               /* FAULT_END: enum raft_sim_fault */
     struct raft_sim_datagram *datagram; /* owned */
 };
 

@@ -299,6 +299,14 @@ void raft_sim_schedule(struct raft_sim *sim, raft_time at, enum raft_sim_event_k
     raft_sim_queue_push(&sim->queue, &event);
 }
 
+void raft_sim_schedule_end(struct raft_sim *sim, raft_time at, raft_id id,
+                           enum raft_sim_fault fault)
+{
+    struct raft_sim_event event = {
+        .at = at, .kind = RAFT_SIM_EVENT_FAULT_END, .number = id, .ended_fault = fault};
+    raft_sim_queue_push(&sim->queue, &event);
+}
+
 struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id)
 {
     if (id == 0 || id > sim->options.nodes) {
@@ -396,10 +404,10 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
         }
         break;
     case RAFT_SIM_EVENT_REFUSAL:
-        raft_sim_hints_give(sim, event->number, (raft_id)event->epoch, RAFT_HINT_REFUSED);
+        raft_sim_hints_give(sim, event->number, event->peer, RAFT_HINT_REFUSED);
         break;
     case RAFT_SIM_EVENT_DISCONNECT:
-        raft_sim_hints_give(sim, event->number, (raft_id)event->epoch, RAFT_HINT_DISCONNECTED);
+        raft_sim_hints_give(sim, event->number, event->peer, RAFT_HINT_DISCONNECTED);
         break;
     case RAFT_SIM_EVENT_RELEASE:
         if (raft_sim_process(sim, event->number)->disk.held_until <= sim->now) {
@@ -413,7 +421,7 @@ static void run_event(struct raft_sim *sim, const struct raft_sim_event *event)
         raft_sim_inject_act(sim, (enum raft_sim_fault)event->number, event->epoch);
         break;
     case RAFT_SIM_EVENT_FAULT_END:
-        raft_sim_inject_end(sim, event->number, (enum raft_sim_fault)event->epoch);
+        raft_sim_inject_end(sim, event->number, (enum raft_sim_fault)event->ended_fault);
         break;
     }
 }

@@ -207,16 +207,20 @@ static void events_come_in_the_order_of_time_and_then_of_scheduling(void **state
 static void the_next_event_is_described(void **state)
 {
     static const struct {
-        enum raft_sim_event_kind kind;
-        uint32_t number;
-        uint64_t epoch;
+        struct raft_sim_event event;
         const char *text;
     } rows[] = {
-        {RAFT_SIM_EVENT_DISK, 2, 1, "n2: its disk has finished"},
-        {RAFT_SIM_EVENT_CLIENT, 4, 7, "client 4 acts"},
-        {RAFT_SIM_EVENT_FAULT, RAFT_SIM_FAULT_CRASH, 0, "fault: crash"},
-        {RAFT_SIM_EVENT_FAULT_END, 3, RAFT_SIM_FAULT_PAUSE, "n3: end of fault pause"},
-        {RAFT_SIM_EVENT_FAULT_END, 3, RAFT_SIM_FAULT_LEADERS, "n3: fault leaders"},
+        {{.kind = RAFT_SIM_EVENT_DISK, .number = 2, .epoch = 1}, "n2: its disk has finished"},
+        {{.kind = RAFT_SIM_EVENT_CLIENT, .number = 4, .epoch = 7}, "client 4 acts"},
+        {{.kind = RAFT_SIM_EVENT_FAULT, .number = RAFT_SIM_FAULT_CRASH}, "fault: crash"},
+        {{.kind = RAFT_SIM_EVENT_FAULT_END, .number = 3, .ended_fault = RAFT_SIM_FAULT_PAUSE},
+         "n3: end of fault pause"},
+        {{.kind = RAFT_SIM_EVENT_FAULT_END, .number = 3, .ended_fault = RAFT_SIM_FAULT_LEADERS},
+         "n3: fault leaders"},
+        {{.kind = RAFT_SIM_EVENT_REFUSAL, .number = 3, .peer = 1},
+         "n3: the port of n1 has refused a packet"},
+        {{.kind = RAFT_SIM_EVENT_DISCONNECT, .number = 3, .peer = 1},
+         "n3: its connection to n1 ends"},
     };
     struct raft_sim_options options;
     struct raft_sim_event event;
@@ -225,7 +229,9 @@ static void the_next_event_is_described(void **state)
     raft_sim_options_init(&options, 3, 1);
     struct raft_sim *sim = raft_sim_create(&options);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        raft_sim_schedule(sim, 1, rows[i].kind, rows[i].number, rows[i].epoch);
+        event = rows[i].event;
+        event.at = 1;
+        raft_sim_queue_push(&sim->queue, &event);
         raft_sim_due_text(sim, text, sizeof text);
         assert_string_equal(text, rows[i].text);
         assert_true(raft_sim_queue_pop(&sim->queue, 1, &event));
