@@ -295,41 +295,78 @@ static void print_kind(struct call *call, const char *kind);
 static void print_summaries(void);
 static void print_options(const struct option_row *rows);
 
+/* The word that is being typed, and the word before it. "" = there is none. */
+struct typed_words {
+    const char *previous;
+    const char *current;
+};
+
+static void complete_value(struct call *call, const struct option_row *row,
+                           struct typed_words typed)
+{
+    const char *kind = row->choices != NULL ? row->choices : row->completes;
+    print_kind(call, find_value_kind(kind, typed.previous, typed.current));
+}
+
+static void complete_option(struct call *call, const struct line *line, struct typed_words typed)
+{
+    /* In "--timing=f" the name is complete, and its value is being typed. */
+    if (strncmp(typed.current, "--", 2) == 0 && strchr(typed.current, '=') != NULL) {
+        struct typed_words value = typed;
+        const struct option_row *row = find_option(line, typed.current, &value.current);
+        if (row != NULL) {
+            complete_value(call, row, value);
+            return;
+        }
+    }
+
+    if (line->command != NULL) {
+        print_options(line->command->options);
+    }
+    print_options(global_options);
+}
+
+static void complete_argument(struct call *call, const struct line *line, struct typed_words typed)
+{
+    const char *kind =
+        line->arguments == 0 ? line->command->completes : line->command->completes_rest;
+    if (kind == NULL) {
+        return;
+    }
+
+    /* The command line of a program follows only after --. */
+    if (strcmp(kind, "program") == 0 && !line->only_arguments) {
+        return;
+    }
+
+    print_kind(call, find_value_kind(kind, typed.previous, typed.current));
+}
+
 /* Prints the candidates for the last word of argv, one per line. A description may follow a tab.
  * The shell picks those that fit the typed text. The line ":files" asks the shell for file names.
  * For a word like "--timing=" or "role=", the candidates are the values after the sign. */
 static void complete_line(struct call *call, int argc, const char *const *argv)
 {
     struct line line = {.command = NULL};
-    const char *current = argc > 0 ? argv[argc - 1] : "";
     for (int i = 0; i + 1 < argc; i++) {
         read_word(&line, argv[i]);
-    }
-    choose_cluster(call, line.cluster);
-    const char *previous = argc > 1 ? argv[argc - 2] : "";
-    const char *value = current;
-    const struct option_row *row = line.pending;
-    bool is_option = row == NULL && !line.only_arguments && current[0] == '-';
-    if (is_option && strncmp(current, "--", 2) == 0 && strchr(current, '=') != NULL) {
-        row = find_option(&line, current, &value);
     }
     if (line.is_unknown) {
         return;
     }
-    if (row != NULL) {
-        const char *kind = row->choices != NULL ? row->choices : row->completes;
-        print_kind(call, find_value_kind(kind, previous, value));
-    } else if (is_option) {
-        print_options(line.command != NULL ? line.command->options : NULL);
-        print_options(global_options);
+
+    choose_cluster(call, line.cluster);
+
+    const struct typed_words typed = {.previous = argc > 1 ? argv[argc - 2] : "",
+                                      .current = argc > 0 ? argv[argc - 1] : ""};
+    if (line.pending != NULL) {
+        complete_value(call, line.pending, typed);
+    } else if (typed.current[0] == '-' && !line.only_arguments) {
+        complete_option(call, &line, typed);
     } else if (line.command == NULL) {
         print_summaries();
     } else {
-        const char *kind =
-            line.arguments == 0 ? line.command->completes : line.command->completes_rest;
-        if (kind != NULL && (line.only_arguments || strcmp(kind, "program") != 0)) {
-            print_kind(call, find_value_kind(kind, previous, current));
-        }
+        complete_argument(call, &line, typed);
     }
 }
 
@@ -412,34 +449,57 @@ static bool has_long_name(const struct option_row *row, const char *name, size_t
             strncmp(row->also, name, bytes) == 0);
 }
 
-/* Returns the last option in a word: -c for "-vc". value gets its attached value, or NULL. */
+/* The name of an option as it was typed, without its dashes. */
+struct option_name {
+    const char *text;
+    size_t bytes;
+    bool is_long;
+};
+
+static const struct option_row *find_in_rows(const struct option_row *rows, struct option_name name)
+{
+    for (; rows != NULL && rows->kind != OPTION_END; rows++) {
+        bool matches = name.is_long ? has_long_name(rows, name.text, name.bytes)
+                                    : rows->letter == name.text[0];
+        if (matches) {
+            return rows;
+        }
+    }
+
+    return NULL;
+}
+
+/* Searches the options of the command, and then the global ones. NULL = it is unknown. */
+static const struct option_row *find_row(const struct line *line, struct option_name name)
+{
+    const struct option_row *own =
+        line->command != NULL ? find_in_rows(line->command->options, name) : NULL;
+    return own != NULL ? own : find_in_rows(global_options, name);
+}
+
+/* Returns the last option in a word: -c for "-vc". value gets its attached value, or NULL: "demo"
+ * for "-vcdemo" and for "--cluster=demo". The word is more than "-" or "--". */
 static const struct option_row *find_option(const struct line *line, const char *word,
                                             const char **value)
 {
-    const struct option_row *tables[] = {line->command != NULL ? line->command->options : NULL,
-                                         global_options};
-    bool is_long = word[1] == '-';
-    const char *name = word + (is_long ? 2 : 1);
-    size_t bytes = is_long ? strcspn(name, "=") : 1;
-    while (*name != 0) {
-        const struct option_row *found = NULL;
-        for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-            for (const struct option_row *row = tables[i];
-                 found == NULL && row != NULL && row->kind != OPTION_END; row++) {
-                bool matches = is_long ? has_long_name(row, name, bytes) : row->letter == *name;
-                found = matches ? row : NULL;
-            }
-        }
-        bool has_value = found != NULL && found->kind != OPTION_FLAG;
-        bool is_last_option = is_long || found == NULL || has_value || name[1] == 0;
-        if (is_last_option) {
-            const char *rest = name + bytes + (is_long && name[bytes] == '=' ? 1 : 0);
-            *value = name[bytes] != 0 ? rest : NULL;
-            return found;
-        }
-        name++;
+    if (word[1] == '-') {
+        const char *sign = strchr(word, '=');
+        *value = sign != NULL ? sign + 1 : NULL;
+        return find_row(line, (struct option_name){word + 2, strcspn(word + 2, "="), true});
     }
-    return NULL;
+
+    /* Only a flag can be followed by another letter. After any other option the rest is a value. */
+    for (const char *letter = word + 1;; letter++) {
+        const struct option_row *row = find_row(line, (struct option_name){letter, 1, false});
+        if (letter[1] == 0) {
+            *value = NULL;
+            return row;
+        }
+        if (row == NULL || row->kind != OPTION_FLAG) {
+            *value = letter + 1;
+            return row;
+        }
+    }
 }
 
 /* Sets --cluster to the name from the typed line, so that its nodes and faults are offered. */

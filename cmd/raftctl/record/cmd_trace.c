@@ -183,45 +183,82 @@ static void print_flow(const struct call *call, const struct raft_message_flow *
            text);
 }
 
+static bool is_heartbeat(const struct raft_message *message)
+{
+    return message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
+}
+
+/* Is it a heartbeat, and does --type name heartbeats? */
+static bool is_wanted_heartbeat(const struct trace *trace, const struct raft_message *message)
+{
+    return is_heartbeat(message) && (trace->types >> RAFT_BREAK_HEARTBEAT & 1) != 0;
+}
+
+/* Do --count, --for, --link and --type select this message? */
+static bool is_selected(const struct trace *trace, const struct raft_message_flow *flow)
+{
+    const struct raft_message *message = &flow->message;
+    if (trace->messages_left == 0 || !is_on_link(trace, message)) {
+        return false;
+    }
+
+    /* After its end the trace only waits for the messages that were sent before. */
+    uint64_t time = flow->sent != 0 ? flow->sent : flow->received;
+    if (trace->end != 0 && time > trace->end) {
+        return false;
+    }
+
+    return trace->types == 0 || (trace->types >> message->type & 1) != 0 ||
+           is_wanted_heartbeat(trace, message);
+}
+
+/* Heartbeats and successful replies never end, so they are shown only on request. */
+static bool is_hidden(const struct trace *trace, const struct raft_message *message)
+{
+    if (options_given(&trace->call->options, "all") || is_wanted_heartbeat(trace, message)) {
+        return false;
+    }
+
+    bool is_ack = message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
+    return is_ack || is_heartbeat(message);
+}
+
+static void print_message(const struct call *call, struct raft_message_flow flow)
+{
+    /* A copy has no travel time of its own. */
+    if (flow.is_copy) {
+        flow.sent = 0;
+    }
+
+    char text[RAFT_GATE_TEXT];
+    raft_gate_message_text(&flow.message, text, sizeof text);
+    if (call->json) {
+        print_json(&flow, text);
+    } else {
+        print_flow(call, &flow, text);
+    }
+}
+
 /* Prints or draws a message, if the options select it. */
 static void show_flow(void *context, const struct raft_message_flow *flow)
 {
     struct trace *trace = context;
-    const struct raft_message *message = &flow->message;
-    char text[RAFT_GATE_TEXT];
-    bool is_heartbeat = message->type == RAFT_MESSAGE_APPEND && message->append.count == 0;
-    bool is_ack = message->type == RAFT_MESSAGE_APPEND_REPLY && message->append_reply.ok;
-    bool is_wanted_heartbeat = is_heartbeat && (trace->types >> RAFT_BREAK_HEARTBEAT & 1) != 0;
-    bool has_wanted_type =
-        trace->types == 0 || (trace->types >> message->type & 1) != 0 || is_wanted_heartbeat;
-    bool is_hidden = (is_heartbeat || is_ack) && !is_wanted_heartbeat &&
-                     !options_given(&trace->call->options, "all");
-    bool is_after_end =
-        trace->end != 0 && (flow->sent != 0 ? flow->sent : flow->received) > trace->end;
-    if (trace->messages_left == 0 || is_after_end || !has_wanted_type ||
-        !is_on_link(trace, message)) {
+    if (!is_selected(trace, flow)) {
         return;
     }
-    if (is_hidden) {
+    if (is_hidden(trace, &flow->message)) {
         trace->has_hidden = true;
         return;
     }
-    if (trace->diagram != NULL && !diagram_add_message(trace->diagram, flow)) {
-        return;
+
+    if (trace->diagram == NULL) {
+        print_message(trace->call, *flow);
+    } else if (!diagram_add_message(trace->diagram, flow)) {
+        return; /* A message that cannot be drawn does not count. */
     }
+
     trace->is_empty = false;
     trace->messages_left--;
-    if (trace->diagram != NULL) {
-        return;
-    }
-    raft_gate_message_text(message, text, sizeof text);
-    struct raft_message_flow shown = *flow;
-    shown.sent = flow->is_copy ? 0 : flow->sent; /* A copy has no travel time of its own. */
-    if (trace->call->json) {
-        print_json(&shown, text);
-    } else {
-        print_flow(trace->call, &shown, text);
-    }
 }
 
 /* Selects the messages of the election: those before the win, late votes, and the first append of
@@ -357,51 +394,85 @@ static bool awaits_message(const struct trace *trace, const struct raft_flows *f
     return awaits && !trace->call->view->frozen;
 }
 
+enum { OUTPUT, SIGNALS }; /* the descriptors that can end a trace */
+
+/* Waits up to POLL_MS, and reads the view. Sets trace->end after a signal, when the output is
+ * closed, or at end_ms. */
+static void wait_for_more(struct trace *trace, struct pollfd ends[2], uint64_t end_ms,
+                          const struct raft_shm *shm)
+{
+    /* After the end, SIGNALS is not polled: it stays readable. */
+    bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
+    refresh_view(trace);
+
+    if (trace->end == 0 && (is_stopped || raft_clock_ms() >= end_ms)) {
+        trace->end = raft_shm_wall(shm);
+    }
+}
+
+/* Shows the new messages. Returns whether more may follow. */
+static bool show_new_messages(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
+{
+    /* The last read also shows the messages that have not arrived. */
+    bool is_overdue = trace->end != 0 && raft_shm_wall(shm) > trace->end + RAFT_FLOWS_OVERDUE_NS;
+    bool is_last = is_overdue || !view_runs(trace->call->view);
+
+    /* The nodes record all messages only while a reader keeps asking for them. */
+    raft_shm_messages_want(shm);
+    const struct raft_flows_source source = {shm, trace->call->view, show_flow, trace};
+    raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
+
+    if (is_last || trace->messages_left == 0) {
+        return false;
+    }
+    return trace->end == 0 || awaits_message(trace, flows);
+}
+
+static void warn_of_overwritten(const struct call *call, uint64_t count)
+{
+    if (count > 0) {
+        (void)complain(call, EXIT_DONE, "warning: %" PRIu64 " %s read", count,
+                       count == 1 ? "message was overwritten before it was"
+                                  : "messages were overwritten before they were");
+    }
+}
+
 /* Shows messages until enough came, the time is over, the cluster stops or the output is closed. A
  * diagram also ends with ^C. After trace->end it waits for the messages still in flight. */
 static void follow(struct trace *trace, struct raft_flows *flows, struct raft_shm *shm)
 {
-    const char *unread = explain_unread_messages(trace->call);
-    uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     uint64_t for_ms = options_number(&trace->call->options, "for", 0);
-    uint64_t end_ms = raft_clock_ms() + for_ms;
-    enum { OUTPUT, SIGNALS };
+    uint64_t end_ms = for_ms != 0 ? raft_clock_ms() + for_ms : UINT64_MAX;
+    uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     struct pollfd ends[] = {
         [OUTPUT] = output_reader(),
         [SIGNALS] = {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
-    bool is_last = false;
+
+    const char *unread = explain_unread_messages(trace->call);
     bool is_explained = unread != NULL;
     if (unread != NULL) {
         call_warn(trace->call, "no message can be shown: %s", unread);
     }
+
     raft_shm_messages_want(shm);
     raft_shm_messages_skip(shm, &flows->reader.cursor);
-    while (!is_last) {
-        /* After the end, SIGNALS is not polled: it stays readable. */
-        bool is_stopped = poll(ends, trace->end == 0 ? 2 : 1, POLL_MS) > 0;
-        refresh_view(trace);
-        if (trace->end == 0 && (is_stopped || (for_ms != 0 && raft_clock_ms() >= end_ms))) {
-            trace->end = raft_shm_wall(shm);
+
+    for (bool goes_on = true; goes_on;) {
+        wait_for_more(trace, ends, end_ms, shm);
+        goes_on = show_new_messages(trace, flows, shm);
+        if (ends[OUTPUT].revents != 0 || fflush(stdout) != 0) {
+            goes_on = false;
         }
-        is_last = !view_runs(trace->call->view) ||
-                  (trace->end != 0 && raft_shm_wall(shm) > trace->end + RAFT_FLOWS_OVERDUE_NS);
-        raft_shm_messages_want(shm);
-        const struct raft_flows_source source = {shm, trace->call->view, show_flow, trace};
-        raft_flows_read(flows, &source, is_last ? RAFT_FLOWS_LAST : RAFT_FLOWS_MORE);
-        bool is_output_closed = ends[OUTPUT].revents != 0 || fflush(stdout) != 0;
-        is_last = is_last || trace->messages_left == 0 || is_output_closed ||
-                  (trace->end != 0 && !awaits_message(trace, flows));
-        if (trace->is_empty && !is_explained && (is_last || raft_clock_ms() >= explain_ms)) {
-            is_explained = explain_silence(trace, is_last);
+
+        /* A trace that shows nothing says why, once: after SILENCE_MS, or at its end. */
+        bool is_time_to_explain = !goes_on || raft_clock_ms() >= explain_ms;
+        if (trace->is_empty && !is_explained && is_time_to_explain) {
+            is_explained = explain_silence(trace, !goes_on);
         }
     }
+
     raft_file_close(&ends[SIGNALS].fd);
-    uint64_t lost = flows->reader.cursor.lost;
-    if (lost > 0) {
-        (void)complain(trace->call, EXIT_DONE, "warning: %" PRIu64 " %s read", lost,
-                       lost == 1 ? "message was overwritten before it was"
-                                 : "messages were overwritten before they were");
-    }
+    warn_of_overwritten(trace->call, flows->reader.cursor.lost);
 }
 
 static int run_trace(struct call *call)

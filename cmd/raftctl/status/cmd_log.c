@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "common/command.h"
@@ -267,60 +268,103 @@ static void print_json(struct raft_json *logs[2], int64_t from, bool has_conflic
     print_object(json);
 }
 
+/* The result of comparing two logs. */
+struct comparison {
+    int64_t from;      /* the first index that was compared */
+    int64_t end;       /* the first index that differs, or that one of the logs lacks */
+    bool has_conflict; /* both logs have an entry at `end` */
+    bool is_equal;     /* neither has one */
+    bool lacks_hash;   /* a payload was compared only as far as it is shown */
+};
+
+static struct comparison find_difference(struct raft_json *logs[2])
+{
+    int64_t common_last = MIN(last_index(logs[0]), last_index(logs[1]));
+    struct comparison result = {.from = MAX(first_index(logs[0]), first_index(logs[1]))};
+
+    /* An empty log is the beginning of every log, also of one that begins with a snapshot. */
+    if (common_last == 0) {
+        result.from = 1;
+    }
+
+    for (result.end = result.from; result.end <= common_last; result.end++) {
+        const struct raft_json *a = entry_at(logs[0], result.end);
+        const struct raft_json *b = entry_at(logs[1], result.end);
+        if (!same_entry(a, b)) {
+            result.has_conflict = true;
+            return result;
+        }
+
+        /* The last entry of a snapshot has no payload. */
+        if (!is_snapshot(a) && !is_snapshot(b)) {
+            result.lacks_hash |= !have_hashes(a, b);
+        }
+    }
+
+    result.is_equal = last_index(logs[0]) == last_index(logs[1]);
+    return result;
+}
+
+/* Prints the result as text. has_unread: an adapter could not read the entries completely. */
+static void print_comparison(const struct call *call, const raft_id ids[2],
+                             struct raft_json *logs[2], const struct comparison *result,
+                             bool has_unread)
+{
+    /* The sentence claims no more than was seen. */
+    char limit[64] = "";
+    if (result->from > 1 && is_inferred(call)) {
+        snprintf(limit, sizeof limit, " from index %" PRId64, result->from);
+    }
+    if (has_unread) {
+        raft_text_append(limit, sizeof limit, " in what was read");
+    }
+
+    int64_t end = result->end;
+    if (result->is_equal) {
+        printf("n%u and n%u have the same log%s, up to index %" PRId64 "\n", ids[0], ids[1], limit,
+               last_index(logs[0]));
+        return;
+    }
+
+    /* If the first compared entries differ, nothing is known about those before them. */
+    if (result->from > 1 && end == result->from) {
+        printf("n%u and n%u differ at %" PRId64 ":\n", ids[0], ids[1], end);
+    } else {
+        printf("n%u and n%u agree%s up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
+               limit, end - 1, end);
+    }
+
+    print_side(call, ids[0], logs[0], end);
+    print_side(call, ids[1], logs[1], end);
+    if (result->has_conflict && look_the_same(entry_at(logs[0], end), entry_at(logs[1], end))) {
+        printf("  the payloads differ in a part that is not shown\n");
+    }
+}
+
 /* Compares the indexes that both logs have, and prints the result. EXIT_FALSE: an entry differs. */
 static int compare(const struct call *call, const raft_id ids[2], struct raft_json *logs[2])
 {
-    int64_t lasts[2] = {last_index(logs[0]), last_index(logs[1])};
-    int64_t first_a = first_index(logs[0]);
-    int64_t first_b = first_index(logs[1]);
-    int64_t common_last = lasts[0] < lasts[1] ? lasts[0] : lasts[1];
-    int64_t common_first = first_a > first_b ? first_a : first_b;
-    int64_t from = common_last == 0 ? 1 : common_first;
-    int64_t index = from;
-    char since[64] = "";
-    bool lacks_hash = false;
-    while (index <= common_last && same_entry(entry_at(logs[0], index), entry_at(logs[1], index))) {
-        const struct raft_json *a = entry_at(logs[0], index);
-        const struct raft_json *b = entry_at(logs[1], index);
-        lacks_hash |= !have_hashes(a, b) && !is_snapshot(a) && !is_snapshot(b);
-        index++;
-    }
-    bool has_conflict = index <= common_last;
-    bool equal = !has_conflict && lasts[0] == lasts[1];
-    if (from > 1 && is_inferred(call)) {
-        snprintf(since, sizeof since, " from index %" PRId64, from);
-    }
-    if (warn_of_unread(call)) {
-        raft_text_append(since, sizeof since, " in what was read");
-    }
+    const struct comparison result = find_difference(logs);
+    bool has_unread = warn_of_unread(call);
+
     if (call->json) {
-        print_json(logs, from, has_conflict, equal ? NO_DIFFERENCE : index);
-    } else if (equal) {
-        printf("n%u and n%u have the same log%s, up to index %" PRId64 "\n", ids[0], ids[1], since,
-               common_last);
+        print_json(logs, result.from, result.has_conflict,
+                   result.is_equal ? NO_DIFFERENCE : result.end);
     } else {
-        if (from > 1 && index == from) {
-            printf("n%u and n%u differ at %" PRId64 ":\n", ids[0], ids[1], index);
-        } else {
-            printf("n%u and n%u agree%s up to index %" PRId64 "; at %" PRId64 ":\n", ids[0], ids[1],
-                   since, index - 1, index);
-        }
-        print_side(call, ids[0], logs[0], index);
-        print_side(call, ids[1], logs[1], index);
-        if (has_conflict && look_the_same(entry_at(logs[0], index), entry_at(logs[1], index))) {
-            printf("  the payloads differ in a part that is not shown\n");
-        }
+        print_comparison(call, ids, logs, &result, has_unread);
     }
-    if (from > 1) {
+
+    if (result.from > 1) {
         (void)fflush(stdout); /* The result comes first. The end of the program reports an error. */
-        say(call, "the entries before index %" PRId64 " were not compared: %s", from,
+        say(call, "the entries before index %" PRId64 " were not compared: %s", result.from,
             is_inferred(call) ? "they were not read in the messages of both nodes"
                               : "a snapshot has replaced them");
     }
-    if (lacks_hash) {
+    if (result.lacks_hash) {
         call_warn(call, "payloads were compared only by their size and by what log shows of them");
     }
-    return has_conflict ? EXIT_FALSE : EXIT_DONE;
+
+    return result.has_conflict ? EXIT_FALSE : EXIT_DONE;
 }
 
 static bool can_compare(struct raft_json *logs[2])

@@ -157,46 +157,83 @@ static void print_silent_steps(uint64_t *count)
     *count = 0;
 }
 
-/* Steps until the condition is true. Heartbeats never end, so it gives up after idle_max steps in a
- * row that change nothing; that is enough for an election timeout of twenty heartbeats. Inputs of
- * clients and "silent" steps (timers that send nothing) do not count as idle. */
+/* What `step --until` has done so far. A step is "silent" if a timer fires, and nothing is changed
+ * or sent. Any other step that changes nothing is "idle", unless its input is from a client. */
+struct step_counts {
+    uint64_t steps;
+    uint64_t idle;   /* since the last change */
+    uint64_t silent; /* that wait for print_silent_steps() */
+};
+
+static bool has_items(const struct raft_json *answer, const char *key)
+{
+    return raft_json_count(raft_json_get(answer, key)) > 0;
+}
+
+static void step_and_count(struct call *call, const struct raft_target *nodes,
+                           struct step_counts *counts)
+{
+    struct next_step choice = find_next(call, nodes);
+    struct raft_json *answer = parked_ask(call, choice.id, "step");
+    bool has_changed = has_items(answer, "changes");
+    bool is_silent =
+        choice.next.kind == RAFT_GATE_TIMER && !has_changed && !has_items(answer, "sent");
+
+    counts->steps++;
+    if (has_changed) {
+        counts->idle = 0;
+    } else if (!is_silent && !choice.is_client) {
+        counts->idle++;
+    }
+
+    /* People get one line for a series of silent steps. Scripts get each step. */
+    bool is_for_people = !call->json && !call->quiet;
+    if (is_for_people && is_silent && !has_items(answer, "notes")) {
+        counts->silent++;
+        return;
+    }
+
+    print_silent_steps(&counts->silent);
+    parked_print(call, choice.id, answer);
+}
+
+/* Heartbeats never end, so --until gives up after so many idle steps. That is enough for an
+ * election timeout of twenty heartbeats. An explicit --count is the only limit. */
+static uint64_t find_idle_max(const struct call *call)
+{
+    if (options_given(&call->options, "count")) {
+        return UINT64_MAX;
+    }
+
+    return 20 * ((uint64_t)call->view->nodes_count + 1);
+}
+
+/* Steps until the condition is true. */
 static int step_until(struct call *call, const struct raft_target *nodes, const char *text)
 {
     struct raft_condition *condition = NULL;
     struct raft_shm_cursor cursor = {.next = 1};
     uint64_t steps_max = options_number(&call->options, "count", MANY_STEPS);
-    uint64_t idle_max = options_given(&call->options, "count")
-                            ? UINT64_MAX
-                            : 20 * ((uint64_t)call->view->nodes_count + 1);
-    uint64_t idle = 0;
-    uint64_t silent = 0;
+    uint64_t idle_max = find_idle_max(call);
     waiting_parse(call, 1, &text, call->view->seq, "--until: ", &condition);
-    for (uint64_t steps = 0; !waiting_test(call, condition, &cursor); steps++) {
-        if (steps == steps_max || idle == idle_max) {
-            print_silent_steps(&silent);
-            (void)complain(call, EXIT_FALSE, "not true after %" PRIu64 " step%s%s", steps,
-                           steps == 1 ? "" : "s",
-                           idle == idle_max ? ", of which the last ones changed nothing (--count "
-                                              "allows more)"
-                                            : "");
+
+    struct step_counts counts = {.steps = 0};
+    while (!waiting_test(call, condition, &cursor)) {
+        bool is_idle = counts.idle == idle_max;
+        if (is_idle || counts.steps == steps_max) {
+            print_silent_steps(&counts.silent);
+            (void)complain(
+                call, EXIT_FALSE, "not true after %" PRIu64 " step%s%s", counts.steps,
+                counts.steps == 1 ? "" : "s",
+                is_idle ? ", of which the last ones changed nothing (--count allows more)" : "");
             raft_condition_explain(condition, call->view, stderr);
             end_program(EXIT_FALSE);
         }
-        struct next_step choice = find_next(call, nodes);
-        struct raft_json *answer = parked_ask(call, choice.id, "step");
-        bool has_changed = raft_json_count(raft_json_get(answer, "changes")) > 0;
-        bool is_silent = choice.next.kind == RAFT_GATE_TIMER && !has_changed &&
-                         raft_json_count(raft_json_get(answer, "sent")) == 0;
-        idle = has_changed ? 0 : idle + (!choice.is_client && !is_silent);
-        bool has_notes = raft_json_count(raft_json_get(answer, "notes")) > 0;
-        if (is_silent && !has_notes && !call->json && !call->quiet) {
-            silent++;
-        } else {
-            print_silent_steps(&silent);
-            parked_print(call, choice.id, answer);
-        }
+
+        step_and_count(call, nodes, &counts);
     }
-    print_silent_steps(&silent);
+
+    print_silent_steps(&counts.silent);
     raft_condition_free(&condition);
     return EXIT_DONE;
 }
