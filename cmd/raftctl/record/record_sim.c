@@ -353,14 +353,17 @@ static void record_lost_and_held(struct record_sim *sim)
     const struct raft_message *message;
     uint64_t now = record_sim_time(sim->player);
     size_t i = 0;
+
     while ((message = raft_recording_in_flight(sim->recording, i)) != NULL) {
         raft_time arrival = raft_player_arrival(sim->player, message);
         bool is_lost = arrival == 0;
         bool is_held = arrival == UINT64_MAX;
+
         if (is_lost || is_held) {
             raft_recording_set_fate(sim->recording, i,
                                     is_lost ? RAFT_RECORDING_LOST : RAFT_RECORDING_HELD, now);
         }
+
         if (!is_lost) {
             i++; /* A lost message has left the list. */
         }

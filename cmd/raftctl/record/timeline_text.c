@@ -55,6 +55,7 @@ static struct raft_timeline_span find_longest(const struct raft_timeline_node *n
 {
     uint64_t lengths[RAFT_TIMELINE_STATES_COUNT] = {0};
     struct raft_timeline_span longest = {.state = RAFT_TIMELINE_UNKNOWN};
+
     for (uint32_t i = 0; i < node->count && node->spans[i].begin < to; i++) {
         const struct raft_timeline_span *span = &node->spans[i];
         uint64_t end = i + 1 < node->count ? MIN(span[1].begin, to) : to;
@@ -66,6 +67,7 @@ static struct raft_timeline_span find_longest(const struct raft_timeline_node *n
             longest = *span;
         }
     }
+
     if (longest.state != RAFT_TIMELINE_LEADER) {
         longest.term = 0;
     }
@@ -94,6 +96,7 @@ static void write_piece(const struct raft_timeline_span *span, uint32_t columns,
     bool has_term = span->term != 0 && span->state != RAFT_TIMELINE_PAUSED &&
                     span->state != RAFT_TIMELINE_DOWN && span->state != RAFT_TIMELINE_UNKNOWN;
     bool is_plain = crowded || (letter == 'F' && has_term);
+
     memset(text, top_roles[span->state].ascii, columns);
     text[columns] = 0;
     if (has_term && (is_plain ? bytes < columns : bytes <= columns)) {
@@ -111,18 +114,21 @@ static uint32_t print_strip(const struct raft_timeline *timeline,
     for (uint32_t begin = 0, end; begin < STRIP_COLUMNS; begin = end) {
         char text[STRIP_COLUMNS + 1];
         struct raft_timeline_span piece = read_column(timeline, node, begin);
+
         for (end = begin + 1; end < STRIP_COLUMNS; end++) {
             struct raft_timeline_span next = read_column(timeline, node, end);
             if (next.state != piece.state || next.term != piece.term) {
                 break;
             }
         }
+
         states |= 1U << piece.state;
         write_piece(&piece, end - begin, is_crowded(timeline), text);
         bool is_painted = colour && looks[piece.state].colour != PLAIN;
         printf("%s%s%s", print_colour(is_painted, looks[piece.state].colour), text,
                print_colour(is_painted, PLAIN));
     }
+
     printf("\n");
     return states;
 }
@@ -160,15 +166,18 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     char time[PRINT_DURATION_TEXT];
     int name_columns = NAME_COLUMNS;
     uint32_t states = 0;
+
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         int columns = snprintf(NULL, 0, "n%u ", timeline->nodes[i].id);
         name_columns = MAX(name_columns, columns);
     }
+
     print_clocks(timeline, name_columns);
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         printf("n%-*u", name_columns - 1, timeline->nodes[i].id);
         states |= print_strip(timeline, &timeline->nodes[i], call->colour);
     }
+
     (void)fflush(stdout); /* The legend goes to stderr. A failed write is reported at the end. */
     print_legend(call, states);
     if (is_crowded(timeline)) {
@@ -185,11 +194,13 @@ static void add_failover(struct table *table, const struct raft_failover *one)
     if (is_timed) {
         print_clock(one->begin.ns, text, sizeof text);
     }
+
     table_add(table, PLAIN, "%s", text);
     table_add(table, PLAIN, "n%u %s", one->old_leader.id, raft_failover_cause_words(one->cause));
     table_add(table, PLAIN, "n%u", one->new_leader.id);
     snprintf(text, sizeof text, "%" PRIu64, one->new_leader.term);
     table_add(table, PLAIN, "%s", one->new_leader.term != 0 ? text : "-");
+
     snprintf(text, sizeof text, "%s%s", raft_failover_mark(one),
              is_timed ? print_duration(one->duration_us, time) : "-");
     if (one->no_majority_us > 0) {
@@ -239,6 +250,7 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
     if (count == 0) {
         return;
     }
+
     size_t rows = call->verbose ? count : MIN(count, FAILOVER_ROWS);
     struct table table;
     table_begin(&table, (const char *const[]){"AT", "OLD LEADER", "NEW", "TERM", "FAILOVER", NULL});
@@ -246,12 +258,15 @@ void timeline_print_failovers(const struct call *call, const struct raft_timelin
     for (size_t i = failovers->count - rows; i < failovers->count; i++) {
         add_failover(&table, &failovers->list[i]);
     }
+
     printf("\n");
     table_print(&table, stdout, call->colour);
     if (rows < count) {
         printf("these are the last %zu of %zu; -v lists all\n", rows, count);
     }
+
     print_summary(timeline);
+
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         if (raft_view_is_polled(&call->view->nodes[i])) {
             printf("probes measured these times, which may be up to 250 ms too long\n");

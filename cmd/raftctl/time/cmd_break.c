@@ -156,6 +156,7 @@ static void warn_of_unknown_fields(const struct call *call, const struct raft_br
         for (uint32_t k = 0; k < call->view->nodes_count; k++) {
             is_known |= raft_view_knows(&call->view->nodes[k], raft_compare_fields(&part));
         }
+
         if (!is_known) {
             call_warn(call,
                       "no node shows the field %s: the condition is false until one does (man "

@@ -92,6 +92,7 @@ static uint32_t count_withheld(const struct raft_round *round,
                 raft_elections_answer(round->list[i], answer->voter, false);
             is_withheld &= vote == NULL || vote->answer == RAFT_ANSWER_REFUSED;
         }
+
         if (is_withheld) {
             count++;
         }

@@ -271,10 +271,14 @@ static uint32_t count_in_flight(const struct raft_view *view,
         raft_id id = view->nodes[i].id;
         const struct raft_answered *answer =
             raft_elections_answer(candidacy, id, !candidacy->has_requested_votes);
+
+        /* The voter's record shows only a given vote, so a refusal is known from the events
+         * alone. */
         bool is_refusal = answer != NULL && answer->answer == RAFT_ANSWER_REFUSED;
         bool is_missing =
             is_refusal ? !answer->has_arrived
                        : raft_elections_vote(candidacy, &view->nodes[i]) == RAFT_ANSWER_GRANTED;
+
         if (id != candidacy->id && is_missing) {
             count++;
         }

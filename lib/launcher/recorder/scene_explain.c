@@ -230,11 +230,13 @@ static raft_index find_conflict(const struct raft_scene_node *leader,
         raft_index last =
             i + 1 < node->log.count ? node->log.runs[i + 1].first - 1 : node->log.last;
         raft_term term = node->log.runs[i].term;
+
         /* A run is the entries of one term. Finds the last of them that the leader has too. */
         raft_index same = raft_terms_find(&leader->log, last, term);
         if (raft_terms_at(&leader->log, same) != term) {
             same = first - 1;
         }
+
         raft_index conflict = same + 1 > first ? same + 1 : first;
         if (conflict <= last && conflict <= leader->log.last &&
             raft_terms_knows(&leader->log, conflict)) {
