@@ -93,6 +93,8 @@ static raft_id find_successor(const struct failover_writer *writer)
     struct raft_shm_node node;
     raft_id id = 0;
     raft_term term = 0;
+
+    /* A stale leader may still show its role, so the highest term wins. */
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (raft_shm_service_read(writer->shm, slot, &service) &&
             service.process == RAFT_SHM_PROCESS_UP && service.id != writer->leader &&
@@ -102,6 +104,7 @@ static raft_id find_successor(const struct failover_writer *writer)
             term = node.term;
         }
     }
+
     return id;
 }
 

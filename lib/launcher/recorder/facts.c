@@ -104,7 +104,7 @@ static void open_step(struct raft_recording *recording, const struct raft_fact *
         first->kind = RAFT_FACT_BUSY;
     }
 
-    /* A busy step begins only with a write, so that the entry before it is told to its end. */
+    /* When the routine steps are used up, the next write opens a busy step. */
     if (recording->routine_left == 0 && begins_write(recording, fact)) {
         first->kind = RAFT_FACT_BUSY;
     }
