@@ -396,7 +396,7 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
     record_sim_world(sim);
     raft_recording_timers(sim->recording, view, now);
 
-    /* Only an exact replay can tell when a message will arrive. */
+    /* Only a recorder that sees each step knows which messages are lost or held. */
     if (sim->is_exact) {
         record_lost_and_held(sim);
     }
