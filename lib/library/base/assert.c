@@ -18,11 +18,11 @@ raft_assert_hook raft_assert_set_hook(raft_assert_hook hook)
     return former;
 }
 
-/* Guesses from errno and the text of the condition. malloc() and the calls that open a descriptor
- * set errno, and their callers assert "pointer != NULL" or "fd >= 0". */
+/* Guesses from errno and the text of the condition. malloc(), mmap() and the calls that open a
+ * descriptor set errno. Their callers assert "data != NULL", "data != MAP_FAILED" or "fd >= 0". */
 const char *raft_assert_lack(const char *text)
 {
-    bool is_pointer = strstr(text, "!= NULL") != NULL;
+    bool is_pointer = strstr(text, "!= NULL") != NULL || strstr(text, "!= MAP_FAILED") != NULL;
     if (errno == ENOMEM && is_pointer) {
         return "out of memory";
     }
@@ -63,7 +63,14 @@ char *raft_strdup(const char *text)
 
 static void print_and_abort(const char *file, int line, const char *text)
 {
-    fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, text);
+    /* An embedded node has no other hook, so its user reads this line. */
+    const char *lack = raft_assert_lack(text);
+    if (lack != NULL) {
+        fprintf(stderr, "%s:%d: %s (assertion failed: %s)\n", file, line, lack, text);
+    } else {
+        fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, text);
+    }
+
     fflush(stderr);
     abort();
 }

@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -63,6 +64,7 @@ static void test_a_lack_is_no_bug(void **state)
     (void)state;
     errno = ENOMEM;
     assert_string_equal(raft_assert_lack("buffer != NULL"), "out of memory");
+    assert_string_equal(raft_assert_lack("data != MAP_FAILED"), "out of memory");
     assert_null(raft_assert_lack("one == 2"));
     errno = EMFILE;
     assert_string_equal(raft_assert_lack("fd >= 0"), "too many open files (ulimit -n limits them)");
@@ -72,6 +74,29 @@ static void test_a_lack_is_no_bug(void **state)
     assert_non_null(raft_assert_lack("fd >= 0"));
     errno = EBADF;
     assert_null(raft_assert_lack("fd >= 0"));
+}
+
+static void test_the_default_hook_names_a_lack(void **state)
+{
+    (void)state;
+    int ends[2];
+    assert_int_equal(pipe(ends), 0);
+    pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        (void)prctl(PR_SET_DUMPABLE, 0); /* no core file */
+        (void)dup2(ends[1], STDERR_FILENO);
+        errno = ENOMEM;
+        raft_assert_fail("image.c", 7, "data != MAP_FAILED");
+    }
+
+    close(ends[1]);
+    assert_int_equal(waitpid(child, NULL, 0), child);
+
+    char line[128] = "";
+    assert_true(read(ends[0], line, sizeof line - 1) > 0);
+    close(ends[0]);
+    assert_string_equal(line, "image.c:7: out of memory (assertion failed: data != MAP_FAILED)\n");
 }
 
 static void test_errors_have_names_and_texts(void **state)
@@ -438,6 +463,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_assert_calls_its_handler),
         cmocka_unit_test(test_a_lack_is_no_bug),
+        cmocka_unit_test(test_the_default_hook_names_a_lack),
         cmocka_unit_test(test_errors_have_names_and_texts),
         cmocka_unit_test(test_errno_is_translated),
         cmocka_unit_test(test_deadline_is_a_valid_time_in_the_future),
