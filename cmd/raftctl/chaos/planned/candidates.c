@@ -88,17 +88,6 @@ static bool is_race_decided(struct chaos_stage *stage, void *context)
     return view->leader != 0 && view->leader != stage->leader;
 }
 
-static bool let_time_pass(struct chaos_stage *stage, uint64_t ms)
-{
-    uint64_t end_ms = raft_clock_ms() + ms;
-    while (raft_clock_ms() < end_ms) {
-        if (!chaos_stage_look(stage)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* lag_ms: the longest of the earlier attempts. */
 static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct attempt *attempt,
                                 uint64_t lag_ms)
@@ -123,8 +112,8 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
 
     /* The delay begins in the pause, so that no heartbeat is on its way when the rivals wake. */
     if (!chaos_stage_hit(stage, RAFT_FAULT_PAUSE, 0) ||
-        !chaos_stage_delay(stage, rivals, delay_ms) || !let_time_pass(stage, timer_ms) ||
-        !chaos_stage_resume(stage, rivals)) {
+        !chaos_stage_delay(stage, rivals, delay_ms) ||
+        !chaos_stage_let_time_pass(stage, timer_ms) || !chaos_stage_resume(stage, rivals)) {
         return false;
     }
 
@@ -146,7 +135,7 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
     }
 
     /* The late requests and their replies must arrive before the repair. */
-    return rivalry->term == 0 || let_time_pass(stage, 2 * delay_ms);
+    return rivalry->term == 0 || chaos_stage_let_time_pass(stage, 2 * delay_ms);
 }
 
 bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind kind)

@@ -254,9 +254,18 @@ static bool let_logs_differ(struct situation_clients *clients, enum raft_fault_k
 static bool let_long_log_campaign(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
-    return split_logs(clients, kind) && chaos_stage_cut_successor(stage) &&
-           chaos_stage_await_successor(stage) && chaos_requests_write_new(clients, 1) &&
-           judge_split_logs(clients);
+    if (!split_logs(clients, kind)) {
+        return false;
+    }
+
+    /* The voters need an entry of the new term. A leader that acknowledges writes too early may
+     * send it only with its next heartbeat. */
+    if (!chaos_stage_let_time_pass(stage, chaos_timeout_ms(stage->chaos))) {
+        return false;
+    }
+
+    return chaos_stage_cut_successor(stage) && chaos_stage_await_successor(stage) &&
+           chaos_requests_write_new(clients, 1) && judge_split_logs(clients);
 }
 
 /* A follower misses writes, and comes back when the leader is cut off. Its timer has run for

@@ -272,6 +272,17 @@ bool chaos_stage_look(struct chaos_stage *stage)
     return true;
 }
 
+bool chaos_stage_let_time_pass(struct chaos_stage *stage, uint64_t ms)
+{
+    uint64_t end_ms = raft_clock_ms() + ms;
+    while (raft_clock_ms() < end_ms) {
+        if (!chaos_stage_look(stage)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),
                                   void *context)

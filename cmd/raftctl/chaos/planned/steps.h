@@ -79,6 +79,8 @@ void chaos_stage_describe(const struct chaos_stage *stage, uint64_t nodes, char 
 
 /* Waits briefly, and runs the checks. Ends the situation if someone else has ended its fault. */
 bool chaos_stage_look(struct chaos_stage *stage);
+/* Looks for this real time, also on a busy machine. */
+bool chaos_stage_let_time_pass(struct chaos_stage *stage, uint64_t ms);
 /* Looks until the condition holds; NULL = never. Only time in which the nodes could run counts. */
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),

@@ -32,6 +32,9 @@ static struct servers {
     uint64_t dies_ms;
     uint64_t values[256]; /* by key */
     uint64_t last_write;  /* the length of world.commands at that time */
+    uint64_t write_ms;    /* that time */
+    raft_id cut_off;      /* at the last look */
+    uint64_t quiet_ms;    /* from a write to the last move of a cut */
     bool is_healed_by_user;
     bool is_killed_by_user; /* n9, in the first situation */
     bool refuses;           /* n9 refuses all appends */
@@ -87,6 +90,7 @@ void client_request_send(enum app_kind app, struct raft_client *client,
     if (operation->action == RAFT_HISTORY_PUT && servers.takes_write()) {
         servers.values[operation->object % 256] = operation->argument;
         servers.last_write = strlen(world.commands);
+        servers.write_ms = world.ms;
     } else if (operation->action == RAFT_HISTORY_PUT ||
                !servers.reads(target->only, operation->object % 256, &value)) {
         return;
@@ -143,8 +147,18 @@ static void elect(void)
     }
 }
 
+static void note_moved_cut(void)
+{
+    raft_id id = find_cut_off();
+    if (id != 0 && servers.cut_off != 0 && id != servers.cut_off) {
+        servers.quiet_ms = world.ms - servers.write_ms;
+    }
+    servers.cut_off = id;
+}
+
 static void run_servers(void)
 {
+    note_moved_cut();
     if (servers.is_healed_by_user) {
         memset(view.faults.list, 0, sizeof view.faults.list);
     }
@@ -558,6 +572,14 @@ static void a_cluster_that_never_has_a_leader_fails(void **state)
     expect_output("no leader in 60 s: n2 is follower in term 3, ");
 }
 
+static void a_new_leader_has_time_to_send_its_entries_before_it_is_cut_off(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    play(UINT64_MAX, 0, "oooooooo-oo");
+    assert_in_range(servers.quiet_ms, TIMEOUT_MS, 2 * TIMEOUT_MS);
+}
+
 static void two_candidates_get_a_longer_delay_if_the_voters_come_too_late(void **state)
 {
     (void)state;
@@ -674,6 +696,7 @@ int main(void)
         TEST(a_majority_that_cannot_elect_fails_in_any_situation),
         TEST(a_failed_failover_is_not_awaited_again),
         TEST(a_cluster_that_never_has_a_leader_fails),
+        TEST(a_new_leader_has_time_to_send_its_entries_before_it_is_cut_off),
         TEST(two_candidates_get_a_longer_delay_if_the_voters_come_too_late),
         TEST(two_candidates_are_claimed_only_if_they_were_seen),
         TEST(a_removed_member_is_not_awaited),
