@@ -24,3 +24,8 @@ jobs:
           fetch-depth: 100 # The static analyzer reads the files that changed last.
           persist-credentials: false
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures
+          path: build/failures

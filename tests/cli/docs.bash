@@ -41,7 +41,7 @@ shorten() { if is_whole; then cat; else sed "$1"; fi; }
 # shellcheck disable=SC2016 # The backticks are Markdown.
 shell_blocks() {
   if [[ $1 == README ]]; then
-    sed -nE '/^## Demo/,$s,^    (bin/)?,,p' "$ROOT/README.md"
+    sed -nE '/^## Demo/,/^## How/s,^    (bin/)?,,p' "$ROOT/README.md"
   else
     sed -n '/^```sh$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md"
   fi

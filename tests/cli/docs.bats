@@ -39,11 +39,15 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: raftctl-guide(7)" {
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
-  local LUCKY='number: term|failovers: median|outages, the|with nodes=' LONG='rounds  median| to |with the first'
-  run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/; s/1\.\.20/1..2/'
+  run_on_cluster raftctl-guide.7 "$PATIENT"'; s/1\.\.20/1..2/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'
   assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(sed -n '/^load/,$p' first.bats)"
+}
+
+@test "page: raftctl-experiments(7)" {
+  local LUCKY='number: term|failovers: median|with nodes=' LONG='rounds  median| to |with the first|outages, |  at [0-9]'
+  run_page raftctl-experiments.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/; s/--for 5/--for 1/'
   if is_whole; then assert_line --partial "next write with like=etcd: "; fi
 }
 
@@ -77,6 +81,9 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
     raftctl check --history history --json
     raftctl bench failover --times 1 --json | tee result.json
     raftctl bench failover --times 0 --compare result.json --compare result.json --json
+    raftctl bench --for 1.5 -t 60 --json
+    raftctl sim --seed 1 --time 10 --json
+    raftctl sim --seeds 1..2 --time 10 --json
     raftctl chaos --clients 1 --for 1 --json
     { raftctl link n1 delay=1ms --for 1m && raftctl partition n1 && raftctl break add term=999 && raftctl kill n1; } > /dev/null
     raftctl status --json || (($? == 1))
@@ -108,6 +115,24 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
 }
 
+@test "the consumer of raftctl-rest(7) loses no message if it crashes before its work" {
+  read_program raftctl-rest.7 "A CONSUMER THAT LOSES NOTHING" > consumer.py
+  cluster_up 3 --app queue
+  raftctl queue create inbox
+  for message in one two three; do raftctl queue put inbox $message; done
+  nodes=$(raftctl port)
+
+  # It takes the first message, and fails to print it.
+  python3 consumer.py "$nodes" inbox > /dev/full 2> errors || grep -q 'No space left' errors
+  run -0 raftctl queue view
+  refute_output --regexp '\bone\b'
+
+  raftctl kill leader
+  python3 consumer.py "$nodes" inbox > taken 3>&- &
+  until grep -q three taken; do poll_pause; done
+  assert_equal "$(cat taken)" $'one\ntwo\nthree'
+}
+
 @test "page: raftctl-time(7)" {
   LUCKY='colour blue|finished write|in +append' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
   assert_line --regexp '^n3 +0  1 2$'
@@ -135,6 +160,12 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
     mv 6.5840/solution/raft.go 6.5840/raft
   fi
   run_page raftctl-own-nodes.7 "$PATIENT; /my_raft/d; /-lab/d"
+}
+
+@test "raftctl-json(7) has each field of a search" {
+  run --separate-stderr raftctl sim --seeds 1..1 --json -- python3 clusters/own/raft.py
+  assert_output --partial '"schema":"raftctl.sim-search/1"'
+  "$BATS_TEST_DIRNAME/json_reference" <(echo "$output")
 }
 
 @test "a finding has the form that raftctl-own-nodes(7) shows" {
@@ -192,7 +223,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: raftctl(3)" {
   install_libraries
-  read_program raftctl.3 EXAMPLES > counter.c
+  cp "$ROOT/clusters/embed/counter.c" .
   run_page raftctl.3
   assert_line "counted 1"
 }
@@ -250,7 +281,8 @@ END
 }
 
 @test "each recipe of raftctl-servers(7) is valid" {
-  awk '/^```/ { inside = /yaml/; count += inside; next } inside { print > count ".yaml" }' "$ROOT/man/raftctl-servers.7.md"
+  awk '/^```/ { inside = /yaml/; count += inside; next } inside { print > count ".yaml" }' \
+    "$ROOT/man/raftctl-servers.7.md" "$ROOT/clusters/README.md"
   ln -s /bin/true server
   touch ca.pem client.pem client-key.pem
   for recipe in *.yaml; do

@@ -424,7 +424,7 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
   copy_folders 1 2 3 # These two are as good as moved.
   put_copies_back 1 2
   await_advice 2 "touch /var/lib/raftctl/shop/n2/trust_once"
-  step "MOVE A DATA FOLDER" 1 1 2
+  step "MOVE A DATA DIRECTORY" 1 1 2
   until_true is_voter 2
 
   until_true lists_voters n1 n2 n3

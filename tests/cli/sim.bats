@@ -206,12 +206,12 @@ teardown() { cluster_down; }
   assert_output --partial "a story has no answer in JSON: leave --json out"
 }
 
-@test "raftctl-story(7) has every command" {
-  page=$BATS_TEST_DIRNAME/../../man/raftctl-story.7.md
+@test "raftctl-story(7) or the README of the stories has every command" {
+  pages=("$BATS_TEST_DIRNAME"/../{../man/raftctl-story.7.md,stories/README.md})
   names=$(sed -nE 's/^    \{"([a-z]+)",( "\1.*|)$/\1/p' "$BATS_TEST_DIRNAME/../../lib/simulator/story/story_commands.c")
   assert [ "$(wc -w <<<"$names")" -ge 30 ]
   for name in $names; do
-    grep -qE "\`${name}[ \`]" "$page" || fail "raftctl-story(7) lacks $name"
+    grep -qE "\`${name}[ \`]" "${pages[@]}" || fail "no page has $name"
   done
 }
 
