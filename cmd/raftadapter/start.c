@@ -22,7 +22,7 @@ enum { INIT_MS = 10000, WRONG_MS = 1000, POLL_MS = 100, INIT_ID = RAFT_ADAPTER_I
  * other processes, and fit into 31 bits for a long time. */
 enum { FIRST_IDS = 1000000000 };
 
-#define FOLDER_HINT "if it must run in the current folder, use up --folder ."
+#define FOLDER_HINT "if it must run in the current directory, use up --folder ."
 #define URING_HINT  "io_uring needs program_real_time in a cluster file"
 
 /* What stdout has shown during the wait for init_ok. */

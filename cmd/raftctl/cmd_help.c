@@ -186,7 +186,7 @@ static const char targets_help[] =
     "n1,n3  n1-n3          several nodes\n"
     "leader  candidate     the nodes in this role\n"
     "followers  follower   all followers, or one of them\n"
-    "minority  majority    so many nodes, chosen at random and printed\n"
+    "minority  majority    this many nodes, chosen at random and printed\n"
     "up  down  paused      the nodes whose process is in this state\n"
     "voters  learners      the members of this kind\n"
     "all  !n1  all,!leader every node; ! leaves nodes out\n";
@@ -222,7 +222,7 @@ static void find_own_folder(const struct call *call, const char *relative, char 
 {
     char beside[PATH_MAX] = "";
     if (!find_node_program(relative, beside, sizeof beside) || realpath(beside, folder) == NULL) {
-        fatal(call, EXIT_FALSE, "there is no folder %s: install raftctl again", beside);
+        fatal(call, EXIT_FALSE, "there is no directory %s: install raftctl again", beside);
     }
 }
 

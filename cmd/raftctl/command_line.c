@@ -145,8 +145,7 @@ static void check_json(const struct call *call)
 {
     bool help = options_given(&call->options, "help");
     if (call->json && (help || (call->command->flags & COMMAND_NO_JSON) != 0)) {
-        fatal(call, EXIT_USAGE, "%s has no answer in JSON: leave --json out",
-              help ? "--help" : "it");
+        fatal(call, EXIT_USAGE, "%s has no JSON output: leave --json out", help ? "--help" : "it");
     }
 }
 

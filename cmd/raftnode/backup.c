@@ -143,10 +143,10 @@ static int back_up(const struct node_options *options)
     }
 
     if (!is_stdout && is_in_store(file)) {
-        return finish_job(&copy, "backup",
-                          WITH_MESSAGE(&copy, RAFT_INVALID,
-                                       "%s is in the data folder of a node: give a file elsewhere",
-                                       file));
+        return finish_job(
+            &copy, "backup",
+            WITH_MESSAGE(&copy, RAFT_INVALID,
+                         "%s is in the data directory of a node: give a file elsewhere", file));
     }
 
     (void)snprintf(path, sizeof path, "%s", file);
@@ -201,7 +201,7 @@ static enum raft_error check_empty(struct copy *copy, const char *data)
     bool has_data = error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN;
     if (has_data) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
-                            "%s has data: stop its node, and move the folder away", data);
+                            "%s has data: stop its node, and move the directory away", data);
     }
 
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
@@ -368,8 +368,8 @@ static int recover(struct node_options *options)
         return finish_job(
             &copy, "recover",
             WITH_MESSAGE(&copy, RAFT_INVALID,
-                         "a program that embeds a node reads the folder log in its data "
-                         "folder: give --data %s/log, or --spec for raftnode",
+                         "a program that embeds a node reads the directory log in its data "
+                         "directory: give --data %s/log, or --spec for raftnode",
                          options->data));
     }
 

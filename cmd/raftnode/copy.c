@@ -214,8 +214,8 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     bool is_empty = is_copied && lseek(to, 0, SEEK_CUR) == 0;
     if (error != RAFT_OK && (is_empty || error == RAFT_CORRUPT || error == RAFT_NOT_FOUND)) {
         error = raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
-                               "%s is no complete file of raftnode --backup. If it is an "
-                               "archive, unpack it and give the folder",
+                               "%s is no complete file of raftnode --backup. If it is an archive, "
+                               "unpack it and give the directory",
                                file);
     }
 
@@ -321,7 +321,7 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     if (error == RAFT_CORRUPT) {
         return raft_text_fail(
             copy->message, sizeof copy->message, error,
-            "an entry or the snapshot is damaged: use another backup or data folder");
+            "an entry or the snapshot is damaged: use another backup or data directory");
     }
     return raft_text_fail(copy->message, sizeof copy->message, error,
                           "cannot copy the log to %s: %s", directory, raft_error_text(error));
@@ -492,8 +492,8 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
     }
 
     return raft_text_fail(copy->message, sizeof copy->message,
-                          raft_directory_sync(dirname(target.part)), "cannot sync the folder of %s",
-                          file);
+                          raft_directory_sync(dirname(target.part)),
+                          "cannot sync the directory of %s", file);
 }
 
 void copy_close(struct copy *copy)

@@ -227,10 +227,11 @@ static void check_founding(const struct node_options *options, struct parts *par
     } else if (node->founding == RAFT_FOUNDING_MAJORITY && node->config.count > 0 &&
                node->others.count > 0 && raft_founders_can_split(spec)) {
         raft_founders_explain_all(spec, text);
-        (void)fprintf(stderr,
-                      "raftnode: warning: %s: n%u is no founder, and founding is majority, so "
-                      "emptied founders could found a second cluster. Set founding to all%s\n",
-                      options->spec, node->others.members[0].id, text);
+        (void)fprintf(
+            stderr,
+            "raftnode: warning: %s: n%u is no initial member, and founding is majority, so emptied "
+            "members could bootstrap a second cluster. Set founding to all%s\n",
+            options->spec, node->others.members[0].id, text);
     }
 }
 

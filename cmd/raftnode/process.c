@@ -158,7 +158,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
         return;
     } else if (options->table == NULL) {
         const char *empty =
-            "if a majority has its data, mv the folder away and start the node empty; else ";
+            "if a majority has its data, mv the directory away and start the node empty; else ";
         const char *accept =
             ", or run this command once with --accept-loss to go on without lost entries";
         (void)snprintf(end, room, "; %srestore the cluster with raftnode --recover%s",
@@ -272,7 +272,7 @@ static int accept_loss(struct node_options *options)
     } else if (lacks_log) {
         (void)fprintf(stderr,
                       "raftnode: warning: %s had no log, and has an empty one now: check that it "
-                      "is the data folder of n%u\n",
+                      "is the data directory of n%u\n",
                       options->data, options->id);
     }
 

@@ -41,7 +41,7 @@ static void warn_of_empty_folder(const struct node_options *options, const struc
         (void)fprintf(stderr,
                       "raftnode: warning: %s has no log, and with %s this node votes at once%s. If "
                       "it has lost its data, the cluster can lose acknowledged writes: let it run "
-                      "only after the other nodes have a leader (man raftnode)\n",
+                      "only after the other nodes have a leader (raftctl help raftnode)\n",
                       options->data, options->config != NULL ? "a config" : "--start",
                       options->config != NULL ? " unless the cluster has folder ids" : "");
     }

@@ -220,7 +220,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 @test "backup: data is never overwritten, and a wrong copy is refused" {
   raftnode --data "$DATA" --backup file
   run -64 recover "$DATA" file
-  assert_output --partial "$DATA has data: stop its node, and move the folder away"
+  assert_output --partial "$DATA has data: stop its node, and move the directory away"
   head -c 10000 file > short
   tar -czf archive file
   for copy in short archive /dev/null; do
@@ -249,7 +249,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -64 raftnode --data "$DATA" --backup new
   assert_output --partial "new is no regular file"
   run -64 raftnode --data "$DATA" --backup "$DATA/data.mdb"
-  assert_output --partial "is in the data folder of a node"
+  assert_output --partial "is in the data directory of a node"
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
   echo half | tee new/data.mdb.part > new/data.mdb.new # as after kill -9
@@ -258,10 +258,10 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   recover new file
   assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb\norigin.1'
   run -64 raftnode --data "$DATA" --backup new/data.mdb # Its node has never run.
-  assert_output --partial "is in the data folder of a node"
+  assert_output --partial "is in the data directory of a node"
 }
 
-@test "backup: after a killed --recover the node founds no cluster, and --recover works again" {
+@test "backup: after a killed --recover the node bootstraps no cluster, and --recover works again" {
   raftctl down
   mkfifo pipe # Nothing writes to it, so --recover waits.
   raftnode --spec "$SPEC" --id 1 --data new --recover pipe 3>&- &
@@ -278,7 +278,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftnode --spec "$SPEC" --id 1 --data new 2> log 3>&- &
   LOAD=$!
   until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
-  grep -F "recover has not finished, so this node founds no cluster" log
+  grep -F "recover has not finished, so this node bootstraps no cluster" log
   kill "$LOAD"
   wait "$LOAD"
   LOAD=
@@ -295,7 +295,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftnode --spec "$SPEC" --id 1 --data "$DATA" 2> log 3>&- &
   LOAD=$!
   until grep -F "Set founding to all. With all, a restore needs raftnode --recover" log; do kill -0 "$LOAD"; poll_pause; done
-  grep -F "n2 is no founder, and founding is majority" log
+  grep -F "n2 is no initial member, and founding is majority" log
 }
 
 @test "backup: root recovers for the owner of the folder above" {

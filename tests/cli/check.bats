@@ -221,7 +221,7 @@ write_history() {
 END
   echo '{"answer":"1","status":"ok"}' > "$RAFTCTL_HOME/history"
   run -2 raftctl check --history "$RAFTCTL_HOME/history"
-  assert_output --partial "line 1: there is no call for this answer"
+  assert_output --partial "line 1: there is no call for this response"
   echo "put a 1" > "$RAFTCTL_HOME/history"
   run -2 raftctl check --history "$RAFTCTL_HOME/history"
   assert_output --partial "history, line 1: column 3: "

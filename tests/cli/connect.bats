@@ -209,10 +209,10 @@ END
   serve_members voter
   echo 'echo "{\"index\": 5}"' > on_put
   move_says() { far_does "$1" member move -t 1 "${@:2}"; }
-  until_true move_says "n2 answers on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
-  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
-  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 "${at[0]}"
-  until_true move_says "n1 answers on 127.0.0.1, .* exit 5" n2 "${at[0]}" "${at[1]}"
+  until_true move_says "n2 responds on 127.0.0.1, .* exit 5" n2 127.0.0.77:9101
+  until_true move_says "n1 responds on 127.0.0.1, .* exit 5" n2 127.0.0.1:9100 "${at[0]}"
+  until_true move_says "n1 responds on 127.0.0.1, .* exit 5" n2 "${at[0]}"
+  until_true move_says "n1 responds on 127.0.0.1, .* exit 5" n2 "${at[0]}" "${at[1]}"
   # These requests reach the leader.
   until_true move_says "exit 0" n2 127.0.0.1:9101
   until_true move_says "exit 0" n2 127.0.0.77:9101 --force
@@ -224,8 +224,8 @@ END
   until_true far_does "^warning: n2: redirects to it name 127.0.0.1:1," transfer n2 -t 1
   until_true far_does "^warning: n2: redirects to it name 127.0.0.1:1," transfer -t 1
   rm n2/status
-  until_true move_says "n2 does not answer, so its HTTP port is not known.* exit 5" n2 127.0.0.77:9101
-  until_true move_says "not checked, and it has not answered yet .*exit 0" n2 127.0.0.1:9101 "${at[1]}"
+  until_true move_says "n2 does not respond, so its HTTP port is not known.* exit 5" n2 127.0.0.77:9101
+  until_true move_says "not checked, and it has not responded yet .*exit 0" n2 127.0.0.1:9101 "${at[1]}"
   raftctl -c far down
 }
 

@@ -293,7 +293,7 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   run -0 raftctl export compose -f three.yaml -o containers --update --image raftctl
   refute_output --partial founding
   run -0 raftctl export compose -f <(sed s/3/2/ three.yaml) -o containers --update --image raftctl
-  assert_output --partial "founding is all, the default for containers. The founder n3 was removed"
+  assert_output --partial "founding is all, the default for containers. The initial member n3 was removed"
 }
 
 @test "export --update: a single founder that has grown is restored with --recover" {
@@ -313,7 +313,7 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
 
 @test "export --update: what the nodes could not follow is refused, and nothing is written" {
   run -4 raftctl export systemd -f shop.yaml -o units --update
-  assert_output --partial "--update needs the folder of an export"
+  assert_output --partial "--update needs the directory of an export"
   raftctl export systemd -f shop.yaml -o units
   raftctl export kubernetes -f shop.yaml -o pods --namespace mine
   before=$(cksum units/* pods/*)

@@ -33,7 +33,7 @@ replaces_killed_leader() {
   run -2 raftctl -c other up 1 -d --fast-failover --paper
   assert_output --partial "needs pre_vote"
   run -2 raftctl -c other up 1 -d --fast-failover -- cat
-  assert_output --partial "only raftctl's own nodes"
+  assert_output --partial "only built-in nodes"
   run -2 raftctl up -d --fast-failover
   assert_output --partial "has no --fast-failover"
   raftctl put key value

@@ -181,7 +181,7 @@ rename() {
   other down
   chown -R root "$store" # as sudo cp -a does
   run -1 other up -d
-  assert_output --partial "n1 did not start: cannot use $store/: Permission denied (it must be a folder of user 65534)"
+  assert_output --partial "n1 did not start: cannot use $store/: Permission denied (it must be a directory of user 65534)"
   chown -R 65534 "$store"
   other up -d
   assert_equal "$(other get key)" value

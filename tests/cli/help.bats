@@ -68,10 +68,10 @@ load cli.bash
     # shellcheck disable=SC2086
     run -2 --separate-stderr raftctl $command --json
     assert_equal "$output" ""
-    [[ $stderr == "raftctl: "*": "*" has no answer in JSON: leave --json out" ]]
+    [[ $stderr == "raftctl: "*": "*" has no JSON output: leave --json out" ]]
   done
   run -2 raftctl --json --help
-  assert_output "raftctl: help: --help has no answer in JSON: leave --json out"
+  assert_output "raftctl: help: --help has no JSON output: leave --json out"
 }
 
 @test "without a command, with an unknown one, with an unknown option" {
@@ -91,4 +91,12 @@ load cli.bash
 @test "a refused fault for clients names what comes closest" {
   run -2 raftctl link n1 --client
   assert_output --regexp 'pause NODE.*partition isolate NODE'
+}
+
+@test "messages advise only help that exists, and no man page, which a checkout lacks" {
+  cd "$BATS_TEST_DIRNAME/../.."
+  run -1 grep -rnE --include='*.[ch]' '".*\bman ([1-8] )?raft' cmd lib
+  topics=$(grep -rhoE --include='*.[ch]' '\(raftctl help [a-z-]+\)' cmd lib | tr -d '()' | cut -d ' ' -f 3 | sort -u)
+  assert [ -n "$topics" ]
+  for topic in $topics; do raftctl help "$topic" > /dev/null; done
 }

@@ -462,7 +462,7 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
   add_mistyped() { ! on 0 raftctl member add n4 10.9.0.77:9104 -t 2 && is_learner; }
   until_true add_mistyped
   run -5 on 0 raftctl member promote n4 -t 1
-  assert_output --partial "n4 does not answer HTTP at"
+  assert_output --partial "n4 does not respond to HTTP at"
   on 0 raftctl member move n4 10.9.0.4:9104
   on 0 raftctl member promote n4
   on 0 raftctl wait up n4

@@ -147,7 +147,7 @@ await_stored() {
   assert_output --regexp "^raftnode: warning: .*/wrong had no log, and has an empty one now"
   rm -r "$CLUSTER_HOME/wrong"
   run -64 "${accept[@]}"
-  assert_output --regexp '^raftnode: log: there is no data: the folder .*/wrong does not exist$'
+  assert_output --regexp '^raftnode: log: there is no data: the directory .*/wrong does not exist$'
   dd if=/dev/zero of="$CLUSTER_HOME/data/default/$node/journal" bs=1M count=16 conv=notrunc status=none
   run -0 raftctl start "$node"
   wait_for converged

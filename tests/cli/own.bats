@@ -143,7 +143,7 @@ elif body["type"] in ("read", "write"):
   raftctl up 1 -d -- python3 "$root/clusters/own/raft.py"
   for command in "del a" "poke n1 term=9" "campaign n1" transfer "snapshot n1" "member add" "sim --from default"; do
     run -2 raftctl $command
-    assert_output --partial "runs a program of yours, and this needs raftctl's own nodes"
+    assert_output --partial "runs a program of yours, and this needs built-in nodes"
   done
   for verb in campaign transfer snapshot change poke; do # The node itself refuses them too.
     run -0 python3 -c 'import socket, sys

@@ -214,7 +214,7 @@ teardown() { cluster_down; }
   assert_line "  n1: no entries were read"
   raftctl kill n1
   run -0 raftctl log
-  assert_line --regexp '^n1 .* not running: it cannot answer$'
+  assert_line --regexp '^n1 .* not running: it cannot respond$'
   run -1 raftctl log n1
   assert_output --partial "n1 is down, and raftctl cannot read the files of its program"
   raftctl down

@@ -77,7 +77,7 @@ obey() { order "$1" && result; }
   run -2 raftctl disk n1 delay=0
   run -2 raftctl kill --power -TERM n1
   run -2 raftctl -c shared up -d --disk-faults --folder . -- cat
-  assert_output --partial 'needs a folder for each node'
+  assert_output --partial 'needs a directory for each node'
   raftctl down
   raftctl up -d --disk-faults
   raftctl kill --power n1

@@ -203,7 +203,7 @@ teardown() { cluster_down; }
   run -1 raftctl sim --story wrong.story
   assert_line "raftctl: sim: wrong.story:3: timed out: not true: leader (leader: none)"
   run -2 raftctl sim --story wrong.story --json
-  assert_output --partial "a story has no answer in JSON: leave --json out"
+  assert_output --partial "a story has no JSON output: leave --json out"
 }
 
 @test "raftctl-story(7) or the README of the stories has every command" {

@@ -340,7 +340,7 @@ END
   refute_output --partial "hint:"
   echo 'open("config.json")' > my.py
   run -1 raftctl sim -- "$python" my.py
-  assert_line --partial "hint: each node runs in its own empty folder"
+  assert_line --partial "hint: each node runs in its own empty directory"
 }
 
 @test "sim PROGRAM: an interrupt while it shrinks saves the story" {
@@ -402,7 +402,7 @@ sys.exit(sim.wait())' "${RAFTCTL_BIN:-raftctl}" sim --for 600 -- "$python" my.py
   run -2 raftctl sim --fields nosuch=x -- cat
   printf 'nodes 3\npoke n1 term=5\n' > poke.story
   run -1 raftctl sim --story poke.story -- cat
-  assert_line --partial "poke.story:2: poke works only with raftctl's own nodes"
+  assert_line --partial "poke.story:2: poke works only with built-in nodes"
   printf 'nodes 3\nstart all\nrun until leader\n' > own.story
   run -0 raftctl sim -- own.story
   assert_output --partial "candidate -> leader"

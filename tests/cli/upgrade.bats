@@ -74,7 +74,7 @@ EOF
   slay "$(supervisor_pid)"
   play_version 1
   run -0 raftctl down
-  assert_output --partial "ending its processes"
+  assert_output --partial "stopping its processes"
   assert_equal "$(cluster_processes)" ""
   assert [ ! -e "$RAFTCTL_HOME/run" ]
   RAFTCTL_HOME=$RAFTCTL_HOME/second run -0 raftctl status

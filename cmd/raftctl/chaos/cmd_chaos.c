@@ -455,7 +455,7 @@ static uint32_t choose_clients(struct chaos *chaos)
     uint64_t count = options_number(&call->options, "clients",
                                     chaos->has_digests || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
-        fatal(call, EXIT_REFUSED, "--clients: the recipe lacks put or get (man raftctl-servers)");
+        fatal(call, EXIT_REFUSED, "--clients: the recipe lacks put or get (raftctl help servers)");
     }
 
     if (count > 0 && chaos->has_digests && !app_find(call->view->cluster.app, &chaos->app)) {
@@ -523,7 +523,7 @@ static void announce(const struct chaos *chaos)
         chaos->plan.count < call->view->nodes_count ? "; the others do not run and stay so" : "");
 
     if (options_number(&call->options, "timeout", UINT64_MAX) < chaos_patience_ms(chaos)) {
-        say(call, "--timeout is raised to %g s: a healthy cluster may need so long",
+        say(call, "--timeout is raised to %g s: a healthy cluster may need this long",
             (double)chaos_patience_ms(chaos) / 1000);
     }
 }

@@ -274,7 +274,7 @@ static void report_missed_traffic(const struct chaos *chaos, struct raft_json *n
     if (chaos->lacks_links) {
         report_fact(
             chaos, not_checked, "not checked:", "network",
-            "partitions and bad links cannot be made in this cluster (man raftctl-servers)");
+            "partitions and bad links cannot be made in this cluster (raftctl help servers)");
         return;
     }
 

@@ -243,7 +243,7 @@ static bool lacks_requests(const struct chaos *chaos)
 
 static void print_how_to_test_log(const struct raft_recipe *recipe, const char *indent)
 {
-    printf("%sto test the log, give the recipe a put and a get, such as (man raftctl-servers):\n",
+    printf("%sto test the log, give the recipe a put and a get, such as (raftctl help servers):\n",
            indent);
     if (recipe->put.source == RAFT_RECIPE_NONE) {
         printf("%s  put: {http: 'PUT {port}/kv/{key}', body: '{value}', ok: '200'}\n", indent);

@@ -146,8 +146,8 @@ static void warn_of_holder(struct call *call, raft_id id, const struct loss *los
      * refuses it. */
     const char *to_go_on = "";
     if (is_only_voter(call, id)) {
-        to_go_on = ". To go on without them, first empty each learner that is ahead: "
-                   "stop it, move its folder away and start it";
+        to_go_on = ". To go on without them, first empty each learner that is ahead: stop it, move "
+                   "its directory away and start it";
     }
 
     call_warn(call,
@@ -211,13 +211,13 @@ void accept_loss(struct call *call)
     bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
     if (is_needless && loss.is_whole) {
         call_warn(call,
-                  "n%u leads and can send its log: move the folder of n%u away, then run "
+                  "n%u leads and can send its log: move the directory of n%u away, then run "
                   "raftctl start n%u",
                   leader->id, id, id);
     } else if (is_needless) {
         call_warn(call,
                   "n%u leads and can send its log, so `raftctl start n%u` is enough. If that "
-                  "fails, move the folder of n%u away first",
+                  "fails, move the directory of n%u away first",
                   leader->id, id, id);
     } else {
         warn_of_holder(call, id, &loss);

@@ -59,8 +59,7 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
         realpath(path, real_path) == NULL) {
         fatal(call, EXIT_USAGE,
               "no recipe \"%s\" is installed: raftctl comes with etcd, consul, nats, vault and "
-              "zookeeper, "
-              "and -f FILE reads yours (man raftctl-servers)",
+              "zookeeper, and -f FILE reads yours (raftctl help servers)",
               like);
     }
 
@@ -161,8 +160,8 @@ void cluster_file_protect(const struct call *call)
     char origin[PATH_MAX];
     if (cluster_file_is_foreign(call, origin)) {
         fatal(call, EXIT_REFUSED,
-              "cluster %s was made from %s, not from the file in this folder (-c %s deletes it all "
-              "the same; name: in this file gives it a cluster of its own)",
+              "cluster %s was made from %s, not from the file in this directory (-c %s deletes it "
+              "all the same; name: in this file gives it a cluster of its own)",
               call->paths.name, origin, call->paths.name);
     }
 }

@@ -29,7 +29,7 @@ const struct command command_config = {
     .usage = "[FILE]",
     .details = "Prints what the file means, or its first error. It starts nothing.\n"
                "For a recipe it also prints what each probe has read from the running cluster:\n"
-               "with -v, or if a field is not found, with the answer. That needs no FILE,\n"
+               "with -v, or if a field is not found, with the reply. That needs no FILE,\n"
                "except with --json.",
     .options = config_options,
     .completes = "files",

@@ -44,11 +44,10 @@ const struct command command_connect = {
     .group = GROUP_TOOLS,
     .summary = "watch a remote cluster",
     .usage = "FILE",
-    .details = "FILE is the cluster.json of raftctl export (man raftctl-hosts), or a recipe with\n"
-               "hosts and without run (man raftctl-servers). Then status, top, events, timeline,\n"
-               "report, web, wait, put and get work, and for raftctl's own nodes member and\n"
-               "transfer. Faults, up, load and bench are refused. raftctl down only ends the\n"
-               "watching.",
+    .details = "FILE is the cluster.json of raftctl export (help hosts), or a recipe with hosts\n"
+               "and without run (help servers). Then status, top, events, timeline, report, web,\n"
+               "wait, put and get work, and for built-in nodes member and transfer. Faults, up,\n"
+               "load and bench are refused. raftctl down only stops the watching.",
     .options = connect_options,
     .completes = "files",
     .args_min = 1,

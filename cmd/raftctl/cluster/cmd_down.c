@@ -67,7 +67,7 @@ int down_end_processes(struct call *call, uint32_t grace)
     if (try_down(call, grace)) {
         await_supervisor_end(call);
     } else {
-        say(call, "no supervisor of cluster %s answers: ending its processes", call->paths.name);
+        say(call, "no supervisor of cluster %s responds: stopping its processes", call->paths.name);
         uint32_t left = raft_processes_end(&call->paths, grace);
         if (left > 0) {
             return complain(call, EXIT_FALSE, "%u processes of cluster %s did not end", left,

@@ -23,7 +23,7 @@ const struct command command_port = {
     .summary = "print clients' addresses",
     .usage = "[TARGET..]",
     .details = "Prints one line with commas: etcdctl --endpoints \"$(raftctl port)\" member list\n"
-               "Servers have their own addresses (man raftctl-servers); else it prints HTTP's.",
+               "Servers have their own addresses (help servers); else it prints HTTP's.",
     .options = port_options,
     .completes = "targets",
     .completes_rest = "targets",

@@ -84,7 +84,7 @@ static int run_transfer(struct call *call)
     uint64_t after = call->view->seq;
     const struct raft_view_node *node = to != 0 ? raft_view_find(call->view, to) : NULL;
     if (node != NULL && node->is_silent) {
-        return complain(call, EXIT_FALSE, "n%u does not answer, so no transfer was begun", to);
+        return complain(call, EXIT_FALSE, "n%u does not respond, so no transfer was begun", to);
     }
 
     if (leader == 0) {

@@ -60,7 +60,7 @@ static const struct option_row up_options[] = {
      .help = "udp (default) or tcp between the nodes",
      .choices = "udp|tcp"},
     TEXT_OPTION(0, "folder", "DIR", "folders",
-                "where a PROGRAM runs (default: each node has its own folder)"),
+                "where a PROGRAM runs (default: each node has its own directory)"),
     {.kind = OPTION_TEXT,
      .name = "each",
      .metavar = "TEXT",

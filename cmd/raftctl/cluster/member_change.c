@@ -179,7 +179,7 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
 
     int code = PENDING;
     if (error != RAFT_OK) {
-        snprintf(why, why_bytes, "n%u did not answer: %.120s", leader,
+        snprintf(why, why_bytes, "n%u did not respond: %.120s", leader,
                  message[0] != 0 ? message : raft_error_text(error));
         change->is_taken |= error != RAFT_NOT_FOUND; /* The request may have arrived. */
     } else if (!raft_json_bool(answer, "ok", false)) {

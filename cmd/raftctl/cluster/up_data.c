@@ -28,8 +28,8 @@ void up_lock_data(struct up *up)
     up->lock = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (up->lock < 0 || flock(up->lock, LOCK_EX) != 0) {
         fatal(up->call, exit_of_errno(errno),
-              "cannot lock %s: %s (if it is on a network file system, let RAFTCTL_HOME "
-              "name a folder on a local disk)",
+              "cannot lock %s: %s (if it is on a network file system, let RAFTCTL_HOME name a "
+              "directory on a local disk)",
               data, strerror(errno));
     }
 }

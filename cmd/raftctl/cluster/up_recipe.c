@@ -106,8 +106,8 @@ void up_hint_at_recipes(const struct call *call)
     const char *word = raft_recipe_find_node_word(spec.program);
     if (word != NULL) {
         say(call,
-            "{%s} was not replaced: the command counts as a program on stdin. A server with "
-            "its own sockets needs {port}, --each or --join, or a recipe (man raftctl-servers). "
+            "{%s} was not replaced: the command counts as a program on stdin. A server with its "
+            "own sockets needs {port}, --each or --join, or a recipe (raftctl help servers). "
             "raftctl -c %s down --wipe deletes this cluster for the next try",
             word, call->paths.name);
     }

@@ -137,7 +137,7 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
     }
 
     say(call, "what needs these fields is not shown or checked; complete this line in a cluster "
-              "file (man raftctl-own-nodes):");
+              "file (raftctl help own-nodes):");
     say(call, "program_fields:%s", text);
 }
 
@@ -278,7 +278,7 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     } else {
         code = waiting_for(call, &waiting, "up all");
         if (code == EXIT_DONE) {
-            say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
+            say(call, "the roles are not known, because there is no probe (raftctl help servers)");
         }
     }
 

@@ -230,9 +230,9 @@ static void check_address(struct call *call, raft_id id)
                                        : is_probed_at(node, &http) || is_probed_at(node, &raft);
         if (contradicts && is_node_answering(call, node->id)) {
             fatal(call, EXIT_REFUSED,
-                  "n%u answers on %s, HTTP port %u, which contradicts this address of n%u. "
-                  "Check the id and the address, and connect with the new cluster.json "
-                  "(--force skips this check)",
+                  "n%u responds on %s, HTTP port %u, which contradicts this address of n%u. Check "
+                  "the id and the address, and connect with the new cluster.json (--force skips "
+                  "this check)",
                   node->id, node->server.host, node->server.ports[0], id);
         }
     }
@@ -279,7 +279,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     } else if (!is_forced && verb == &verbs[MOVE]) {
         /* Only a move is refused. The other verbs go on without an HTTP address. */
         fatal(call, EXIT_REFUSED,
-              "n%u does not answer, so its HTTP port is not known. Start it, or add "
+              "n%u does not respond, so its HTTP port is not known. Start it, or add "
               "HOST:HTTP_PORT to this command",
               id);
     }
@@ -325,7 +325,7 @@ static void await_http_answer(struct call *call, raft_id id, uint64_t end_ms)
             char probed[ADDRESS_BYTES];
             bool is_probed = find_probed_address(call, id, probed);
             fatal(call, EXIT_REFUSED,
-                  "n%u does not answer HTTP at %s, so it stays a learner. Start it, or type "
+                  "n%u does not respond to HTTP at %s, so it stays a learner. Start it, or type "
                   "raftctl member move n%u HOST:PORT HOST:HTTP_PORT; then raftctl member promote "
                   "n%u (--force skips this check)",
                   id, is_probed ? probed : "a known address", id, id);
@@ -400,7 +400,7 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     if (verb == NULL || !has_right_arguments(call, verb)) {
         fatal(call, EXIT_USAGE,
               "for nodes on other hosts there are: add NODE HOST:PORT, move NODE HOST:PORT, remove "
-              "NODE, promote NODE, demote NODE (man raftctl-hosts)");
+              "NODE, promote NODE, demote NODE (raftctl help hosts)");
     }
 
     raft_id id = read_node(call, verb);
@@ -426,6 +426,6 @@ int watched_member(struct call *call, uint64_t timeout_ms)
     }
 
     print_change(call, call->answer, &(struct raft_target){.count = 1, .ids = {id}}, "n%u %s%s", id,
-                 verb->done, is_silent ? ", and it has not answered yet" : "");
+                 verb->done, is_silent ? ", and it has not responded yet" : "");
     return EXIT_DONE;
 }

@@ -176,7 +176,7 @@ static bool list_clusters(const struct call *call, char *text, size_t bytes)
         char spec[NAME_MAX + sizeof "/cluster.json"];
         snprintf(spec, sizeof spec, "%s/cluster.json", name);
         if (raft_paths_is_name(name) && faccessat(dirfd(dir), spec, F_OK, 0) == 0) {
-            append(text, bytes, "%s%s", text[0] == 0 ? "there is: " : ", ", name);
+            append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
         }
     }
 
@@ -198,10 +198,15 @@ static int explain_no_cluster(const struct call *call, int cause)
                         strerror(cause));
     }
 
-    bool has_clusters = list_clusters(call, names, sizeof names);
-    return complain(
-        call, EXIT_NO_SUCH, "no cluster %s (%s%s; raftctl -c %s up makes it)", call->paths.name,
-        names, has_clusters ? ": -c NAME or raftctl use NAME means one" : "", call->paths.name);
+    if (!list_clusters(call, names, sizeof names)) {
+        return complain(call, EXIT_NO_SUCH, "no cluster %s (%s; raftctl -c %s up makes it)",
+                        call->paths.name, names, call->paths.name);
+    }
+
+    return complain(call, EXIT_NO_SUCH,
+                    "no cluster %s. Clusters: %s. Select one with -c NAME or raftctl use NAME, or "
+                    "make it with raftctl -c %s up",
+                    call->paths.name, names, call->paths.name);
 }
 
 int call_stopped(const struct call *call)
@@ -218,11 +223,11 @@ int call_stopped(const struct call *call)
 
 static int refuse_foreign(const struct call *call, int code, bool has_ports)
 {
-    return complain(call, code,
-                    "cluster %s runs a %s, and this needs raftctl's own nodes "
-                    "(man raftctl-%s lists what works)",
-                    call->paths.name, has_ports ? "server" : "program of yours",
-                    has_ports ? "servers" : "own-nodes");
+    return complain(
+        call, code,
+        "cluster %s runs a %s, and this needs built-in nodes (raftctl help %s lists what works)",
+        call->paths.name, has_ports ? "server" : "program of yours",
+        has_ports ? "servers" : "own-nodes");
 }
 
 /* A cluster without visible processes is stopped, or it runs where this command cannot see it. */

@@ -47,7 +47,7 @@ enum raft_error disk_faults_check(const struct raft_spec *spec, char *message, s
 {
     if (spec->disk_faults && spec->program_folder[0] != 0) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                              "--disk-faults needs a folder for each node, but they share %s: "
+                              "--disk-faults needs a directory for each node, but they share %s: "
                               "leave out --folder and program_folder",
                               spec->program_folder);
     }

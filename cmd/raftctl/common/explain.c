@@ -194,5 +194,5 @@ const char *explain_unread_messages(const struct call *call)
                     (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
                    (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec));
     return is_read ? NULL
-                   : "raftctl cannot decode the messages of this server (man raftctl-servers)";
+                   : "raftctl cannot decode the messages of this server (raftctl help servers)";
 }

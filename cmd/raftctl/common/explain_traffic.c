@@ -105,7 +105,7 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
     }
 
     say(call, "after raftctl down, complete this line in a cluster file, or its value in up "
-              "--fields (man raftctl-servers):");
+              "--fields (raftctl help servers):");
     say(call, "program_fields:%s%s%s", spec.program_fields[0] != 0 ? " " : "", spec.program_fields,
         line);
     return true;
@@ -148,11 +148,11 @@ void explain_traffic(const struct call *call)
     bool is_raft_unread = format == NULL && unread != NULL;
     bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
     if (is_raft_unread) {
-        say(call, "the roles are not known; a probe can read them from a request or from the "
-                  "log (man raftctl-servers)");
+        say(call, "the roles are not known; a probe can read them from a request or from the log "
+                  "(raftctl help servers)");
     } else if (!has_hints && format == NULL) {
         if (call->view->nodes_count == 1 || notes.list[0] == NULL) {
-            say(call, "the roles are not known, because there is no probe (man raftctl-servers)");
+            say(call, "the roles are not known, because there is no probe (raftctl help servers)");
         } else {
             say(call, "the roles are not known yet: no message between the nodes was seen "
                       "(raftctl wait leader waits for an election)");

@@ -62,12 +62,13 @@ static int explain_timeout(const struct call *call, uint32_t timeout_ms)
     uint32_t pid = call->view != NULL ? call->view->cluster.supervisor_pid : 0;
     bool is_stopped = /* 'T' in /proc: stopped by a signal */
         pid != 0 && raft_process_state(pid, call->view->cluster.supervisor_start_ticks) == 'T';
-    return is_stopped ? complain(call, EXIT_TIMEOUT,
-                                 "the supervisor is stopped and cannot answer (kill -CONT %u lets "
-                                 "it go on)",
-                                 pid)
-                      : complain(call, EXIT_TIMEOUT, "the supervisor did not answer within %g s",
-                                 timeout_ms / 1000.0);
+    return is_stopped
+               ? complain(
+                     call, EXIT_TIMEOUT,
+                     "the supervisor is stopped and cannot respond (kill -CONT %u lets it go on)",
+                     pid)
+               : complain(call, EXIT_TIMEOUT, "the supervisor did not respond within %g s",
+                          timeout_ms / 1000.0);
 }
 
 int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t timeout_ms,
@@ -184,7 +185,7 @@ static const char *describe_process(const struct raft_view_node *node)
         return "unknown";
     }
     if (node->process == RAFT_SHM_PROCESS_PAUSED) {
-        return "paused and cannot answer (raftctl resume lets it go on)";
+        return "paused and cannot respond (raftctl resume lets it go on)";
     }
     return node->process == RAFT_SHM_PROCESS_BACKOFF ? "down and waits for its restart"
                                                      : raft_shm_process_name(node->process);
@@ -215,11 +216,11 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     const char *process = node == NULL ? "gone" : raft_shm_process_name(node->process);
     if (error == RAFT_TIMEOUT && node != NULL && node->frozen) {
         return complain(call, EXIT_TIMEOUT,
-                        "n%u is frozen: it answers when time goes on (raftctl thaw)", id);
+                        "n%u is frozen: it responds when time goes on (raftctl thaw)", id);
     }
 
     return complain(call, error == RAFT_TIMEOUT ? EXIT_TIMEOUT : EXIT_FALSE,
-                    "n%u (%s) did not answer: %s", id, process,
+                    "n%u (%s) did not respond: %s", id, process,
                     message[0] != 0 ? message : raft_error_text(error));
 }
 

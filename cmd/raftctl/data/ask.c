@@ -19,7 +19,7 @@ enum { TIMEOUT_MS = 30000 };
                 "read what the node has, even if it is old; with --at raftctl needs no leader")
 
 #define CLIENT_OPTIONS                                                                             \
-    TIMEOUT_OPTION("how long to wait for the answer (30)"),                                        \
+    TIMEOUT_OPTION("how long to wait for the response (30)"),                                      \
         TEXT_OPTION(0, "at", "NODE", "nodes", "send the request to this node only"),               \
         TEXT_OPTION(0, "via", "NODE", "nodes", "send the request to this node first")
 
@@ -181,8 +181,8 @@ static void check_watched(const struct call *call)
     const char *app = call->view->cluster.app;
     if (strcmp(app, "kv") != 0) {
         fatal(call, EXIT_REFUSED,
-              "cluster %s runs elsewhere: raftctl sends it no requests of the app %s (man "
-              "raftctl-rest)",
+              "cluster %s runs elsewhere: raftctl sends it no requests of the app %s (raftctl help "
+              "rest)",
               call->paths.name, app);
     }
 
@@ -264,7 +264,7 @@ void ask_check_recipe(struct call *call, const char *verb)
     if (step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
               recipe.has_rest ? "cluster %s is only watched, and its HTTP interface has no %s"
-                              : "the recipe of cluster %s has no %s (man raftctl-servers)",
+                              : "the recipe of cluster %s has no %s (raftctl help servers)",
               call->paths.name, verb);
     }
 }
@@ -498,7 +498,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     }
 
     if (answer->result.bytes == 0) {
-        fatal(call, EXIT_FALSE, "n%u sent an empty answer", answer->node);
+        fatal(call, EXIT_FALSE, "n%u sent an empty response", answer->node);
     }
 }
 

@@ -75,7 +75,7 @@ static int print_result(const struct call *call, const struct raft_bank_command 
     char text[RAFT_BANK_TEXT_BYTES];
     struct raft_bank_result result;
     if (!raft_bank_result(answer->result, &result)) {
-        return complain(call, EXIT_FALSE, "n%u sent an invalid answer", answer->node);
+        return complain(call, EXIT_FALSE, "n%u sent an invalid response", answer->node);
     }
 
     raft_bank_text(command, &result, text);

@@ -39,9 +39,9 @@ static const struct option_row bench_options[] = {
     COUNT_OPTION('s', "size", "BYTES", 1, RAFT_KV_VALUE_BYTES_MAX, "size of each value (128)"),
     COUNT_OPTION(0, "reads", "PERCENT", 0, 100, "how many of the requests only read (0)"),
     COUNT_OPTION('r', "rate", "N", 1, RATE_MAX,
-                 "open loop: so many requests per second, whatever the answers take"),
+                 "open loop: N requests per second, without waiting for responses"),
     {.kind = OPTION_SECONDS, .name = "for", .metavar = "T", .help = "stop after this time (10)"},
-    TIMEOUT_OPTION("how long to wait for each answer (2)"),
+    TIMEOUT_OPTION("how long to wait for each response (2)"),
     TEXT_OPTION(0, "at", "NODE", "targets", "send the requests to this node only"),
     TEXT_OPTION(0, "via", "NODE", "targets", "send the requests to this node first"),
     {.kind = OPTION_END},
@@ -52,7 +52,7 @@ const struct command command_bench = {
     .group = GROUP_DATA,
     .summary = "measure rate and latency",
     .usage = "",
-    .details = "Without --rate each client sends its next request when it has an answer (closed\n"
+    .details = "Without --rate each client sends its next request when it has a reply (closed\n"
                "loop). With --rate requests are due at fixed times (open loop), and the latency\n"
                "counts from these times, also if a request had to wait for a free client.\n"
                "\n"

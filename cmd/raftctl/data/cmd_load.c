@@ -31,7 +31,7 @@ const struct command command_load = {
     .summary = "write until it is stopped",
     .usage = "",
     .details = "One client writes the key \"load\", credits 1, or puts a message into the topic\n"
-               "\"load\" and takes it again. It waits for each answer, and warns if the rate is\n"
+               "\"load\" and takes it again. It waits for each response, and warns if the rate is\n"
                "not reached. Prints a line about once a second. At its end (--for, ^C, down) it\n"
                "prints the sum and the longest stall to stderr. Exit code 6: no write was\n"
                "acknowledged; the message says if some may have been applied.",
@@ -168,7 +168,7 @@ static void check_rate(const struct call *call, const struct load_tally *tally,
         sum->has_warned_of_rate = true;
         call_warn(call,
                   "the rate is %.1f/s, not %" PRIu64
-                  "/s: load waits for each answer (bench --rate sends several writes at once)",
+                  "/s: load waits for each response (bench --rate sends several writes at once)",
                   (double)tally->written * SECOND_US / (double)duration_us, wanted);
     }
 }

@@ -216,7 +216,7 @@ static void read_pages(struct call *call, struct asking *asking, struct raft_que
     do {
         ask_queue(call, asking, command, &answer);
         if (!raft_queue_page_open(answer.result, &page) || !add_page(&listing, &page)) {
-            fatal(call, EXIT_FALSE, "n%u sent an invalid answer", answer.node);
+            fatal(call, EXIT_FALSE, "n%u sent an invalid response", answer.node);
         }
         command->from = page.next;
     } while (page.next.topic != 0 || page.next.message != 0); /* both 0: the last page */

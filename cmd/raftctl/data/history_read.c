@@ -203,7 +203,7 @@ static const char *read_answer(struct history *record, const struct raft_json *j
 {
     struct history_operation *operation = find_call(record, name);
     if (operation == NULL || operation->answered != 0) {
-        return "there is no call for this answer";
+        return "there is no call for this response";
     }
 
     const char *status = raft_json_string(json, "status", "");
@@ -223,12 +223,12 @@ static const char *read_answer(struct history *record, const struct raft_json *j
     bool is_known = read_status(operation, status);
 
     if (!read_result(facts, json, status)) {
-        return "this answer needs a value, a text in quotes";
+        return "this response needs a value, a text in quotes";
     }
 
     bool needs_balance = history_is_of_bank(facts->action) && !operation->is_dropped;
     if (needs_balance && !read_number(operation, json, "balance", &facts->result)) {
-        return "an answer of the bank needs the balance, a whole number";
+        return "a response of the bank needs the balance, a whole number";
     }
 
     return is_known ? NULL : "status must be ok, not_found, mismatch, refused, failed or unknown";
@@ -330,8 +330,9 @@ static void add_clusters(const struct call *call, const char *path, struct histo
 
     if (line != 0) {
         call_warn(call,
-                  "%s, line %" PRIu64 ": the file names several clusters, so calls without "
-                  "\"cluster\" are judged apart (add it to judge them with the others)",
+                  "%s, line %" PRIu64
+                  ": the file names several clusters, so calls without \"cluster\" are checked "
+                  "apart (add it to check them with the others)",
                   path, line);
     }
 

@@ -225,7 +225,7 @@ void history_end(const struct call *call, struct history_record *record,
     raft_json_add_string(json, "answer", record->name);
     add_answer(call, json, record->command, answer);
     if (!write_line(record, &json)) {
-        say(call, "RAFTCTL_HISTORY: the answer is missing in the file: %s", strerror(errno));
+        say(call, "RAFTCTL_HISTORY: the response is missing in the file: %s", strerror(errno));
     }
 
     (void)close(record->fd);

@@ -601,7 +601,7 @@ static void note_late_roles(struct experiment *run)
         raft_json_add_string(result->settings, "roles", "polled");
         append(result->setting, sizeof result->setting, "; %s", note);
         show_progress(run, "");
-        call_warn(run->call, "%swithout a put, %s (man raftctl-servers)", run->label, note);
+        call_warn(run->call, "%swithout a put, %s (raftctl help servers)", run->label, note);
     }
 }
 

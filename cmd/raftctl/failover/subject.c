@@ -34,7 +34,7 @@ static int check_cluster(const struct failover_subject *subject)
                             "the traffic has not shown a leader (raftctl status says more)");
         }
         return complain(call, EXIT_REFUSED,
-                        "the recipe has no probe that shows the leader (man raftctl-servers)");
+                        "the recipe has no probe that shows the leader (raftctl help servers)");
     }
 
     if (view->voters < FAILOVER_VOTERS_MIN) {

@@ -45,7 +45,7 @@ const struct command command_exec = {
                "  raftctl heal --reset                  these replies are lost\n"
                "In a cut its packets are still acknowledged. With --drop they are lost, as on a\n"
                "real network; TCP's back-off then delays the effect of heal.\n"
-               "help servers has two tests, and help rest the HTTP of raftctl's own nodes.",
+               "help servers has two tests, and help rest the HTTP of built-in nodes.",
     .options = exec_options,
     .completes = "clients",
     .completes_rest = "program",

@@ -17,7 +17,7 @@ const struct command command_faults = {
     .summary = "list the active faults",
     .usage = "",
     .details = "A fault is a rule: it also holds for nodes that are added later. -v shows the\n"
-               "command that has made it, JSON too. man 7 raftctl-faults explains the kinds.",
+               "command that has made it, JSON too. help raftctl-faults explains the kinds.",
     .run = run_faults,
 };
 

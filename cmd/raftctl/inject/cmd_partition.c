@@ -42,7 +42,7 @@ const struct command command_partition = {
                "majority-ring, star NODE, chain.\n"
                "cut 1,2 3,4 cuts between two sides; cut 1-2 3-4 cuts two links. A link may also\n"
                "be written 'A>B', in quotes for the shell. A new partition replaces the present\n"
-               "one; --add keeps both. man 7 raftctl-faults shows the links that each kind cuts.",
+               "one; --add keeps both. help raftctl-faults shows the links that each kind cuts.",
     .options = partition_options,
     .completes = "partitions",
     .completes_rest = "ends",

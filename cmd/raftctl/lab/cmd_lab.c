@@ -40,7 +40,7 @@ const struct command command_lab = {
     .details = "Without N it lists the exercises. With N it starts a new cluster of real\n"
                "processes, " LAB_CLUSTER "N, freezes it at the moment of the question, and says\n"
                "what to try. This deletes the cluster of the exercise before, and no other.\n"
-               "man 7 raftctl-lab has more, also for teachers. For a solution of MIT's Raft\n"
+               "help raftctl-lab has more, also for teachers. For a solution of MIT's Raft\n"
                "lab see raftctl help up.",
     .options = lab_options,
     .completes = "exercises",

@@ -28,7 +28,7 @@ static const struct option_row trace_options[] = {
     TEXT_OPTION('l', "link", "LINK", "targets", "only these links: n1:n2, n1-n2, n2 (all of its)"),
     LIST_OPTION(0, "type", "TYPES", "trace-types", "only these types: vote,append,.."),
     FLAG_OPTION('a', "all", "heartbeats and successful append replies too"),
-    COUNT_OPTION('n', "count", "N", 1, 1000000, "end after so many messages"),
+    COUNT_OPTION('n', "count", "N", 1, 1000000, "end after N messages"),
     {.kind = OPTION_SECONDS,
      .name = "for",
      .metavar = "T",

@@ -50,7 +50,7 @@ static const struct option_row sim_options[] = {
      .name = "for",
      .also = "fo", /* This abbreviation is older than --folder. */
      .metavar = "T",
-     .help = "search so long, on all cores (60 with a PROGRAM)"},
+     .help = "search this long, on all cores (60 with a PROGRAM)"},
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and test the solution of MIT's Raft lab in DIR"),
     TEXT_OPTION(0, "folder", "DIR", "folders", "the PROGRAM runs in DIR, as with up"),
     TEXT_OPTION(0, "fields", "NAMES", NULL,
@@ -86,8 +86,7 @@ static const struct option_row sim_options[] = {
                 "draw the messages of the seed, choice log, story or cluster"),
     TEXT_OPTION(0, "report", "FILE", "files",
                 "write a page about the seed, choice log, story or cluster, as raftctl report"),
-    COUNT_OPTION('n', "count", "N", 1, 1000000,
-                 "with --svg: so many messages (a story: all, else 60)"),
+    COUNT_OPTION('n', "count", "N", 1, 1000000, "with --svg: N messages (a story: all, else 60)"),
     COUNT_OPTION(0, "part", "N", 1, 1000000,
                  "with --svg: only this part of a story, from a comment to the next"),
     {.kind = OPTION_COUNT,
@@ -106,9 +105,9 @@ static const char sim_details[] =
     "clock, and power (a crash loses what was not synced) if the program syncs.\n"
     "With --faults all,torn, power cuts keep some unsynced sectors.\n"
     "Exit code 11: the program cannot run in virtual time. More is in\n"
-    "raftctl-own-nodes(7). With --for alone, raftctl's own nodes are searched.\n"
-    "Without these, a seed runs raftctl's own nodes with all faults below.\n"
-    "Checkers judge everything that happens. For two thirds of the time faults are\n"
+    "raftctl-own-nodes(7). With --for alone, built-in nodes are searched.\n"
+    "Without these, a seed runs built-in nodes with all faults below.\n"
+    "Checkers test everything that happens. For two thirds of the time faults are\n"
     "injected; then a quorum and at last all nodes are healed and must work again.\n"
     "Exit codes: 10 unsafe, 12 not live, 13 the code crashed,\n"
     "11 a choice log of another version.\n"
@@ -256,7 +255,7 @@ static int check_request(const struct call *call, const struct sim_request *requ
     }
 
     if (call->json && !has_json_answer(call, request)) {
-        return complain(call, EXIT_USAGE, "a story has no answer in JSON: leave --json out");
+        return complain(call, EXIT_USAGE, "a story has no JSON output: leave --json out");
     }
 
     bool has_many_runs = request->seeds != NULL || options_given(&call->options, "minimise");

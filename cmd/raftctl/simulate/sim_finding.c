@@ -258,8 +258,8 @@ static void refuse_pass_without_election(struct sim_search *search)
 
     worst->verdict = SIM_UNSEEN;
     append(worst->text, sizeof worst->text,
-           "no election was seen in the messages, so only the answers were checked and no rule "
-           "of Raft; see MESSAGES in man raftctl-own-nodes");
+           "no election was seen in the messages, so only the answers were checked and no rule of "
+           "Raft; see MESSAGES in raftctl help own-nodes");
 }
 
 void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding)

@@ -44,10 +44,10 @@ static void print_hint(const char *text)
 static void hint_at_first_steps(const struct sim_clues *clues)
 {
     if (clues->is_silent) {
-        print_hint("a node must send request_vote when its election timer runs out; see man "
-                   "raftctl-own-nodes");
+        print_hint("a node must send request_vote when its election timer runs out; see raftctl "
+                   "help own-nodes");
     } else if (clues->missing_step != NULL) {
-        printf("  hint:    %s; see man raftctl-own-nodes\n", clues->missing_step);
+        printf("  hint:    %s; see raftctl help own-nodes\n", clues->missing_step);
     } else if (clues->lacks_input_file) {
         print_hint(SIM_FOLDER_HINT);
     }

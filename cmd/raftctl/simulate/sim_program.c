@@ -84,7 +84,7 @@ static const char *find_nodes_conflict(const struct options *options,
         return "--lab makes the program itself: leave out the words after --";
     }
     if (options_given(options, "without") && !is_built_in) {
-        return "--without names checkers of raftctl's own nodes; all rules hold for a PROGRAM";
+        return "--without names checkers of built-in nodes; all rules hold for a PROGRAM";
     }
     if (options_given(options, "fields") && is_built_in) {
         return "--fields needs a PROGRAM";
@@ -317,8 +317,8 @@ static void demand_election(struct sim_search *search)
                (int)strcspn(run.text, "\n"), run.text);
     } else {
         append(text, sizeof text,
-               "no election was seen in the messages, neither in the story nor in "
-               "a run without faults; see MESSAGES in man raftctl-own-nodes");
+               "no election was seen in the messages, neither in the story nor in a run without "
+               "faults; see MESSAGES in raftctl help own-nodes");
     }
 
     if (search->worst.tries > 1) { /* The story has tries=K. */

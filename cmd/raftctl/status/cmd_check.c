@@ -15,7 +15,7 @@ enum { POLL_MS = 50, FREEZE_TIMEOUT_MS = 10000 };
 static int run_check(struct call *call);
 
 static const struct option_row check_options[] = {
-    TEXT_OPTION(0, "history", "FILE", "files", "judge the answers that clients got"),
+    TEXT_OPTION(0, "history", "FILE", "files", "check the responses that clients got"),
     FLAG_OPTION('f', "follow", "go on until a check fails or the cluster stops"),
     {.kind = OPTION_SECONDS, .name = "for", .metavar = "T", .help = "follow for this time"},
     FLAG_OPTION(0, "freeze", "freeze the cluster when a check fails"),
@@ -34,7 +34,7 @@ const struct command command_check = {
                "\"not checked\"; the exit code is 11 if that is true of all checks. Nodes that\n"
                "are down, and events lost before the start, do not change the exit code.\n"
                "\n"
-               "--history tells whether the answers of put, get, del, cas, queue and bank are\n"
+               "--history tells whether the results of put, get, del, cas, queue and bank are\n"
                "linearizable. RAFTCTL_HISTORY=FILE makes these commands record them:\n"
                "  export RAFTCTL_HISTORY=$PWD/history\n"
                "  .. commands, also at the same time ..\n"

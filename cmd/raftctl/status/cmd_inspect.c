@@ -45,7 +45,8 @@ static struct raft_json *fetch_self(struct call *call, raft_id id)
     raft_json_free(&answer);
 
     if (self == NULL) {
-        say(call, "n%u did not answer: %s", id, message[0] != 0 ? message : raft_error_text(error));
+        say(call, "n%u did not respond: %s", id,
+            message[0] != 0 ? message : raft_error_text(error));
     }
     return self;
 }

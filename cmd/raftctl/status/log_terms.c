@@ -137,7 +137,7 @@ static void print_table(const struct call *call, const struct logs *logs)
     table_add(&table, BOLD, "TERMS FROM INDEX %" PRId64, logs->first);
 
     for (uint32_t i = 0; i < logs->count; i++) {
-        char text[TEXT_BYTES] = "paused: it cannot answer";
+        char text[TEXT_BYTES] = "paused: it cannot respond";
         const struct raft_view_node *node = call->view != NULL ? &call->view->nodes[i] : NULL;
 
         if (logs->entries[i] != NULL) {
@@ -148,7 +148,7 @@ static void print_table(const struct call *call, const struct logs *logs)
         } else if (can_answer(call, logs->ids[i])) {
             snprintf(text, sizeof text, "not known: its log cannot be read");
         } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
-            snprintf(text, sizeof text, "not running: it cannot answer");
+            snprintf(text, sizeof text, "not running: it cannot respond");
         }
 
         const char *name = node != NULL ? node->service.name : "";

@@ -41,7 +41,7 @@ const struct command command_break = {
                "  raftctl break add before-process --type append --node n2 --if 'term>3'\n"
                "  raftctl wait break           until the first one has acted\n"
                "  raftctl continue --wait      go on to the next one\n"
-               "man 7 raftctl-time explains them.",
+               "help raftctl-time explains them.",
     .options = break_options,
     .completes = "ls|add|rm",
     .completes_rest = "breakpoints",
@@ -131,11 +131,11 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
     }
 
     if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
-        call_warn(call, "it never hits: only raftctl's own nodes report this point");
+        call_warn(call, "it never hits: only built-in nodes report this point");
     } else if (point == RAFT_POINT_ROLE) {
         if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) &&
             !raft_view_reads_traffic(call->view)) {
-            call_warn(call, "it never hits: the recipe has no probe (man raftctl-servers)");
+            call_warn(call, "it never hits: the recipe has no probe (raftctl help servers)");
         }
     } else if (unread != NULL && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
         call_warn(call, "it never hits: %s", unread);
@@ -159,8 +159,8 @@ static void warn_of_unknown_fields(const struct call *call, const struct raft_br
 
         if (!is_known) {
             call_warn(call,
-                      "no node shows the field %s: the condition is false until one does (man "
-                      "raftctl-time)",
+                      "no node shows the field %s: the condition is false until one does (raftctl "
+                      "help raftctl-time)",
                       names[part.terms[0].field]);
         }
     }

@@ -6,9 +6,8 @@ const char *raft_live_causes(enum raft_live_check check)
 {
     static const char *const causes[RAFT_LIVE_COUNT] = {
         [RAFT_LIVE_ELECTION] =
-            "a node votes twice, or a candidate counts votes of an older term; a "
-            "leader takes a higher term and does not step back; a node forgets "
-            "its term or vote in a restart",
+            "a node votes twice, or a candidate counts votes of an older term; a leader takes a "
+            "higher term and does not step down; a node forgets its term or vote in a restart",
         [RAFT_LIVE_LOG_MATCHING] =
             "a follower appends entries that it has already, or at the end of its log and not "
             "after prev_log_index; a leader sends entries that do not follow prev_log_index",

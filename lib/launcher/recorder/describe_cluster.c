@@ -140,7 +140,7 @@ static void describe_fault(const struct raft_fact *fact, struct raft_describe *o
     /* Several faults of one step need this reason only once. */
     if (fact->has_hidden_cuts && out->why.text[0] == '\0') {
         WHY("Single links are cut, which the picture does not show: a node may reach "
-            "only some of the others. man raftctl-faults explains each kind. ");
+            "only some of the others. raftctl help raftctl-faults explains each kind. ");
     }
 }
 

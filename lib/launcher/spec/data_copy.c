@@ -136,7 +136,7 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
 
         if (S_ISLNK(info.st_mode)) {
             snprintf(message, message_bytes,
-                     "%s/%.64s is a link to data of the original: copy the folder again with cp "
+                     "%s/%.64s is a link to data of the original: copy the directory again with cp "
                      "-rL, which copies what links lead to",
                      paths->data, name);
             closedir(folder);

@@ -39,7 +39,7 @@ enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t 
 
             snprintf(message, message_bytes,
                      "cannot lock %s: %s (if it is on a network file system, let RAFTCTL_HOME name "
-                     "a folder on a local disk)",
+                     "a directory on a local disk)",
                      path, strerror(cause));
             return RAFT_IO;
         }

@@ -412,7 +412,7 @@ static enum raft_error make_with_parents(const char *path, char *message, size_t
         /* The name exists, but leads nowhere. */
         if (cause == EEXIST && access(part, F_OK) != 0 && errno == ENOENT) {
             return raft_text_fail(message, bytes, RAFT_IO,
-                                  "%s is a symbolic link to a folder that is not there", part);
+                                  "%s is a symbolic link to a directory that is not there", part);
         }
 
         if (cause != 0 && cause != EEXIST && access(part, F_OK) != 0) {
@@ -448,7 +448,7 @@ static enum raft_error refuse_owner(const char *path, uid_t user, char *message,
     const struct passwd *owner = getpwuid(user);
     return raft_text_fail(message, bytes, RAFT_PERMISSION,
                           "%s belongs to user %u%s%s: run this as that user, or let RAFTCTL_HOME "
-                          "name another folder",
+                          "name another directory",
                           path, user, owner != NULL ? ", " : "",
                           owner != NULL ? owner->pw_name : "");
 }
@@ -495,9 +495,9 @@ static enum raft_error secure_directory(const char *path, bool is_shared, char *
     if (status.st_uid != geteuid()) {
         error = refuse_owner(path, status.st_uid, message, bytes);
     } else if (is_link && (status.st_mode & OTHERS_WRITE) != 0) {
-        error =
-            raft_text_fail(message, bytes, RAFT_PERMISSION,
-                           "%s is a symbolic link to a folder that other users can write to", path);
+        error = raft_text_fail(message, bytes, RAFT_PERMISSION,
+                               "%s is a symbolic link to a directory that other users can write to",
+                               path);
     } else if ((status.st_mode & forbidden) != 0 &&
                fchmod(fd, status.st_mode & ALLPERMS & ~forbidden) != 0) {
         error = raft_paths_fail("set the mode of", path, message, bytes);

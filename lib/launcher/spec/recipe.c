@@ -153,10 +153,10 @@ static bool has_any_rule(const struct raft_recipe_step *step)
 static void complain_of_missing_rule(struct raft_fields *fields, const struct raft_tree *map,
                                      const char *rule)
 {
-    raft_fields_complain(fields, map,
-                         "%s is missing: expected a JSON path or a regular "
-                         "expression that finds it in the answer",
-                         rule);
+    raft_fields_complain(
+        fields, map,
+        "%s is missing: expected a JSON path or a regular expression that finds it in the response",
+        rule);
 }
 
 /* Checks the keys of a step, and that it has its rule (read_step). */

@@ -512,12 +512,11 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     memset(request, 0, sizeof *request);
 
     if (has_shared_reply(step)) {
-        return raft_text_fail(
-            message, message_bytes, RAFT_INVALID,
-            "all requests of the recipe have one reply subject (line %u), so one could get the "
-            "answer to another: "
-            "put {random} into it, or take the installed recipe with up --fresh --like nats",
-            step->line);
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "all requests of the recipe have one reply subject (line %u), so one "
+                              "could get the response to another: put {random} into it, or take "
+                              "the installed recipe with up --fresh --like nats",
+                              step->line);
     }
 
     if (step->source == RAFT_RECIPE_COMMAND &&

@@ -223,7 +223,7 @@ static const char *find_timing_problem(const struct raft_spec *spec)
 static const char *find_option_problem(const struct raft_spec *spec)
 {
     if (spec->fast_failover && raft_spec_is_foreign(spec)) {
-        return "fast_failover: only raftctl's own nodes have it; leave it out";
+        return "fast_failover: only built-in nodes have it; leave it out";
     }
     if (spec->fast_failover && !spec->pre_vote) {
         return "fast_failover: needs pre_vote, which --paper and pre_vote: false turn off";

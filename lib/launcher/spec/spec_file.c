@@ -78,9 +78,9 @@ static void resolve_program_folder(struct raft_fields *fields, const struct raft
     if (realpath(path, folder) != NULL) {
         (void)snprintf(spec->program_folder, sizeof spec->program_folder, "%s", folder);
     } else if (spec->program[0] != 0) {
-        raft_fields_complain(fields, value, "there is no folder %s", path);
+        raft_fields_complain(fields, value, "there is no directory %s", path);
     } else {
-        raft_fields_notice(fields, value, "there is no folder %s", path);
+        raft_fields_notice(fields, value, "there is no directory %s", path);
     }
 }
 

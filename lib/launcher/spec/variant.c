@@ -335,7 +335,7 @@ static const char *find_sharing(const struct raft_spec *spec)
     }
     if (spec->program[0] != 0 && spec->program_folder[0] != 0 && !has_word(spec, "{folder}")) {
         return "several clusters could overwrite each other's files in program_folder: give a "
-               "command that runs in any folder";
+               "command that runs in any directory";
     }
     return NULL;
 }

@@ -178,7 +178,7 @@ bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raf
     char shown[120];
     raft_text_format(shown, sizeof shown, "%s", path);
     raft_text_format(child->failure, sizeof child->failure,
-                     "cannot use %s: %s (it must be a folder of user %u)", shown, reason,
+                     "cannot use %s: %s (it must be a directory of user %u)", shown, reason,
                      geteuid());
     return true;
 }

@@ -28,11 +28,11 @@ bool raft_disk_is_remote(const char *folder, char *text, size_t bytes)
 
     for (int i = 0; i < KINDS; i++) {
         if ((uint32_t)disk.f_type == kinds[i].magic) {
-            (void)snprintf(text, bytes,
-                           "%s is on a network file system (%s), where locks and memory maps are "
-                           "not reliable: nodes can fail and lose data. Use a folder on a disk of "
-                           "this machine",
-                           folder, kinds[i].name);
+            (void)snprintf(
+                text, bytes,
+                "%s is on a network file system (%s), where locks and memory maps are not "
+                "reliable: nodes can fail and lose data. Use a directory on a disk of this machine",
+                folder, kinds[i].name);
             return true;
         }
     }

@@ -9,7 +9,7 @@
 #define DISK .command = "disk", .scope = RAFT_FAULT_OF_DISKS, .needs_disk_faults = true
 #define NO_SIM_PROGRAMS                                                                            \
     .refused = RAFT_FAULT_IN_SIM_PROGRAMS,                                                         \
-    .why = "disk works only with raftctl's own nodes, not with a program: the simulator can only " \
+    .why = "disk works only with built-in nodes, not with a program: the simulator can only "      \
            "cut its power (kill --power)"
 #define NO_FAILING_SIM                                                                             \
     .refused = RAFT_FAULT_IN_SIM,                                                                  \
@@ -43,9 +43,8 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
                          .needs_naming = true,
                          .varies = RAFT_FAULT_BIT(POWER),
                          .refused = RAFT_FAULT_IN_SIM_NODES,
-                         .why =
-                             "torn needs files, and raftctl's own nodes have none in the "
-                             "simulator: use a program, or a real cluster with up --disk-faults"},
+                         .why = "torn needs files, and built-in nodes have none in the simulator: "
+                                "use a program, or a real cluster with up --disk-faults"},
     [RAFT_FAULT_LOSS] = {{"loss"}, PER_MESSAGE},
     [RAFT_FAULT_DUPLICATE] = {{"dup", "duplicate", "twice"}, PER_MESSAGE},
     [RAFT_FAULT_REORDER] = {{"reorder"}, PER_MESSAGE},

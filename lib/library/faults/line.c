@@ -56,7 +56,7 @@ static bool refuse_unknown_quality(struct raft_fault_site *site, const char *nam
         raft_text_append(names, sizeof names, "%s%s", quality == 0 ? "" : ", ",
                          raft_link_quality_name(quality));
     }
-    return raft_fault_site_fail(site, "no quality \"%s\" (there is: %s)", name, names);
+    return raft_fault_site_fail(site, "no impairment \"%s\" (there is: %s)", name, names);
 }
 
 /* Sets one quality of the link from an effect with a value: "loss=20%". */
@@ -101,9 +101,8 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
 
     /* A fault whose qualities are all 0 would cut its links (faults.h). */
     if (!raft_link_is_shaped(&line->link)) {
-        return raft_fault_site_fail(site,
-                                    "it would change nothing: add a quality, such as loss=20%% "
-                                    "or delay=80ms (heal makes links good again)");
+        return raft_fault_site_fail(site, "it would change nothing: add an impairment, such as "
+                                          "loss=20%% or delay=80ms (heal makes links good again)");
     }
     return true;
 }

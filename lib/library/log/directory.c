@@ -32,8 +32,8 @@ bool raft_directory_is_recovering(const char *directory, char *text, size_t text
     char mark[PATH_MAX];
     (void)snprintf(mark, sizeof mark, "%s/" RAFT_DIRECTORY_RECOVERING, directory);
     (void)snprintf(text, text_bytes,
-                   "warning: --recover has not finished, so this node founds no cluster. Run it "
-                   "again, or delete %s",
+                   "warning: --recover has not finished, so this node bootstraps no cluster. Run "
+                   "it again, or delete %s",
                    mark);
     return access(mark, F_OK) == 0;
 }
@@ -72,7 +72,7 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
     }
 
     if (code == ENOENT) { /* O_CREAT makes the file, so its directory is missing. */
-        snprintf(message, message_bytes, "log: there is no data: the folder %s does not exist",
+        snprintf(message, message_bytes, "log: there is no data: the directory %s does not exist",
                  directory);
     } else {
         snprintf(message, message_bytes, "log: cannot lock %s: %s", path, strerror(code));

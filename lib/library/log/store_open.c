@@ -301,8 +301,8 @@ static enum raft_error check_data_file(const struct raft_store *self, const char
     }
 
     snprintf(message, message_bytes,
-             "log: %s/data.mdb is %s, but the folder has other files of a log. To start without "
-             "data, move the whole folder away",
+             "log: %s/data.mdb is %s, but the directory has other files of a log. To start without "
+             "data, move the whole directory away",
              directory, is_missing ? "missing" : "empty");
     return RAFT_CORRUPT;
 }

@@ -40,7 +40,7 @@
     X(TAKEOVER, "usurp", "a leader is cut off or stopped while others restart or shall lead")      \
     X(CLIENT, "client", "clients send twice, give up early and come back late")                    \
     X(MEMBER, "member", "members are added, promoted, demoted, removed and replaced")              \
-    X(SPLIT, "schism", "a new leader reaches only some, and shall change one voter at once")       \
+    X(SPLIT, "schism", "a partitioned new leader starts a membership change")                      \
     X(START, "start", "a few nodes begin with a log, as in a cluster file")                        \
     X(DECAY, "decay", "a disk loses the end of a log, which the leader sends again")               \
     X(HANG, "hang", "a disk finishes nothing for a while")                                         \

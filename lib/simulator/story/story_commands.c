@@ -161,8 +161,7 @@ bool raft_story_execute(struct raft_story *story)
         }
 
         if (story->guest != NULL && raft_story_begins(commands[i].name, own_commands)) {
-            return raft_story_fail(story,
-                                   "%s works only with raftctl's own nodes, not with a program",
+            return raft_story_fail(story, "%s works only with built-in nodes, not with a program",
                                    commands[i].name);
         }
 

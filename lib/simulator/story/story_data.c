@@ -60,8 +60,7 @@ static bool read_stale(struct raft_story *story, struct raft_sim_process *proces
     static uint8_t result[RAFT_APP_RESULT_BYTES_MAX];
     const struct raft_app *app = process->app.inner;
     if (story->guest != NULL) {
-        return raft_story_fail(story,
-                               "--stale works only with raftctl's own nodes, not with a program");
+        return raft_story_fail(story, "--stale works only with built-in nodes, not with a program");
     }
 
     trace_result(process, RAFT_REPLY_OK, 0,

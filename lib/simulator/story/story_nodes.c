@@ -58,7 +58,7 @@ static bool plan_crashes(struct raft_story *story, raft_story_set set)
 
     if (guest == NULL || guest->plan_crash == NULL) {
         return raft_story_fail(
-            story, "--before works only with a program: for raftctl's own nodes write keep=K");
+            story, "--before works only with a program: for built-in nodes write keep=K");
     }
 
     for (enum raft_file_call call = RAFT_FILE_OPEN; word != NULL && call < RAFT_FILE_CALL_END;

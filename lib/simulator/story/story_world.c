@@ -44,7 +44,7 @@ bool raft_story_nodes_command(struct raft_story *story)
     char why[128];
     if (without != NULL && story->guest != NULL) {
         return raft_story_fail(story,
-                               "without= works only with raftctl's own nodes, not with a program");
+                               "without= works only with built-in nodes, not with a program");
     }
     if (without != NULL && !raft_check_parse(without, &options->without, why, sizeof why)) {
         return raft_story_fail(story, "%s", why);
@@ -72,7 +72,7 @@ static bool read_fast_failover(struct raft_story *story)
         return false;
     }
     if (options->fast_failover && (!options->pre_vote || story->guest != NULL)) {
-        return raft_story_fail(story, "fastfailover=on needs raftctl's own nodes, with pre-vote");
+        return raft_story_fail(story, "fastfailover=on needs built-in nodes, with pre-vote");
     }
     return true;
 }

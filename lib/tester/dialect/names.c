@@ -122,13 +122,13 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
 
     if (given[0] == '\0') {
         (void)snprintf(why, why_bytes,
-                       "expected FIELD=NAME, such as term=currentTerm, got \"%s\" (man "
-                       "raftctl-own-nodes lists the fields)",
+                       "expected FIELD=NAME, such as term=currentTerm, got \"%s\" (raftctl help "
+                       "own-nodes lists the fields)",
                        word);
     } else if (mistakes > 1 + strlen(key) / 4) {
         (void)snprintf(why, why_bytes,
                        "raftctl reads no field \"%s\": write FIELD=NAME, such as term=currentTerm "
-                       "(man raftctl-own-nodes)",
+                       "(raftctl help own-nodes)",
                        key);
     } else if (mistakes > 0) {
         (void)snprintf(why, why_bytes, "there is no field \"%s\": did you mean %s%s?", key,

@@ -65,12 +65,13 @@ static enum raft_error explain_failure(const struct raft_program_options *option
     bool is_missing = why->step == RAFT_KEEPER_EXEC && why->number == ENOENT;
 
     if (why->step == RAFT_KEEPER_FOLDER) {
-        snprintf(message, message_bytes, "cannot use the folder %s: %s", options->folder, reason);
+        snprintf(message, message_bytes, "cannot use the directory %s: %s", options->folder,
+                 reason);
     } else if (why->step == RAFT_KEEPER_TRACE || why->step == RAFT_KEEPER_FILTER) {
         snprintf(message, message_bytes, "--disk-faults cannot trace %s: %s", name, reason);
     } else if (is_missing && strchr(name, '/') == NULL) {
         snprintf(message, message_bytes,
-                 "there is no program %s in PATH; write ./%s for a file of this folder", name,
+                 "there is no program %s in PATH; write ./%s for a file of this directory", name,
                  name);
     } else if (is_missing) {
         snprintf(message, message_bytes,

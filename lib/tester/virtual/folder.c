@@ -73,7 +73,7 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
     }
 
     return error == 0 ||
-           raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot make a folder in %s: %s", parent,
+           raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot make a directory in %s: %s", parent,
                              strerror(error));
 }
 

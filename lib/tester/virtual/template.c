@@ -154,7 +154,7 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
         break;
     case RAFT_VIRTUAL_FILES:
         raft_virtual_fail(end, cause,
-                          "the program writes to %s, which is outside of the node's own folder "
+                          "the program writes to %s, which is outside of the node's own directory "
                           "(data_dir in init)",
                           detail);
         break;

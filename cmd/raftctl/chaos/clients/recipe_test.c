@@ -116,10 +116,9 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
     }
 
     complain(chaos->call, code, "no fault was made, because %s%s", why,
-             code == EXIT_INCONCLUSIVE
-                 ? ""
-                 : ": a rule of put, get or cas in the recipe is wrong, or the server fails "
-                   "(man raftctl-servers)");
+             code == EXIT_INCONCLUSIVE ? ""
+                                       : ": a rule of put, get or cas in the recipe is wrong, or "
+                                         "the server fails (raftctl help servers)");
     fputs(lines, stderr);
     end_program(code);
 }

@@ -229,8 +229,8 @@ static bool find_doubt(const struct chaos *chaos, const struct chaos_catch_up *c
 {
     if (!check->has_writes) {
         append(text, bytes,
-               "a leader may repair a log only when it gets a new entry: a put that works "
-               "settles it (man raftctl-servers)");
+               "a leader may repair a log only when it gets a new entry: a put that works settles "
+               "it (raftctl help servers)");
         return true;
     }
 

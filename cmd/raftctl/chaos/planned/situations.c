@@ -120,8 +120,8 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
                    (raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_SILENT) == 0);
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
     return is_seen || chaos_stage_skip(stage,
-                                       "n%u showed no role while it was cut off (a probe "
-                                       "can read it: man raftctl-servers)",
+                                       "n%u showed no role while it was cut off (a probe can read "
+                                       "it: raftctl help servers)",
                                        id);
 }
 

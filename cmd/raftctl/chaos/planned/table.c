@@ -97,7 +97,7 @@ static bool may_make_fault(struct chaos_stage *stage, enum raft_fault_kind kind)
         return chaos_stage_skip(stage, "the nodes store nothing (--faults all tries it)");
     }
     if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_LINKS && chaos->lacks_links) {
-        return chaos_stage_skip(stage, "no link can be cut here (man raftctl-servers)");
+        return chaos_stage_skip(stage, "no link can be cut here (raftctl help servers)");
     }
     if (chaos->faults == 0) {
         return chaos_stage_skip(stage, "--faults has none of crash, pause and partition");
@@ -132,7 +132,7 @@ static bool has_needs(struct chaos_stage *stage, const struct planned_situation 
 
     if (!chaos_can_put(chaos)) {
         return chaos_stage_skip(stage, chaos->recipe != NULL
-                                           ? "it needs put in a recipe (man raftctl-servers)"
+                                           ? "it needs put in a recipe (raftctl help servers)"
                                            : "it needs the app kv");
     }
     if (situation->need == NEEDS_FRESH_READS && !has_fresh_reads(stage)) {
@@ -181,7 +181,7 @@ static bool is_whole(struct chaos_stage *stage)
     const struct raft_view *view = stage->chaos->call->view;
     if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE) && !raft_view_reads_traffic(view)) {
         return chaos_stage_skip(stage,
-                                "the roles are not shown (a probe can: man raftctl-servers)");
+                                "the roles are not shown (a probe can: raftctl help servers)");
     }
     return true;
 }

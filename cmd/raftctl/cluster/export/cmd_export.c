@@ -21,8 +21,9 @@ static int run_export(struct call *call);
 
 static const struct option_row export_options[] = {
     FILE_OPTION("a cluster file (default: the current cluster)"),
-    ONCE_OPTION('o', "output", "DIR", "files", "the folder for the files; made if missing"),
-    FLAG_OPTION(0, "update", "write the folder again for the same cluster, after a change of -f"),
+    ONCE_OPTION('o', "output", "DIR", "files", "the directory for the files; made if missing"),
+    FLAG_OPTION(0, "update",
+                "write the directory again for the same cluster, after a change of -f"),
     ONCE_OPTION(0, "image", "NAME", NULL, "the image of containers (default: raftctl)"),
     ONCE_OPTION(0, "namespace", "NAME", NULL, "the namespace in Kubernetes (default: default)"),
     ONCE_OPTION(0, "domain", "NAME", NULL, "its DNS domain (default: cluster.local)"),
@@ -127,8 +128,8 @@ static void write_key(const struct export_plan *plan, bool is_from_file)
         snprintf(path, sizeof path, "%s/key", plan->folder);
         if (access(path, F_OK) == 0) {
             fatal(plan->call, EXIT_REFUSED,
-                  "%s exists, and may be in use: choose another folder, or if an export has failed "
-                  "here, delete the files that it has left",
+                  "%s exists, and may be in use: choose another directory, or if an export has "
+                  "failed here, delete the files that it has left",
                   path);
         }
         must_succeed(plan->call, raft_key_create(path, message, sizeof message), message);
@@ -152,15 +153,15 @@ static void write_all(const struct export_plan *plan, const struct export_format
 
     (void)umask(077); /* The files hold the key and the token. */
     if (mkdir(plan->folder, 0700) != 0 && errno != EEXIST) {
-        fatal(call, exit_of_errno(errno), "cannot make the folder %s: %s", plan->folder,
+        fatal(call, exit_of_errno(errno), "cannot make the directory %s: %s", plan->folder,
               strerror(errno));
     }
 
     snprintf(path, sizeof path, "%s/cluster.json", plan->folder);
     if (!plan->is_update && access(path, F_OK) == 0) {
         fatal(call, EXIT_REFUSED,
-              "%s exists: choose another folder for a new cluster, or change this one "
-              "with --update (raftctl-hosts(7))",
+              "%s exists: choose another directory for a new cluster, or change this one with "
+              "--update (raftctl-hosts(7))",
               path);
     }
 
@@ -205,7 +206,7 @@ static void check_options(const struct export_plan *plan, const struct export_fo
         fatal(call, EXIT_USAGE, "no \"%s\" (there is systemd, compose, kubernetes)", call->argv[0]);
     }
     if (plan->folder == NULL) {
-        fatal(call, EXIT_USAGE, "-o is missing: the folder for the files");
+        fatal(call, EXIT_USAGE, "-o is missing: the directory for the files");
     }
     if (plan->is_update && plan->source == NULL) {
         fatal(call, EXIT_USAGE, "--update needs -f: the changed cluster file");

@@ -93,7 +93,7 @@ static void require_all_founders(struct export_plan *plan, bool has_grown)
     say(plan->call,
         "warning: %s: %s, so founding is all and not majority. Otherwise a loss of at most "
         "half of the disks could found a second cluster%s",
-        plan->source, has_grown ? "the cluster has grown" : "a founder is no voter", cost);
+        plan->source, has_grown ? "the cluster has grown" : "an initial member is no voter", cost);
 }
 
 void export_tighten_founding(struct export_plan *plan, bool has_grown)
@@ -139,7 +139,7 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     snprintf(path, sizeof path, "%s/cluster.json", plan->folder);
     enum raft_error error = raft_spec_read(path, &former, message, sizeof message);
     if (error != RAFT_OK) {
-        fatal(plan->call, exit_of(error), "--update needs the folder of an export: %s", message);
+        fatal(plan->call, exit_of(error), "--update needs the directory of an export: %s", message);
     }
 
     const struct export_format *former_format = format; /* systemd has no file of a fixed name */

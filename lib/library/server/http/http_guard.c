@@ -69,11 +69,10 @@ static void refuse_user(struct raft_http_call *call)
         (void)snprintf(own, sizeof own, "user %u and root", geteuid());
     }
 
-    (void)snprintf(
-        reason, sizeof reason,
-        "this node serves only %s, not %s: use that account, or have the cluster started "
-        "with an http_token or with up --http-open (man raftctl-rest)",
-        own, client);
+    (void)snprintf(reason, sizeof reason,
+                   "this node serves only %s, not %s: use that account, or have the cluster "
+                   "started with an http_token or with up --http-open (raftctl help rest)",
+                   own, client);
 
     raft_http_header(call, "X-Raft-Reason", reason);
     call->is_last = true; /* Closes the connection, to make room for other clients. */

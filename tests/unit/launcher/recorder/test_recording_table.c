@@ -324,9 +324,10 @@ static void a_fault_has_a_text_if_the_sides_do_not_show_it(void **state)
                   .detail = "n2>n6",
                   .network = sides,
                   .cuts = RAFT_SHM_CUTS_HIDDEN});
-    expect_why("The network gets a fault: one-way n2>n6. (Single links are cut, which the picture "
-               "does not show: a node may reach only some of the others. man raftctl-faults "
-               "explains each kind.)");
+    expect_why(
+        "The network gets a fault: one-way n2>n6. (Single links are cut, which the picture "
+        "does not show: a node may reach only some of the others. raftctl help raftctl-faults "
+        "explains each kind.)");
     TELL(FAULT, 0, .fault.is_made = 0,
          .data = {.change = RAFT_SHM_CHANGE_HEALED,
                   .kind = "cut",

@@ -181,7 +181,8 @@ static void refuses_a_link_to_an_open_folder_and_a_file(void **state)
     assert_int_equal(chmod(target, 0777), 0);
     assert_int_equal(symlink(target, place->paths.runs), 0);
     assert_int_equal(make_directories(place), RAFT_PERMISSION);
-    assert_non_null(strstr(place->message, "symbolic link to a folder that other users can write"));
+    assert_non_null(
+        strstr(place->message, "symbolic link to a directory that other users can write"));
     assert_int_equal(unlink(place->paths.runs), 0);
     write_file(place->paths.runs, "");
     assert_int_not_equal(make_directories(place), RAFT_OK);
@@ -241,7 +242,7 @@ static void follows_a_link_of_the_same_user(void **state)
     snprintf(disk, sizeof disk, "%s/disk", place->root);
     assert_int_equal(symlink(disk, place->paths.datas), 0);
     assert_int_not_equal(make_directories(place), RAFT_OK);
-    assert_non_null(strstr(place->message, "symbolic link to a folder that is not there"));
+    assert_non_null(strstr(place->message, "symbolic link to a directory that is not there"));
     assert_int_equal(mkdir(disk, 0700), 0);
     assert_int_equal(chmod(disk, 0755), 0);
     assert_int_equal(make_directories(place), RAFT_OK);

@@ -221,7 +221,8 @@ static void a_program_of_the_command_line_gets_the_folder_of_the_file(void **sta
     read_text(place, &place->other, absolute);
     assert_false(raft_spec_file_differs(&place->other, &place->spec, place->text, 256));
     read_text(place, &place->other, "program_folder: /dev/null/x\n");
-    assert_non_null(strstr(place->other.notices, "program_folder: there is no folder /dev/null/x"));
+    assert_non_null(
+        strstr(place->other.notices, "program_folder: there is no directory /dev/null/x"));
 }
 
 /* Commit 76b01ab1 computed these digests, and its clusters have stored them. */

@@ -192,7 +192,7 @@ static const struct {
                                      "both"},
     {"timing: lan\nelection_timeout_ms: 5",
      ":2: timing: give timing or election_timeout_ms, not both"},
-    {"program: env\nprogram_folder: /none", ":3: program_folder: there is no folder /none"},
+    {"program: env\nprogram_folder: /none", ":3: program_folder: there is no directory /none"},
     {"nodes: [{host: http://localhost/a}]", ":2: nodes[0].host: expected a numeric IPv4 or IPv6 "
                                             "address, or localhost, got \"http://localhost/a\""},
     {"heartbeat_ms: 5",

@@ -183,7 +183,7 @@ static void each_end_of_a_program_stops_the_world(void **state)
         story.guest = raft_guest_nodes(guest);
         assert_false(raft_story_play_lines(&story, "nodes 1") &&
                      raft_story_play_lines(&story, own[i]));
-        assert_non_null(strstr(story.why, "only with raftctl's own nodes"));
+        assert_non_null(strstr(story.why, "only with built-in nodes"));
         raft_story_finish(&story);
     }
 }

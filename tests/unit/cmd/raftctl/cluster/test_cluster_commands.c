@@ -62,7 +62,7 @@ static void a_change_is_unknown_only_if_a_leader_may_have_it(void **state)
         {{"!" REFUSAL("changing")},
          124,
          "the change was not made (n1: why)\nctl {'verb':'member','op':'expel','id':5}"},
-        {{"!absent"}, 124, "(n1 did not answer: no answer)\nctl {'verb':'member','op':'expel'"},
+        {{"!absent"}, 124, "(n1 did not respond: no answer)\nctl {'verb':'member','op':'expel'"},
         {{"!" ACCEPTED}, 7, "may still be (raftctl member ls shows it)\nn5 was started"},
         {{"!lost"}, 7, "n5 was started for it and runs"},
         {{"lost", "!" REFUSAL("changing")}, 7, "n5 was started for it and runs"},
@@ -185,9 +185,9 @@ static void accept_loss_names_what_is_lost(void **state)
     expect_part("`raftctl start n3` is enough", true);
     expect_part("raftnode --accept-loss", false);
     ANSWERS("[{'last':5,'lost':0,'term':2}]"); /* older copies */
-    expect(5, "start n3 --accept-loss", "move the folder of n3 away, then run raftctl start n3");
+    expect(5, "start n3 --accept-loss", "move the directory of n3 away, then run raftctl start n3");
     ANSWERS("[{'last':5,'lost':0,'term':3}]");
-    expect(5, "start n3 --accept-loss", "move the folder of n3 away, then run raftctl start n3");
+    expect(5, "start n3 --accept-loss", "move the directory of n3 away, then run raftctl start n3");
     ANSWERS("[{'last':5,'lost':8,'term':3}]");
     expect(5, "start n3 --accept-loss",
            "6 to 9. n1 had as many entries when it ran last. They were committed up to entry 9.");

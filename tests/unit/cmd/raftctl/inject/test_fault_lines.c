@@ -255,7 +255,7 @@ static void a_wrong_line_is_refused_with_its_reason(void **state)
                 {"link", RAFT_FAULT_WORDS_MAX + 1, {""}, "too many arguments"},
                 {"link", 1, {"loss=1%"}, "which links?"},
                 {"link", 1, {"n1"}, "it would change nothing"},
-                {"link", 2, {"n1", "luck=1"}, "no quality \"luck\" (there is: "},
+                {"link", 2, {"n1", "luck=1"}, "no impairment \"luck\" (there is: "},
                 {"link", 2, {"n1", "loss=x"}, "loss: expected "},
                 {"link", 3, {"n1", "loss=1%", "loss=2%"}, "loss is given twice"},
                 {"disk", 2, {"n1", "melt"}, "expected one of "},

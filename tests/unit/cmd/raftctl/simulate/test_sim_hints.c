@@ -15,8 +15,8 @@ static const struct {
     const char *hints[2]; /* their first words */
 } rows[] = {
     {{.is_silent = true, .missing_step = "no leader"}, "", {"a node must send request_vote"}},
-    {{.missing_step = "no leader"}, "", {"no leader; see man raftctl-own-nodes\n"}},
-    {{.lacks_input_file = true}, "", {"each node runs in its own empty folder"}},
+    {{.missing_step = "no leader"}, "", {"no leader; see raftctl help own-nodes\n"}},
+    {{.lacks_input_file = true}, "", {"each node runs in its own empty directory"}},
 
     {{.has_file = false}, "\nrestart n1\n", {"if the program stores nothing"}},
     {{.has_file = false}, "\nkill n1\nstart all\n", {"if the program stores nothing"}},
