@@ -97,6 +97,9 @@ static bool must_restart(const struct raft_supervisor *supervisor, const struct 
 {
     struct raft_shm_node node;
     uint32_t reason = raft_child_read(supervisor, child, &node) ? node.exit_reason : 0;
+
+    /* A requested end is no crash. A wrong configuration or corrupt data would end the next process
+     * too, and a removed node is not a member. */
     return supervisor->spec.restart_crash && child->desired_up && !child->end_asked &&
            reason != RAFT_SHM_EXIT_CONFIG && reason != RAFT_SHM_EXIT_CORRUPT &&
            reason != RAFT_SHM_EXIT_REMOVED;

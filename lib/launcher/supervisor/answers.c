@@ -53,6 +53,8 @@ static bool is_wait_over(const struct raft_supervisor *supervisor,
     case RAFT_GOAL_THAWED:
         return true;
     case RAFT_GOAL_UP:
+        /* A node that is ending starts again after its exit. A frozen node must also have
+         * parked. */
         return child->state != RAFT_SHM_PROCESS_STARTING && !raft_child_is_ending(child) &&
                !raft_time_awaits_parking(supervisor, child);
     case RAFT_GOAL_DOWN:
@@ -99,6 +101,8 @@ void raft_request_fail_if_ended(struct raft_client_request *request, const struc
 {
     bool may_be_down = request->goal == RAFT_GOAL_DOWN || request->goal == RAFT_GOAL_NONE ||
                        request->goal == RAFT_GOAL_MEMBER;
+
+    /* Nothing is marked if the node has left, is not down, has failed already, or need not run. */
     if (child == NULL || !raft_child_is_down(child) || raft_request_has_failed(request, child) ||
         may_be_down) {
         return;

@@ -82,7 +82,7 @@ void raft_children_stop(struct raft_supervisor *supervisor, uint64_t slots, uint
     for (struct raft_child *child = supervisor->children; child < end; child++) {
         if ((slots >> child->slot & 1) != 0) {
             child->desired_up = false;
-            /* A node that is down keeps its recorded exit. */
+            /* A node that is down keeps its record of whether its exit was requested. */
             child->end_asked |= child->process.pidfd >= 0;
             raft_child_publish(supervisor, child);
         }
@@ -267,6 +267,7 @@ void raft_child_ready(struct raft_supervisor *supervisor, struct raft_child *chi
         return;
     }
 
+    /* The line is "ok", or "error TEXT" with the reason why the start has failed. */
     line[bytes] = 0;
     line[strcspn(line, "\n")] = 0;
     if (strcmp(line, "ok") != 0) {

@@ -24,6 +24,8 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
 
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);
+
+    /* A name that has a slot already keeps it. */
     uint64_t known = raft_fault_clients_find(&clients, name);
     if (known != 0) {
         return answer_slot(raft_shm_seq(supervisor->shm), (uint32_t)__builtin_ctzll(known));

@@ -60,7 +60,8 @@ void raft_request_begin_cut(struct raft_supervisor *supervisor, struct raft_clie
     raft_disk_close(&disk);
 }
 
-/* False: see errno. It is EWOULDBLOCK until the node's tracer has ended. */
+/* Cuts the power of a node's disk. Returns false and sets errno if that fails; errno is EWOULDBLOCK
+ * until the node's tracer has ended. */
 static bool cut_disk(struct raft_supervisor *supervisor, struct raft_child *child,
                      const struct raft_disk *disk, const char *folder)
 {

@@ -221,6 +221,7 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
         return false;
     }
 
+    /* A row is a mask in hexadecimal: "6" means the slots 1 and 2. */
     for (size_t i = 0; i < count; i++) {
         const char *text = raft_json_string_at(rows, i);
         if (text == NULL) {

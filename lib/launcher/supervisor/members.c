@@ -100,6 +100,9 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 
     struct raft_fault_clients clients;
     raft_shm_clients_read(supervisor->shm, &clients);
+
+    /* Nodes and named clients share the slots. If the nodes alone fill them, raft_spec_add()
+     * reports that. */
     if (spec.nodes_count < RAFT_NODES_MAX &&
         (clients.slots >> raft_spec_free_slot(&spec) & 1) != 0) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
@@ -122,6 +125,8 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
         error = raft_child_mark_new(supervisor, *id, message, message_bytes);
     }
 
+    /* cluster.json has the node before its process starts, so a later supervisor knows the
+     * process. */
     if (error == RAFT_OK) {
         error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
     }
@@ -489,6 +494,7 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
         }
     }
 
+    /* The members of a watched cluster can change at any time, without a request to us. */
     return now < supervisor->expects_change_until || is_awaited(supervisor) ||
            raft_spec_is_watched(&supervisor->spec);
 }

@@ -63,6 +63,8 @@ void raft_ports_reserve(struct raft_supervisor *supervisor, struct raft_child *c
         (void)reserve(supervisor, child, what);
     }
 
+    /* While the node has no process, its port refuses datagrams. So a sender knows that nothing has
+     * arrived. */
     if (child->process.pidfd < 0) {
         refuse_datagrams(child, true);
     }

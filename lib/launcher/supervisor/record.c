@@ -19,7 +19,8 @@ enum {
     STACK_BYTES = 256 << 10
 };
 
-/* After the last change it signals once more, when the sample of the commit index is complete. */
+/* This thread makes record->fd readable when the bell (the futex of the status table) rings. After
+ * the last ring it does so once more, when the sample of the commit index is complete. */
 static void *forward_bell(void *context)
 {
     const struct raft_supervisor_record *record = context;

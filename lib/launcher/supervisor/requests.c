@@ -133,11 +133,13 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         return;
     }
 
+    /* The coming exit is requested, so it must not count as a crash. */
     if (raft_child_is_deadly(request->signal)) {
         child->desired_up = false;
         child->end_asked = true;
     }
 
+    /* A node in its backoff has no process. There the kill only cancels the restart. */
     if (request->signal == SIGKILL || awaits_restart) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_KILL);
         return;

@@ -263,6 +263,8 @@ void raft_spawn_result_write(struct raft_spawn_result result)
 void raft_spawn_result_fail(const char *verb, const char *text)
 {
     static struct raft_spawn_result own;
+
+    /* Only the first error of a command is passed on. */
     if (own.error[0] == '\0') {
         raft_text_append(own.error, sizeof own.error, "%s%s%s", verb != NULL ? verb : "",
                          verb != NULL ? ": " : "", text);
@@ -377,6 +379,8 @@ pid_t raft_spawn_worker(int *fd)
     }
 
     pid_t pid = fork();
+
+    /* If the parent has ended before prctl(), the signal would never come. */
     if (pid == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)) {
         _exit(1);
     }

@@ -269,6 +269,8 @@ static enum raft_error open_table(struct raft_supervisor *supervisor, char *mess
         return error;
     }
 
+    /* The table names its last supervisor. If that is another process that still runs, it keeps the
+     * cluster. */
     if (raft_shm_cluster_read(supervisor->shm, &former) &&
         former.supervisor_pid != (uint32_t)getpid() &&
         raft_process_state(former.supervisor_pid, former.supervisor_start_ticks) != 0) {

@@ -40,7 +40,8 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
     return NULL;
 }
 
-/* slots: 0 = the cluster. former: the slots that were frozen alone. */
+/* Writes the event of a freeze or a thaw. `slots` are its nodes; 0 = the whole cluster. `former`
+ * are the nodes that were frozen on their own before. */
 static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, uint64_t slots,
                           uint64_t former)
 {
@@ -146,6 +147,8 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     request->began = raft_clock_ns();
     bool is_changed = is_freeze ? freeze(supervisor, slots) : thaw(supervisor, slots);
     request->already = is_changed ? 0 : request->slots;
+
+    /* A repeated freeze waits too, because the nodes may not have parked yet. */
     return is_changed || is_freeze ? begin_wait(supervisor, request)
                                    : raft_time_finish(supervisor, request);
 }
@@ -244,6 +247,8 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
 
     char late[RAFT_CHILD_TEXT];
     uint32_t count = count_done(supervisor, request, late);
+
+    /* Late nodes get time until the deadline. After a thaw they will not park, so the wait ends. */
     if (late[0] != 0 && !is_overtaken && raft_clock_ms() < request->deadline) {
         return NULL;
     }
