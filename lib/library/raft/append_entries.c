@@ -74,8 +74,8 @@ bool raft_receive_accept_leader(struct raft *r, const struct raft_message *messa
     return true;
 }
 
-/* Returns our last entry up to prev_index whose term does not exceed prev_term. Committed entries
- * always match. */
+/* Returns our last entry up to prev_index whose term does not exceed prev_term. The hint goes no
+ * further back than the commit index, because every leader has the committed entries. */
 static raft_index find_hint(const struct raft *r, const struct raft_append *append)
 {
     raft_index hint = raft_terms_find(&r->log_terms, append->prev_index, append->prev_term);
@@ -154,6 +154,8 @@ static uint32_t store_entries(struct raft *r, const struct raft_entry *entries, 
         return 0;
     }
 
+    /* The first entry is not in our log. If its index is taken, our entry there has another
+     * term. */
     if (first <= r->log_terms.last) {
         raft_effect_trace(r, RAFT_TRACE_TRUNCATED, 0, first, r->log_terms.last);
         raft_terms_truncate(&r->log_terms, first);
@@ -200,6 +202,8 @@ static void note_substate(struct raft *r, raft_index former_commit, bool has_all
         raft_role_set_substate(r, RAFT_SUBSTATE_PREPARED);
     }
 
+    /* A follower stays "prepared" while it waits for the commit of the entries that it has
+     * stored. */
     if (r->commit > former_commit) {
         raft_role_set_substate(r, RAFT_SUBSTATE_COMMITTED);
     } else if (has_all && !stored &&

@@ -72,7 +72,8 @@ static bool is_only_slow(const struct raft *r, const struct raft_peer *peer,
            raft_terms_at(&r->log_terms, peer->next - 1) != 0;
 }
 
-/* The peer has answered request `number`. If it was silent before, it is probed again at once. */
+/* The peer has answered request `number`. If it is being probed and was silent for an election
+ * timeout, it gets the next probe without a wait for the tick. */
 static void note_heard(struct raft *r, struct raft_peer *peer, uint64_t number)
 {
     if (r->now - peer->heard >= r->options.election_timeout && peer->state == RAFT_PROGRESS_PROBE) {
@@ -113,6 +114,9 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
         hint = raft_terms_find(&r->log_terms, hint, reply->hint_term);
     }
 
+    /* Unless the peer has lost entries, a rejection is outdated in three cases: the peer has
+     * acknowledged that entry since, it already gets the snapshot, or the present probe tests
+     * another entry. */
     if (has_lost(r, peer, message, hint)) {
         raft_peer_forget(r, peer, hint);
     } else if (reply->index <= peer->match || peer->state == RAFT_PROGRESS_SNAPSHOT ||

@@ -114,6 +114,9 @@ void raft_change_proceed(struct raft *r)
 {
     const struct raft_config *config = raft_members(r);
     struct raft_config next;
+
+    /* Wait until the configuration and an entry of this term are committed: see
+     * check_can_append(). */
     if (r->role != RAFT_ROLE_LEADER || is_final(config, r->options.id) ||
         !raft_members_is_committed(r) || r->commit < r->as_leader.term_start) {
         return;
@@ -166,6 +169,8 @@ static enum raft_refusal check_change(const struct raft *r, const struct raft_ev
         return RAFT_REFUSAL_CHANGING;
     }
 
+    /* The caller has made its target from the configuration at `base`, which is no longer in
+     * force. */
     if (base != 0 && base != raft_members_index(r)) {
         return RAFT_REFUSAL_CHANGED;
     }
@@ -346,6 +351,9 @@ static bool make_promotion(const struct raft *r, struct raft_config *target)
     bool any = false;
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
         const struct raft_peer *peer = &r->peers[i];
+
+        /* `caught_up` is the result of the last finished round. It does not count if the present
+         * round has already taken too long. */
         if ((peer->flags & RAFT_MEMBER_JOINING) == 0 || !peer->caught_up ||
             r->now - peer->round_began >= r->options.election_timeout) {
             continue;

@@ -26,6 +26,7 @@ bool raft_election_can_start(const struct raft *r)
         return false;
     }
 
+    /* With UNANIMOUS the first entry is a configuration, which needs room in the list. */
     if (r->role == RAFT_ROLE_LEADER || r->standing == RAFT_STANDING_ABSTAINS ||
         (r->standing == RAFT_STANDING_UNANIMOUS && !raft_members_has_room(r)) ||
         raft_persist_is_installing(r) ||
@@ -33,6 +34,8 @@ bool raft_election_can_start(const struct raft *r)
         return false;
     }
 
+    /* The campaign takes one more term, and a winner's first entry takes one more index and one
+     * more run of the term table. */
     return !r->differs && r->term < RAFT_TERM_MAX && r->log_terms.last < RAFT_INDEX_MAX &&
            raft_terms_has_room(&r->log_terms, r->commit);
 }
@@ -66,6 +69,7 @@ void raft_election_timeout(struct raft *r)
         raft_role_follower(r, r->term); /* It cannot campaign, but it forgets a silent leader. */
     }
 
+    /* A node that has granted a lease must not campaign before the lease ends (lease.c). */
     if (!raft_election_can_start(r) || raft_lease_is_granted(r)) {
         raft_members_reset_timer(r);
         return;
@@ -89,6 +93,8 @@ void raft_election_timeout(struct raft *r)
 void raft_election_campaign(struct raft *r, bool transfer)
 {
     raft_role_candidate(r);
+
+    /* A node whose own vote is a majority has nobody to ask in a pre-vote. */
     if (r->options.pre_vote && !transfer && !raft_election_is_alone(r)) {
         start_pre_vote(r);
     } else {
@@ -224,6 +230,7 @@ static void count_votes(struct raft *r)
         return;
     }
 
+    /* The vote must be written. Without a slot for that, raft_election_persisted() tries again. */
     if (!r->candidate.pre) {
         win_election(r);
     } else if (raft_persist_has_slot(r)) {

@@ -25,6 +25,8 @@ static void plan_campaign(struct raft *r, raft_time from);
 void raft_hint_take(struct raft *r, raft_id peer)
 {
     struct raft_hints *hints = &r->hints;
+
+    /* Only a follower acts on a hint, and only on one about its present leader. */
     if (!r->options.fast_failover || r->role != RAFT_ROLE_FOLLOWER || r->leader == 0 ||
         peer != r->leader) {
         return;

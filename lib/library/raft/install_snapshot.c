@@ -6,6 +6,8 @@
  * The follower answers an offer like an append, with what it has committed. The image does not pass
  * through the core: the host fetches it after a fetch effect and returns the complete snapshot as
  * one event. Until then the log stays as it is and accepts entries.
+ *
+ * The "image" is the bytes of a snapshot. The "suffix" is the entries of our log after its index.
  */
 #include "raft/state.h"
 
@@ -47,6 +49,9 @@ void raft_receive_snapshot(struct raft *r, const struct raft_message *message)
 void raft_snapshot_received(struct raft *r, const struct raft_event *event)
 {
     const struct raft_snapshot *snapshot = &event->received.snapshot;
+
+    /* Decide this before the term table changes: if the log has the snapshot's last entry, the
+     * entries after it stay. */
     bool keep_suffix = holds_entry(r, snapshot);
 
     if (!raft_can_install(r, snapshot)) {

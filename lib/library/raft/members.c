@@ -112,7 +112,7 @@ bool raft_members_is_committed(const struct raft *r)
 
 /* Raft thesis 4.2.2: a node that its newest configuration no longer contains may still campaign
  * until that configuration is committed. A node that is no voter in any configuration it knows
- * campaigns only after a candidate with a shorter log requested its vote. */
+ * campaigns only after a candidate with an older log requested its vote. */
 bool raft_members_may_campaign(const struct raft *r)
 {
     if (r->vote_requested) {
@@ -202,6 +202,7 @@ void raft_members_committed(struct raft *r)
         return;
     }
 
+    /* The commit of a removal gets its own write: see raft_persist_removal(). */
     r->persists.has_removal |=
         removes_other_voter(r, &raft_members_at(r, 0)->config, &raft_members_at(r, drop)->config);
 

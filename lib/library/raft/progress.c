@@ -175,6 +175,7 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
 
 bool raft_has_peer_behind(const struct raft *r, raft_time silence)
 {
+    /* A peer that is silent, or whose disk is full, does not count as one that is catching up. */
     for (uint32_t i = 0; r->role == RAFT_ROLE_LEADER && i < r->as_leader.peers_count; i++) {
         if (r->peers[i].behind && !r->peers[i].full && r->now - r->peers[i].heard < silence) {
             return true;

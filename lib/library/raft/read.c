@@ -78,6 +78,8 @@ void raft_read_proceed(struct raft *r)
 
     commit_in_own_term(r);
 
+    /* A read is confirmed when a majority has answered a request that was made after it. Its index
+     * is valid only when an entry of this term is committed. */
     while (count < reads->count && r->commit >= r->as_leader.term_start &&
            raft_quorum_answered(r, reads->list[count].number)) {
         if (reads->list[count].index == 0) {
@@ -152,6 +154,8 @@ static enum raft_refusal forward(struct raft *r, uint64_t id)
  * empty entry. */
 static void commit_in_own_term(struct raft *r)
 {
+    /* The entry is appended once, and waits like a proposal for a full disk, a transfer or a busy
+     * log. Each step tries again. */
     if (r->log_terms.last < r->as_leader.term_start && r->space != RAFT_SPACE_GONE &&
         r->as_leader.transferee == 0 && raft_propose_has_room(r, 1)) {
         raft_election_append_noop(r);

@@ -88,6 +88,9 @@ static bool has_future_term(const struct raft_message *message)
 static bool adopt_term(struct raft *r, const struct raft_message *message)
 {
     bool is_vote = message->type == RAFT_MESSAGE_VOTE;
+
+    /* A request after a transfer is no disruption, because the leader has asked for it. A granted
+     * lease counts like a live leader (lease.c). */
     if (is_vote && r->options.check_quorum && !message->vote.transfer &&
         (raft_quorum_leader_alive(r) || raft_lease_is_granted(r))) {
         raft_receive_vote(r, message);
@@ -174,12 +177,15 @@ static bool is_possible_offer(const struct raft_message *message)
 static bool is_possible_vote(const struct raft_message *message)
 {
     const struct raft_vote *vote = &message->vote;
+
+    /* Index 0 and term 0 occur only together, for an empty log. A transfer has no pre-vote. */
     return vote->last_index <= RAFT_INDEX_MAX && vote->last_term < message->term &&
            (vote->last_index == 0) == (vote->last_term == 0) && !(vote->pre && vote->transfer);
 }
 
-/* Whether a message comes from a node that is no longer a member and whose term must therefore not
- * depose a leader. Requests are accepted from any sender (Raft thesis 4.2.2). */
+/* Whether a reply or a read comes from a node that is no longer a member and whose term must
+ * therefore not depose a leader. All other requests are accepted from any sender (Raft thesis
+ * 4.2.2). */
 static bool is_from_removed_peer(const struct raft *r, const struct raft_message *message)
 {
     switch (message->type) {
@@ -210,6 +216,8 @@ static bool is_possible_append(const struct raft *r, const struct raft_message *
 {
     const struct raft_append *append = &message->append;
     raft_term term = append->prev_term;
+
+    /* The last index must not overflow. Index 0, and no other, has term 0. */
     if (append->prev_index > RAFT_INDEX_MAX - append->count || term > message->term ||
         (append->prev_index == 0) != (term == 0) ||
         (append->count > 0 && append->entries == NULL)) {

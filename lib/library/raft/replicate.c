@@ -238,6 +238,8 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
  * gone. */
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
 {
+    /* A peer that has not replied yet may have any entry. One that reports a loss has nothing to
+     * compare. */
     bool may_have_entry =
         !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
     if (may_have_entry && (peer->compared == 0 || peer->next < peer->compared) &&

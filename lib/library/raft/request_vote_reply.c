@@ -37,6 +37,8 @@ void raft_receive_vote_reply(struct raft *r, const struct raft_message *message)
 /* Late votes make the next elections longer; see raft_members_reset_timer(). */
 void raft_receive_late_vote(struct raft *r, const struct raft_message *message)
 {
+    /* Only a real vote waits for the voter's disk. Each election counts once, however many of its
+     * votes are late. */
     if (r->role == RAFT_ROLE_CANDIDATE && message->vote_reply.granted && !message->vote_reply.pre &&
         message->term != r->late_term) {
         r->late_term = message->term;
@@ -47,7 +49,12 @@ void raft_receive_late_vote(struct raft *r, const struct raft_message *message)
 static bool is_of_this_campaign(const struct raft *r, const struct raft_message *message)
 {
     const struct raft_vote_reply *reply = &message->vote_reply;
+
+    /* A granted pre-vote carries the term that was asked for. */
     raft_term term = reply->pre && reply->granted ? r->term + 1 : r->term;
+
+    /* The id must be in [first_id, next_id), also if the ids have wrapped around: repeated
+     * pre-votes have the same term. */
     return r->role == RAFT_ROLE_CANDIDATE && r->candidate.pre == reply->pre &&
            message->term == term &&
            message->id - r->candidate.first_id < r->next_id - r->candidate.first_id;

@@ -194,8 +194,8 @@ static void complete_persist(struct raft *r, uint64_t seq)
     }
 }
 
-/* A candidate without a reserve steps down: neither its vote nor its first entry could be written.
- */
+/* A candidate whose disk has no space left, not even the reserve, steps down: neither its vote nor
+ * its first entry could be written. */
 static void note_disk_full(struct raft *r, enum raft_space space)
 {
     if (r->space == space) {
@@ -224,6 +224,7 @@ static void note_disk_space(struct raft *r)
     raft_effect_trace(r, RAFT_TRACE_SPACE_BACK, 0, 0, 0);
     r->space = RAFT_SPACE_ENOUGH;
 
+    /* The reason for this transfer is gone. */
     if (r->role == RAFT_ROLE_LEADER && r->as_leader.for_disk) {
         raft_transfer_abort(r);
     }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Stores the terms of the log as an array of runs, oldest first.
+ *
+ * A "run" is consecutive entries of one term. The "base" is the last entry of the snapshot. When
+ * the array is full, the runs before the commit index are dropped, and their terms are then
+ * unknown.
  */
 #include <string.h>
 
@@ -124,6 +128,9 @@ void raft_terms_load(struct raft_terms *log_terms, const struct raft_event *star
         ASSERT(runs[i].first > 0 && runs[i].term > 0 && runs[i].first <= log_terms->last);
         ASSERT(i == 0 || (runs[i].first > runs[i - 1].first && runs[i].term > runs[i - 1].term));
     }
+
+    /* The runs must give the term of each entry from the commit index on, or begin right after the
+     * snapshot. */
     ASSERT(skip == 0 || runs[skip].first <= start->start.commit);
     ASSERT(count == 0 || runs[0].first <= start->start.commit ||
            runs[0].first == log_terms->base + 1);

@@ -97,6 +97,7 @@ static bool is_disk_blocking(const struct raft *r)
  * others then elect one of themselves. */
 void raft_transfer_expire(struct raft *r)
 {
+    /* A transfer for a disk that is not full was started because the disk hangs. */
     bool hangs = r->as_leader.for_disk && r->space == RAFT_SPACE_ENOUGH && is_disk_blocking(r);
     raft_transfer_abort(r);
     if (hangs) {
