@@ -295,6 +295,10 @@ static void receive_line(struct raft_adapter *adapter, struct raft_span line)
             raft_adapter_requests_answer(adapter, &message);
         } else {
             (void)learn_names(adapter, &message); /* Only a sender reuses the message. */
+
+            /* The order matters. A probe of the log must reach the program before this message. The
+             * proofs must have the message before the facts get it, because a verdict may quote
+             * it. */
             raft_adapter_probe_note(adapter, &message, line);
             raft_adapter_log_probe_send(adapter, &message, line);
             raft_adapter_remember(adapter, &message, line);
@@ -360,6 +364,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         return false;
     }
 
+    /* The link to a probe comes first, so that the proofs keep the reply_to that it infers. */
     raft_adapter_probe_link(adapter, message);
     raft_adapter_remember(adapter, message, line);
     if (strcmp(message->dest, "raftctl") == 0) {
@@ -382,6 +387,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_adapter_count_snapshots(adapter, message);
     }
 
+    /* Only a leader sends appends, so the first one of a term shows that this node leads it. */
     bool is_first_append_of_term =
         message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led;
     if (is_first_append_of_term && message->from == adapter->id && message->to != 0) {
@@ -415,6 +421,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
     struct raft_program_message unchanged = message; /* for the cache; send_line() may edit */
 
     if (error != RAFT_OK) {
+        /* A line that begins like JSON was meant as a message. Any other line is debug output. */
         bool is_object = *(const char *)line.data == '{';
         uint32_t kind = is_object ? RAFT_ADAPTER_BAD_MESSAGE : RAFT_ADAPTER_DEBUG_OUTPUT;
         adapter->host->log(adapter, line);

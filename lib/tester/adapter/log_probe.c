@@ -59,6 +59,8 @@ void raft_adapter_log_probe_send(struct raft_adapter *adapter,
     struct raft_json *request = NULL;
     char why[128];
 
+    /* The probe is a changed copy of this append, so all its fields must be understood. A process
+     * gets at most one probe. */
     bool is_plain_append = meaning->type == RAFT_MESSAGE_APPEND && message->missing == 0 &&
                            !message->may_have_snapshot && message->id >= 0;
     if (!is_plain_append || adapter->log_probe.leader != 0 ||
@@ -66,7 +68,8 @@ void raft_adapter_log_probe_send(struct raft_adapter *adapter,
         return;
     }
 
-    /* As a leader it may have taken a snapshot of later entries, and may refuse what it covers. */
+    /* A program that has led since then may have a snapshot of later entries, and may refuse what
+     * that covers. Also, a probe is needed only if the leader sends the kept entry again. */
     bool has_led_since = adapter->led >= kept.last.term;
     if (has_led_since || meaning->append.prev_index >= kept.last.index ||
         raft_json_parse(line.data, line.bytes, &request, why, sizeof why) != RAFT_OK) {

@@ -88,6 +88,7 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
     char path[PATH_MAX + 16];
     struct request *request = &probe->requests[vote % (RAFT_NODES_MAX + 1)];
 
+    /* A probe needs a vote, and the request that has got this vote. */
     if (vote == 0 || request->term != term) {
         return;
     }
@@ -269,6 +270,7 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
                        strcmp(raft_json_string(request, "src", ""), name) == 0 &&
                        change_request(adapter, request, probe->voted_for, other, id);
 
+    /* With a folder, the saved lines come from an earlier adapter, whose proofs are gone. */
     if (is_sendable && id == PROBE_ID && adapter->folder != NULL) {
         add_saved_to_proofs(adapter);
     }
@@ -369,6 +371,7 @@ static void count_probe(struct raft_adapter *adapter, const struct raft_program_
 
     probe->is_open = false;
 
+    /* An answer that is not understood, or may be for a real request, has tested nothing. */
     bool is_read = message->reply_to == PROBE_ID &&
                    message->meaning.type == RAFT_MESSAGE_VOTE_REPLY &&
                    (message->missing & RAFT_PROGRAM_BIT(VOTE_GRANTED)) == 0;
@@ -385,12 +388,15 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
     bool is_answer = message->reply_to >= PROBE_ID && message->reply_to <= UNCLEAR_ID;
     bool is_vote = message->meaning.type == RAFT_MESSAGE_VOTE_REPLY;
 
+    /* No probe is under way, but a late answer to one must still not reach a node. */
     if (probe->probe_term == 0) {
         return is_answer;
     }
 
     count_probe(adapter, message);
 
+    /* If the first probe is granted, the report waits for the answer to the second one, or for its
+     * time limit. That answer decides which rule is broken. */
     if (message->reply_to == PROBE_ID && is_vote && message->meaning.vote_reply.granted) {
         probe->granted_at = adapter->now;
         if (!send_probe(adapter, find_other_member(adapter, probe->first_candidate),

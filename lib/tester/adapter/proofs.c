@@ -382,6 +382,7 @@ void raft_adapter_add_exchange(const struct raft_adapter *adapter, raft_id peer,
             answers++;
         }
 
+        /* Stops when there are enough exchanges, or when the peer has not answered for long. */
         if (answers == EXCHANGES || (answers == 0 && count == UNANSWERED_MAX)) {
             break;
         }

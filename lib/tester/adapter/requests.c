@@ -155,6 +155,8 @@ static void reserve_ids(struct raft_adapter *adapter)
     raft_text_format(path, sizeof path, "%s.ids", adapter->folder);
     raft_file_read(path, text, sizeof text);
 
+    /* Only the first call takes over the limit that the process before has stored. A huge number is
+     * ignored, because the ids could overflow. */
     bool is_first_time = adapter->requests->reserved == 0;
     if (is_first_time && raft_text_number(text, &used) && used < INT64_MAX / 2 &&
         (int64_t)used > adapter->request_id) {
@@ -260,6 +262,7 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
     struct raft_kv_command command;
     char refusal[128] = {RAFT_KV_BAD}; /* The text follows the status byte of the app. */
 
+    /* The protocol of the program has no request that deletes a key. */
     if (!raft_kv_decode(encoded, &command) || command.op == RAFT_KV_DEL) {
         finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){refusal, 1});
         return;
@@ -417,6 +420,8 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
 static bool check_stray(struct raft_adapter *adapter, const struct raft_program_message *message)
 {
     struct raft_adapter_requests *requests = adapter->requests;
+
+    /* The requests of this process have the last `next` ids, up to request_id. */
     bool has_own_id = message->reply_to <= adapter->request_id &&
                       message->reply_to > adapter->request_id - (int64_t)requests->next;
     if (has_own_id || !raft_program_matches("write_ok read_ok cas_ok error", message->type)) {
@@ -438,6 +443,8 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
 
     for (uint32_t i = 0; i < REQUESTS_MAX && i < adapter->requests->next; i++) {
         struct adapter_request *request = &adapter->requests->list[i];
+
+        /* A stray answer may be meant for any open request, so each gets the shorter time limit. */
         request->has_stray |= is_stray;
         if (request->id == 0 || request->id != message->reply_to || request->is_answered) {
             continue;
@@ -461,6 +468,7 @@ static void store_answer(struct adapter_request *request, enum raft_reply_status
     request->is_answered = true;
     request->status = status;
 
+    /* For a repeated command, `result` is the stored answer itself, and must not be freed. */
     if (result.bytes > 0 && request->result != result.data) {
         free(request->result);
         request->result = raft_malloc(result.bytes);

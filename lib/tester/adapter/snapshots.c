@@ -22,6 +22,9 @@ static void note_offered(struct raft_adapter *adapter, raft_term term, raft_inde
 {
     struct raft_node_status status;
     raft_facts_status(adapter->facts, &status);
+
+    /* A program refuses a snapshot of an older term. It also needs none that ends within its
+     * committed entries or within its own snapshot. */
     if (term >= status.core.term && index > MAX(status.core.commit, adapter->snapshot)) {
         adapter->offered = index;
     }
