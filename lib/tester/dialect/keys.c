@@ -168,6 +168,7 @@ static uint32_t score_key(const struct raft_program_keys *keys, const struct raf
     const char *name = key->simple;
     uint32_t depth_bonus = (DEPTH_MAX - key->depth) * OUTER;
 
+    /* The user's name for the term of a message also counts for the term of an entry. */
     if (is_given(keys, key, field) ||
         (field == RAFT_PROGRAM_ENTRY_TERM &&
          raft_program_names_has(keys->names, RAFT_PROGRAM_TERM, name))) {
@@ -180,6 +181,8 @@ static uint32_t score_key(const struct raft_program_keys *keys, const struct raf
         return (is_first ? PAPER : USUAL) + depth_bonus;
     }
 
+    /* A similar name is only a guess. So its value must be of the right kind, and no other field
+     * may have taken the key. */
     bool is_similar = key->kind == rows[field].kind && !key->is_read &&
                       raft_program_matches(rows[field].similar, name);
     return is_similar ? SIMILAR + depth_bonus : 0;
@@ -254,6 +257,7 @@ bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
                        raft_program_matches("*type *kind *phase *stage *mode", key->simple));
         }
 
+        /* A text value such as "PreVote" may mark a pre-vote too. */
         is_pre |=
             raft_program_matches("*[Pp][Rr][Ee]*", raft_json_string(key->object, key->name, ""));
     }
@@ -307,6 +311,7 @@ bool raft_program_keys_may_be_snapshot(const struct raft_program_keys *keys)
     static const char harmless[] = "!*snap* type inreplyto gotypes *id leader from to src dest";
     bool is_found = false;
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        /* A key that is null or false holds nothing, and the name of a node is no snapshot. */
         bool is_false =
             key->kind == RAFT_JSON_BOOL && !raft_json_bool(key->object, key->name, true);
         is_found |= !key->is_read && key->kind != RAFT_JSON_NULL && !is_false &&

@@ -493,6 +493,7 @@ void raft_program_find_meaning(struct raft_program_message *message,
     struct reader reader = {.message = message, .names = names};
     forget_meaning(message);
 
+    /* Only a message between two nodes can be one of Raft. */
     if (message->from == 0 || message->to == 0) {
         return;
     }
@@ -510,6 +511,8 @@ void raft_program_find_meaning(struct raft_program_message *message,
     }
 
     bool is_reply = type >= RAFT_PROGRAM_REQUEST_VOTE_REPLY; /* The replies are the last types. */
+
+    /* Some programs have in_reply_to in their requests too (see is_reply() in types.c). */
     if (!is_reply) {
         message->reply_to = -1;
     }

@@ -156,6 +156,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
     *message = (struct raft_program_message){.id = -1, .reply_to = -1};
     why[0] = '\0';
 
+    /* strchr() also finds the NUL that ends its string, so that byte needs its own test. */
     while (bytes > 0 && strchr(" \t\r\n", line[bytes - 1]) != NULL && line[bytes - 1] != '\0') {
         bytes--;
     }

@@ -63,11 +63,15 @@ static enum raft_program_field match_type(const struct listed_message *listed,
         }
 
         const char *ending = type + strlen(name);
+
+        /* A type such as "requestvote" or "requestvoterpc" may be used in both directions. */
         if (*ending == '\0' ||
             raft_program_matches("handler rpc req request args msg message", ending)) {
             return is_reply(listed, kind) ? kind->reply : kind->request;
         }
 
+        /* Any other ending makes a reply if the message has in_reply_to, or if the ending says so,
+         * as in "requestvoteresponse". */
         if (listed->message->reply_to >= 0 ||
             raft_program_matches("*res *resp *response *reply *result ok ack", ending)) {
             return kind->reply;
@@ -124,6 +128,8 @@ static enum raft_program_field find_type_by_keys(const struct listed_message *li
                        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_INDEX) &&
                        raft_program_keys_has(listed->keys, RAFT_PROGRAM_LAST_INCLUDED_TERM);
 
+    /* A request has no result and no in_reply_to. An append has all three of append_keys, and a
+     * snapshot has none of them. */
     bool has_in_reply_to = listed->message->reply_to >= 0;
     bool do_keys_fit = is_snapshot ? found == 0 : found == append_keys;
     if (has_in_reply_to || !do_keys_fit) {
@@ -166,6 +172,7 @@ void raft_program_list_body(struct raft_program_message *message,
 
         if (is_tag &&
             (strcmp(key->name, message->type) == 0 || find_type_by_name(&usual) == TYPE_UNKNOWN)) {
+            /* The tag puts the fields one level deeper, so the keys are listed again. */
             (void)snprintf(message->type, sizeof message->type, "%s", key->name);
             raft_program_keys_list(keys, body, names, DEPTH + 1);
             return;
