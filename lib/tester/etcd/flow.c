@@ -159,6 +159,8 @@ static void take_all(struct raft_etcd_flow *flow, struct raft_http_text *text,
 
 static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t bytes)
 {
+    /* A chunk of 26 bytes is "1a\r\n", these bytes, and "\r\n". The end of its first line is
+     * checked only when enough bytes have arrived. */
     size_t digits = strspn(data, "0123456789abcdef"); /* of the size */
     size_t line = digits + 2;                         /* with CRLF */
     size_t size = strtoul(data, NULL, 16);
