@@ -69,6 +69,7 @@ static void note_place(struct raft_guest_refusals *refusals, const struct raft_m
 {
     raft_index prev = append->append.prev_index;
 
+    /* After a new term or a lower index the leader is not in a loop, so the row begins again. */
     if (append->term != refusals->term || prev < refusals->lowest) {
         *refusals = (struct raft_guest_refusals){.term = append->term, .lowest = prev};
     }
@@ -90,7 +91,8 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
         refusals->since = sim->now;
     }
 
-    /* A burst of requests may cause many refusals, but not for a second. */
+    /* A burst of requests may cause many refusals, but not for a second. If no reply was ever read
+     * as an acceptance, the results may be unread and only look like refusals. */
     if (++refusals->count >= limit && sim->now - refusals->since >= SECOND &&
         flood->has_acceptance) {
         flood->is_found = true;
@@ -133,6 +135,7 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
         return; /* Without a known entry, progress cannot be seen. */
     }
 
+    /* The sender comes from the program's own text, and count_reply() uses it as an index. */
     bool is_from_peer = message->from != node->adapter.id && message->from >= 1 &&
                         message->from <= raft_sim_nodes(sim);
     if (flood->count >= limit) {

@@ -116,6 +116,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
     bool needs_log = check != RAFT_LIVE_ELECTION && check != RAFT_LIVE_VOTES;
     why[0] = 0;
 
+    /* The last test writes its own reason. The others leave `why` empty. */
     if (guest->live == NULL || check == RAFT_LIVE_SELF ||
         (check == RAFT_LIVE_STATE_MACHINE && guest->has_compared) ||
         raft_guest_unread(guest, check, why, why_bytes)) {
@@ -371,6 +372,8 @@ void raft_guest_judge(struct raft_guest *guest)
     static const enum raft_live_check checks[] = {RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
                                                   RAFT_LIVE_STATE_MACHINE};
     struct raft_live_result result;
+
+    /* A wipe or an edit of a disk (has_forgotten) excuses logs that differ. */
     for (size_t i = 0; !guest->sim->has_forgotten && i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
@@ -435,6 +438,9 @@ static void note_appended(void *context, const struct raft_entry *entry)
 
     raft_guest_note_progress(node->guest);
     node->guest->report.has_entry |= entry->term != 0;
+
+    /* A client's read has the type "read". In an entry, this word suggests that reads go through
+     * the log. */
     node->guest->report.has_logged_read |=
         entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != NULL;
 

@@ -297,6 +297,7 @@ static enum raft_error start(struct raft_node *base, raft_time now)
     node->told = (struct raft_guest_told){.applied = 0};
     node->guest->errors[0] = node->main_error[0] = 0;
 
+    /* `init` must be the first line in the queue, and the start of the adapter may add a probe. */
     (void)raft_adapter_send(adapter, 0, &init); /* The queue is empty, so it fits. */
     enum raft_error error = raft_adapter_start(adapter, &promised, now);
     if (can_run(node) && !raft_virtual_start(node->guest->cluster, adapter->id - 1, &life)) {
@@ -333,6 +334,8 @@ static raft_time find_timer(const struct raft_node *base)
 {
     const struct raft_guest_node *node = (const struct raft_guest_node *)base;
     uint64_t ns = raft_virtual_due(node->guest->cluster, node->adapter.id - 1);
+
+    /* Rounds up, so that the program's timer has expired when it gets its turn. */
     raft_time due = ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
 
     if (awaits_init(node)) {

@@ -17,6 +17,8 @@ static void check_single_leader(const struct raft_guest_node *node)
     for (uint32_t i = 0; node->told.leads && i < raft_sim_nodes(guest->sim); i++) {
         const struct raft_guest_node *other = &guest->list[i];
         char text[128] = "";
+
+        /* A wipe or an edit of a disk (has_forgotten) excuses a second leader. */
         if (other != node && other->told.leads && other->told.term == node->told.term &&
             !guest->sim->has_forgotten) {
             raft_text_append(text, sizeof text,
