@@ -189,6 +189,7 @@ static void set_tls(struct ask *ask, const struct raft_probe_request *request)
 
 static void set_http(struct ask *ask, const struct raft_probe_request *request)
 {
+    /* An empty Expect removes libcurl's own, with which it would wait for "100 Continue". */
     add_header(ask, "Expect:");
     for (size_t i = 0; i < RAFT_PROBE_HEADERS; i++) {
         add_header(ask, request->headers[i]);
@@ -230,6 +231,8 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
                            const struct raft_probe_request *request)
 {
     ask->is_tls = strncmp(request->url, "https://", 8) == 0;
+
+    /* The server would probably drop this write too, and its outcome would then be unknown. */
     if (ask->is_tls && request->is_write && !probe->has_tls_answer &&
         raft_clock_ms() < probe->dropping_until_ms) {
         set_outcome(ask, dropped, false);
@@ -253,6 +256,8 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
 
     limit_reuse(probe, ask);
 
+    /* From here on the server may get the request. note_failure() takes this back after an error
+     * that comes before the sending. */
     ask->answer.is_sent = true;
     ask->body = raft_malloc(request->body.bytes + 1);
     memcpy(ask->body, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
@@ -338,6 +343,8 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
         }
     }
 
+    /* With TLS 1.3, a server that refuses our certificate ends the connection only after the
+     * handshake. That is suspected if it has never answered. */
     if (ask->is_tls && !probe->has_tls_answer &&
         (result == CURLE_RECV_ERROR || result == CURLE_SEND_ERROR)) {
         probe->dropping_until_ms = raft_clock_ms() + DROPPING_MS;
@@ -366,6 +373,8 @@ static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message
                     *status / 100 == 2);
     } else {
         curl_easy_getinfo(ask->easy, CURLINFO_ACTIVESOCKET, &fd);
+
+        /* libcurl closes its own descriptor, so the stream gets a copy. */
         ask->stream = fcntl(fd, F_DUPFD_CLOEXEC, 0);
         set_events(probe, ask->stream, EPOLLIN | EPOLLOUT, 0);
     }
@@ -478,6 +487,7 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
     raft_file_close(&ask->stream);
     raft_program_end(&ask->program);
 
+    /* The callback may set `failure` (ask.h), so that is read after it. */
     ask->request.done(ask->request.context, &ask->answer);
     if (ask->answer.failure != NULL) {
         probe->failed_ms = raft_clock_ms();
@@ -557,6 +567,7 @@ void raft_probe_close(struct raft_probe **probe)
         return;
     }
 
+    /* The timer is closed first. raft_probe_ask() then refuses new requests of the callbacks. */
     raft_file_close(&old->timer);
     while (old->asks != NULL) {
         struct ask *ask = old->asks;

@@ -31,6 +31,7 @@ struct field_search {
 
 static bool is_path(const char *rule)
 {
+    /* ".a.0" is a path, but "." and ".*" are regular expressions. */
     return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == NULL;
 }
 
@@ -162,6 +163,8 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
         /* \K in a lookahead can put the start after the end. The length then wraps around and
          * exceeds text.bytes. Such a match has no value. */
         found = (struct raft_span){data + pair[0], pair[1] - pair[0]};
+
+        /* After an empty match the search moves on by one byte, or it would never end. */
         from = offsets[1] > from ? offsets[1] : from + 1;
         if (all != NULL && found.bytes <= text.bytes) {
             raft_text_append(all->words, sizeof all->words, "%.*s ", (int)found.bytes,

@@ -58,6 +58,8 @@ static bool read_number(const struct raft_recipe *recipe, const char *text, uint
 {
     char *end = NULL;
     uint64_t value = strtoull(text, &end, recipe->is_hexadecimal ? 16 : 10);
+
+    /* strtoull() also accepts blanks, a sign and an empty text, so the first byte is tested. */
     bool is_number = isxdigit((unsigned char)text[0]) && *end == 0 && value <= INT64_MAX;
     *number = is_number ? value : 0;
     return is_number;
@@ -273,6 +275,9 @@ static bool read_voters(const struct raft_probe_reading *reading, struct raft_pr
     struct raft_probe_voters voters = {.count = 0};
     char shown[RAFT_PROBE_VALUE_BYTES] = "";
     bool is_found = raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list);
+
+    /* An error answer or a line without a list says nothing about the voters, so the old ones
+     * stay. */
     if (next->is_error || (is_line && !is_found)) {
         return false;
     }
