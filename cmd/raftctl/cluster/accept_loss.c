@@ -24,6 +24,8 @@ static struct loss decode_loss(const struct raft_json *found, const struct raft_
     int64_t lost = raft_json_integer(found, "lost", -1); /* null = not known, 0 = no loss */
     uint64_t term = (uint64_t)raft_json_integer(found, "term", 0);
 
+    /* A store without a loss can still be an old copy. The status table shows that: the node has
+     * promised something in a later term. */
     if (lost < 0) {
         loss.is_unknown = true;
     } else if ((uint64_t)lost <= loss.last) {
@@ -31,6 +33,8 @@ static struct loss decode_loss(const struct raft_json *found, const struct raft_
         loss.is_older = node->has_record && node->node.promised_term > term;
         loss.is_unknown = loss.is_older;
     }
+
+    /* A loss of unknown size counts as at least one entry. */
     loss.lost_last = loss.is_unknown ? loss.last + 1 : (uint64_t)lost;
 
     /* The store may not know its newest lost entry. The status table has the last index that the
@@ -207,6 +211,7 @@ void accept_loss(struct call *call)
     }
     describe_loss(call, id, &loss, question, sizeof question);
 
+    /* A leader that has the entries can send them again, so nothing has to be given up. */
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
     if (is_needless && loss.is_whole) {

@@ -19,6 +19,8 @@ static int compare_names(const void *left, const void *right)
 int clusters_call(const struct call *from, const char *name, struct call *call)
 {
     *call = *from;
+
+    /* The copy must not share what call_close() frees. */
     call->shm = NULL;
     call->view = NULL;
     call->answer = NULL;

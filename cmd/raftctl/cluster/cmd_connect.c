@@ -109,6 +109,7 @@ static void require_cluster_rule(const struct call *call, const char *path,
         i++;
     }
 
+    /* A probe that reads a local file does not show which server responds at the address. */
     if (i == recipe.probes_count || recipe.probes[i].source == RAFT_RECIPE_FILE) {
         fatal(call, EXIT_USAGE,
               "%s has no rule for cluster in a probe by http, tcp or command. raftctl needs it to "
@@ -128,6 +129,7 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
     enum raft_error error = raft_spec_read(path, &exported, message, sizeof message);
     bool has_export_name = strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0;
 
+    /* A file with the name of an export is no recipe, so its own error is reported. */
     if (error == RAFT_OK || has_export_name) {
         must_succeed(call, error, message);
         describe_watchers(call, &exported, &watchers);

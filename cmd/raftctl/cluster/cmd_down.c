@@ -42,7 +42,7 @@ static struct raft_json *make_request(const struct call *call, uint32_t grace)
     return request;
 }
 
-/* Requests the end over the control socket; false unless all processes have ended. */
+/* Asks the supervisor to end the cluster. Returns true if all processes have ended. */
 static bool try_down(struct call *call, uint32_t grace)
 {
     return try_supervisor(call, make_request(call, grace), grace + ANSWER_MS) == RAFT_OK &&
@@ -150,7 +150,7 @@ static int stop_and_wipe(struct call *call)
         return code;
     }
 
-    /* Ask before the removal deletes the file that tells it. */
+    /* Check this first: the removal deletes the file that says so. */
     bool is_watched = raft_running_is_elsewhere(&call->paths);
     code = remove_cluster(call);
 
@@ -169,7 +169,7 @@ static int down_all(struct call *call)
     struct clusters clusters;
     int code = clusters_list(call, &clusters);
 
-    /* One that cannot be stopped must not keep the others running. */
+    /* A cluster that cannot be stopped must not keep the others running. */
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call one;
         int one_code = clusters_call(call, clusters.names[i], &one);

@@ -139,6 +139,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
         return id;
     }
 
+    /* The new node is removed again only if no leader can have made it a member. */
     if (change.is_taken) { /* A leader may have accepted it. */
         say(call, "n%u was started for it and runs (raftctl member remove n%u removes it)", id, id);
     } else {
@@ -228,6 +229,9 @@ static void run_remove(struct member_run *run)
 {
     confirm_wipe(run);
     bool was_member = change_node(run, "none");
+
+    /* The supervisor removes a member when it sees the committed change. A node that was no member
+     * causes no change, so its removal must be requested. */
     must(was_member ? await_state(run, run->node, "gone") : remove_unconfigured(run, run->node));
     must(wipe(run->call, run->node));
     print_changed(run, run->node, "removed");
@@ -256,6 +260,7 @@ static void run_replace(struct member_run *run)
     confirm_wipe(run);
     warn_of_leftovers(call, RAFT_MEMBER_LEARNER);
 
+    /* The new node is a learner first, so it does not count for the quorum while it catches up. */
     raft_id added = start_and_add(run, "learner");
     struct member_change swap = {.call = call,
                                  .deadline = run->deadline,

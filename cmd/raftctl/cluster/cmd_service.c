@@ -201,6 +201,9 @@ static void await_program_ends(const struct call *call, const struct raft_target
         disk_faults_await_tracer(call, target->ids[i]);
         raft_paths_node_data(&call->paths, target->ids[i], path, sizeof path);
         raft_text_append(path, sizeof path, ".ended");
+
+        /* Wait while the file is still empty, or its change time is the present tick of the
+         * clock. */
         while (raft_clock_ms() < deadline && stat(path, &end) == 0 &&
                clock_gettime(CLOCK_REALTIME_COARSE, &now) == 0 &&
                (end.st_size == 0 ||
@@ -248,11 +251,12 @@ static const struct raft_json *send_change(struct call *call, const struct raft_
     uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
 
+    /* Wait longer than the supervisor does, so that its own response arrives. */
     return must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
 }
 
-/* Has the supervisor change the nodes, and prints the result. `done` is the word for that, such as
- * "killed". `signal` is 0 except for kill. */
+/* Asks the supervisor to change the nodes, and prints the result. `done` is the word for that, such
+ * as "killed". `signal` is 0 except for kill. */
 static int change_nodes(struct call *call, const char *done, int signal)
 {
     struct raft_target target;

@@ -174,6 +174,7 @@ static void delete_cluster(struct up *up)
     call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
 
     if (up->runs) {
+        /* Check first, so that a refused removal does not stop the cluster. */
         must(remove_check(call));
         must(down_end_processes(call, WIPE_GRACE_MS));
         up->runs = false;
@@ -248,7 +249,8 @@ static void warn_of_other_file(const struct up *up)
     }
 }
 
-/* For a cluster that existed. A user's program takes no start states in any case. */
+/* Says that an existing cluster ignores the start states of the file. A user's program never takes
+ * them, so it gets no message. */
 static void say_logs_are_kept(const struct up *up)
 {
     if (up->file != NULL && up->file->has_starts && up->program[0] == 0) {
@@ -285,6 +287,9 @@ static int run_up(struct call *call)
     lab_build(call);
     uint64_t seq;
     int code = up_start(&up, &seq);
+
+    /* The cluster exists even if its start has failed, so it becomes the current one in both
+     * cases. */
     make_current(&up);
     must(code);
 
@@ -340,6 +345,9 @@ static void read_file(struct up *up)
                              !options_given(&call->options, "fresh");
     bool is_file_given =
         options_given(&call->options, "file") || options_given(&call->options, "like");
+
+    /* A file that the user has named is always read. ./raftctl.yaml is skipped if N is given, or if
+     * -c names a stored cluster that is kept. */
     if (up->path != NULL && (is_file_given || (up->nodes == 0 && !is_existing_named))) {
         up->file = cluster_file_read(call, up->path, false);
     }

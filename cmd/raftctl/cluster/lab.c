@@ -167,6 +167,8 @@ void lab_restart_old(struct call *call)
     uint64_t built = read_lab(call, program, folder) ? read_mtime_ns(program) : 0;
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
+
+        /* A node that started before the program was written runs the old build. */
         if (node->process == RAFT_SHM_PROCESS_UP && node->service.started < built) {
             old.ids[old.count++] = node->id;
         }

@@ -222,6 +222,9 @@ int member_change_run(struct member_change *change)
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
         bool in_config = is_in_config(change);
+
+        /* The change is done when it is committed and the joint phase is over. If no leader has
+         * taken it yet, the leader is still asked: it tells whether there was nothing to change. */
         if (in_config && call->view->config_committed && !call->view->joint && change->is_taken) {
             return EXIT_DONE;
         }
@@ -230,6 +233,8 @@ int member_change_run(struct member_change *change)
             return report_timeout(change, why);
         }
 
+        /* A change that a leader may have taken can still be committed, so it must not be reported
+         * as refused. */
         if (!change->is_taken && leaves_no_quorum(change)) {
             return refuse_for_quorum(change);
         }
@@ -262,6 +267,8 @@ static raft_index find_match(const struct raft_view *view, raft_id id)
 int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline)
 {
     call_refresh(call);
+
+    /* The goal is fixed here, because the commit index goes on rising under load. */
     raft_index goal = call->view->commit;
     while (find_match(call->view, id) < goal) {
         uint32_t bell = raft_shm_bell(call->shm);

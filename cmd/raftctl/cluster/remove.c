@@ -49,6 +49,8 @@ static bool is_raftctl_file(const char *name)
 /* Returns whether the user has put this entry into the directory of the walk. */
 static bool is_user_file(const FTSENT *entry, bool is_run_folder)
 {
+    /* Only the entries directly in the directory are judged. Those below them go with their
+     * parent. */
     if (entry->fts_level != 1) {
         return false;
     }
@@ -165,6 +167,7 @@ int remove_cluster(const struct call *call)
         return code;
     }
 
+    /* The lock keeps the cluster from starting while its files are deleted. */
     enum raft_error error = raft_running_exclude(&call->paths, &lock, message, sizeof message);
     if (error == RAFT_BUSY) {
         return complain(call, EXIT_REFUSED,

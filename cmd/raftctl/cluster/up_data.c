@@ -36,6 +36,7 @@ void up_lock_data(struct up *up)
 
 void up_remove_empty(const struct call *call)
 {
+    /* rmdir() fails for a directory that is not empty, and such a directory must stay. */
     (void)rmdir(call->paths.data);
     (void)rmdir(call->paths.run);
     (void)rmdir(call->paths.runs);
@@ -154,6 +155,7 @@ static enum raft_error make_files(struct up *up, char *message, size_t message_b
         error = raft_start_write(start, up->file->starts, spec.nodes_count, message, message_bytes);
     }
 
+    /* cluster.json is written last, because the cluster exists as soon as that file does. */
     if (error == RAFT_OK) {
         char path[PATH_MAX];
         raft_paths_spec(&up->call->paths, path, sizeof path);
@@ -219,7 +221,8 @@ static bool is_like_stored(const struct up *up, const struct raft_spec *spec)
            raft_spec_program_is_same(program, spec->program);
 }
 
-/* update_names() takes care of program_fields and proto, update_fast_failover() of that field. */
+/* Compares the cluster file with the stored cluster, except for the fields that can change:
+ * update_names() stores program_fields and proto, and update_fast_failover() its field. */
 static bool file_differs(const struct up *up, const struct raft_spec *spec, char *text,
                          size_t bytes)
 {
@@ -403,7 +406,8 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
     write_spec(call, spec);
 }
 
-/* The same for disk_faults. Also drops the undo records: the machine may have restarted. */
+/* Stores a changed setting disk_faults, which is refused while the cluster runs. Also drops the
+ * undo records: the machine may have restarted. */
 static void update_disk_faults(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
@@ -428,11 +432,14 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
     disk_faults_drop_records(call, spec);
 }
 
-/* The same for fast_failover, whose change find_difference() refuses while the cluster runs. */
+/* Stores a changed setting fast_failover. While the cluster runs, find_difference() has refused the
+ * change. */
 static void update_fast_failover(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
+
+    /* An unchanged file must not undo the --fast-failover of an earlier `up`. */
     bool is_in_new_file = up->file != NULL && up->file->digest != spec->file &&
                           (up->file->given & RAFT_SPEC_GIVEN_FAST_FAILOVER) != 0;
     bool is_on = options_given(&call->options, "fast-failover") ||
@@ -558,6 +565,7 @@ static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
                   up->runs ? " --force" : "");
     }
 
+    /* The recipe is the same but the command line is not, so the first `up` has added flags. */
     if (options_given(&call->options, "like") && up->file->digest == spec->file &&
         !is_like_stored(up, spec)) {
         call_warn(call,

@@ -170,6 +170,8 @@ bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stor
 {
     char why[256];
     uint32_t ports = raft_recipe_count_ports(wanted->recipe);
+
+    /* The servers keep their ports, so the new recipe cannot use more ports than they have. */
     if (wanted->recipe[0] == 0 || stored->recipe[0] == 0 ||
         (ports > 0 && stored->nodes[0].server.ports[ports - 1] == 0)) {
         return false;

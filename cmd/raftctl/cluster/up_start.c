@@ -89,6 +89,8 @@ void up_start_supervisor(struct up *up, bool is_frozen)
               message[0] != 0 ? message : raft_error_text(error), call->paths.data);
     }
 
+    /* The lock is released only when the supervisor runs, so that a concurrent `up` finds a running
+     * cluster. */
     must(call_open(call, false));
     raft_spec_sockets_close(&up->sockets);
     raft_file_close(&up->lock);
@@ -175,6 +177,8 @@ static void listen_for_leader(struct call *call, uint64_t limit_ms)
     enum { TIMEOUTS = 6, RECHECK_NS = 20000000 };
     uint64_t began = raft_clock_ms();
     uint64_t patience_ms = TIMEOUTS * call->view->cluster.election_timeout / 1000;
+
+    /* Stop when no election can be expected: at most one server is up, or time stands still. */
     while (call->view->leader == 0 && call->view->up > 1 && !call->view->frozen) {
         enum traffic_progress progress = explain_traffic_progress(call);
         uint64_t ms = progress == TRAFFIC_UNDERSTOOD ? 2 * patience_ms : patience_ms;
@@ -186,6 +190,7 @@ static void listen_for_leader(struct call *call, uint64_t limit_ms)
         call_refresh(call);
     }
 
+    /* Wait up to one more election timeout for the cluster to look healthy. */
     for (began = raft_clock_ms(); call->view->health == RAFT_HEALTH_DEGRADED &&
                                   raft_clock_ms() < began + patience_ms / TIMEOUTS;) {
         (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
@@ -299,6 +304,8 @@ static void start_empty_nodes(struct call *call)
         const struct raft_view_node *node = &call->view->nodes[i];
         char folder[PATH_MAX];
         raft_paths_node_data(&call->paths, node->id, folder, sizeof folder);
+
+        /* Select the nodes that were refused for an empty directory, and that are no voters. */
         if (raft_view_is_down(node) && node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
             !raft_view_is_voter(node) && !raft_paths_has_log(folder)) {
             empty.ids[empty.count++] = node->id;
@@ -332,6 +339,7 @@ static uint64_t start_missing(struct call *call)
     struct raft_json *request = request_new(call, "start");
     request_add_nodes(request, &down);
 
+    /* A short --timeout limits the wait for a leader, but not the start of the nodes. */
     uint32_t ms = call_timeout(call, START_MS);
     ms = MIN(MAX(ms, (uint32_t)START_MS), (uint32_t)INT32_MAX);
     raft_json_add_count(request, "timeout_ms", ms);

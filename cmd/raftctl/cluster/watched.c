@@ -73,6 +73,7 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
     must(ask_open_client(call, &id, &client));
     raft_client_call(client, command, call->view->leader, 0, ANSWER_MS, &answer);
 
+    /* The value of the result is the JSON body of the leader's response. */
     bool is_answered =
         answer.outcome == RAFT_CLIENT_OK && raft_kv_result(answer.result, &result) &&
         raft_json_parse(result.value.data, result.value.bytes, &json, why, WHY_BYTES) == RAFT_OK;
@@ -161,6 +162,9 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
         bool is_committed =
             view->config_committed && !view->joint && view->config_index >= (raft_index)index;
         bool has_watcher = raft_view_find(view, id) != NULL;
+
+        /* An old configuration can be committed too, so the index is compared. A member must have a
+         * watcher, and a removed node must have lost its own. */
         if (is_committed && (kind == NULL || strcmp(present, kind) == 0) &&
             (index == 0 || has_watcher == (flags != 0))) {
             return;
@@ -182,6 +186,7 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
     bool may_have_run = false;
     struct leader_answer told;
     for (int code; (code = send_to_leader(call, "members", body, &told)) != EXIT_DONE;) {
+        /* After one unknown outcome, a later refusal does not prove that nothing has changed. */
         may_have_run |= code == EXIT_UNKNOWN;
 
         if (raft_clock_ms() >= (code == EXIT_REFUSED ? refusal_end_ms : end_ms)) {

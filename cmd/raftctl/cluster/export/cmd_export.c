@@ -169,6 +169,7 @@ static void write_all(const struct export_plan *plan, const struct export_format
         write_key(plan, is_from_file);
     }
 
+    /* cluster.json is written last. It marks the directory as a finished export. */
     format->write(plan);
     must_succeed(call, raft_spec_write(path, &plan->spec, message, sizeof message), message);
 }

@@ -117,6 +117,7 @@ static void check_pair(const struct export_plan *plan, const struct raft_spec_no
               plan->source, node->id, other->id, other->endpoint.host, node->endpoint.host);
     }
 
+    /* The caller checks each pair in both orders, so one direction is enough here. */
     if (raft_endpoint_parse(&node->endpoint, &to) == RAFT_OK && to.any.sa_family == AF_INET6 &&
         raft_endpoint_parse(&other->endpoint, &from) == RAFT_OK && from.any.sa_family == AF_INET) {
         fatal(plan->call, EXIT_USAGE,
