@@ -29,6 +29,9 @@ bool raft_founders_can_split(const struct raft_spec *spec)
      * voters. */
     uint32_t needed = spec->founders_count / 2 + 1;
     uint32_t lost_voters = needed > learning_founders ? needed - learning_founders : 0;
+
+    /* Enough founders must be left to form that majority, and the empty voters must be at most half
+     * of all voters. */
     return founders >= needed && 2 * lost_voters <= voters;
 }
 

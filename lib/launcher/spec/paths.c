@@ -339,6 +339,9 @@ static void use_former_data_if_present(struct raft_paths *paths)
     char former[PATH_MAX];
     char spec[PATH_MAX + 16];
     raft_paths_spec(paths, spec, sizeof spec);
+
+    /* Nothing changes if there is no former directory, or if the cluster exists at the usual place.
+     * In /tmp, another user may have made the former directory. */
     if (paths->former[0] == 0 || access(spec, F_OK) == 0 || !is_own_directory(paths->former) ||
         !join_path(former, "%s/%s", paths->former, paths->name)) {
         return;
@@ -453,7 +456,7 @@ static enum raft_error refuse_owner(const char *path, uid_t user, char *message,
                           owner != NULL ? owner->pw_name : "");
 }
 
-/* cause: the errno of open_directory(). */
+/* Writes why a directory cannot be used. `cause` is the errno of open_directory(). */
 static enum raft_error explain_failed_open(const char *path, int cause, bool is_link, char *message,
                                            size_t bytes)
 {

@@ -149,6 +149,8 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
     process->pid = (uint32_t)pid;
     process->id = 0;
 
+    /* A node runs as "raftnode --spec DATA/cluster.json --id 2 .. --incarnation HEX ..". After a
+     * rename of a parent directory its --spec is out of date, but its log still shows DATA. */
     const char *id = find_option(words, "--id");
     const char *spec = find_option(words, "--spec");
     const char *incarnation = find_option(words, "--incarnation");
@@ -196,6 +198,8 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
         char message[256];
         struct raft_spec spec;
         pid_t pid = (pid_t)strtol(name, NULL, 10);
+
+        /* A process that logs to our own directory belongs to this cluster, and is no twin. */
         if (is_found || pid <= 0 || !is_of_any_cluster(pid, data.st_uid) ||
             logs_to_folder(pid, &data)) {
             continue;

@@ -195,6 +195,7 @@ bool raft_spec_program_is_same(const char *line, const char *stored)
         size_t bytes = strcspn(stored, " ");
         snprintf(word, sizeof word, "%.*s", (int)strcspn(line, " "), line);
 
+        /* An older version may have stored the word with its symbolic links resolved. */
         bool is_equal = strlen(word) == bytes && strncmp(word, stored, bytes) == 0;
         if (!is_equal && (realpath(word, path) == NULL || strlen(path) != bytes ||
                           strncmp(path, stored, bytes) != 0)) {
@@ -240,6 +241,8 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
                                        message_bytes);
     }
 
+    /* Two kinds of arguments are checked: missing files of a package, and words such as 2>log or
+     * $HOME that only a shell would understand. */
     for (size_t i = 1; error == RAFT_OK && i < words.count; i++) {
         char *word = words.words[i];
         /* An argument in /usr, such as a jar, is a file of the recipe's package: it is missing if

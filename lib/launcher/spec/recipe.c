@@ -72,7 +72,8 @@ static bool is_inside_folder(const char *name)
     return name[0] != 0 && name[0] != '/' && strstr(name, "..") == NULL;
 }
 
-/* Is it a method of 1 to 15 capitals, a blank, and a URL or a port with a path? */
+/* Checks the form "GET {port}/status" or "GET http://HOST/status": a method of 1 to 15 capitals, a
+ * blank, and a URL or a port with a path. */
 static bool is_http_target(const char *text)
 {
     size_t method_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
@@ -159,7 +160,7 @@ static void complain_of_missing_rule(struct raft_fields *fields, const struct ra
         rule);
 }
 
-/* Checks the keys of a step, and that it has its rule (read_step). */
+/* Checks the keys of a step, and that it has needed_rule, or any rule if that is NULL. */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
                        const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
@@ -322,6 +323,8 @@ static void take_headers(struct raft_fields *fields, const struct raft_tree *map
     struct raft_recipe *recipe = fields->into;
     bool is_fine = map->kind == RAFT_TREE_MAP && map->count <= RAFT_RECIPE_HEADERS_MAX;
     for (const struct raft_tree *at = map->first; is_fine && at != NULL; at = at->next) {
+        /* Line breaks are allowed only at the end, and are dropped. Within the text they would
+         * begin another header. */
         size_t bytes = strcspn(at->text, "\r\n");
         bool is_one_line = at->text[bytes + strspn(at->text + bytes, "\r\n")] == 0;
         int written = snprintf(recipe->headers[at->position], sizeof recipe->headers[0], "%s: %.*s",

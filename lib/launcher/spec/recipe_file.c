@@ -249,6 +249,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     }
     raft_text_append(spec->recipe, sizeof spec->recipe, "}");
 
+    /* A text that fills the buffer may have been cut. */
     if (strlen(spec->recipe) == sizeof spec->recipe - 1) {
         raft_fields_complain(fields, root, "the recipe has more than %zu bytes",
                              sizeof spec->recipe - 2);

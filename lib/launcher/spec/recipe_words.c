@@ -111,6 +111,8 @@ bool raft_recipe_marks_server(const char *program)
 
     bool is_split =
         raft_words_split(program, &(struct raft_words_rules){0}, &words, why, sizeof why);
+
+    /* The list may be an argument of its own, or the value of an option as in --peers={all}. */
     for (size_t i = 0; is_split && i < words.count; i++) {
         const char *equals = strchr(words.words[i], '=');
         const char *value = equals != NULL ? equals + 1 : words.words[i];
@@ -463,6 +465,7 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     const char *first = text + strspn(text, " \r\n");
     bool is_one_word = read_word(text, text, name) != NO_WORD && text[strlen(name) + 2] == 0;
 
+    /* A body that is just one value can be sent as it is, but only if its length is sent too. */
     if (strncmp(text, "{setup.", strlen("{setup.")) == 0) {
         return has_length && strchr(text, '}') == text + strlen(text) - 1 ? RAW : PLAIN;
     }
@@ -476,6 +479,7 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
         return JSON;
     }
 
+    /* A form looks like "key={key}&value={value}". */
     bool is_form = is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL;
     return is_form ? PERCENT : PLAIN;
 }
@@ -622,6 +626,8 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
         return raft_paths_fail("make", path, message, message_bytes);
     }
 
+    /* The server binds its ports itself, so they must be free. All ports share one limit of
+     * tries. */
     for (int k = 0, tries = 0; words->spec->program[0] != 0 && k < RAFT_SPEC_SERVER_PORTS; k++) {
         uint16_t port = words->node->server.ports[k];
         while (!raft_reserve_is_free(port)) {

@@ -180,6 +180,7 @@ static bool has_visible_node(const struct raft_paths *paths)
 enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *message,
                                           size_t message_bytes)
 {
+    /* A node that /proc shows holds such a lock too. Then a lock does not prove a hidden node. */
     DIR *files = has_visible_node(paths) ? NULL : opendir(paths->data);
     enum raft_error error = RAFT_OK;
 
@@ -331,6 +332,8 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
         return false;
     }
 
+    /* The lines are "data DEVICE INODE", "supervisor PID TICKS", "table DEVICE INODE", "run PATH"
+     * and "sockets PATH". */
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\n")] = 0;
         (void)(read_numbers(line, "data ", &device, &inode) || /* Unknown lines are ignored. */
@@ -355,6 +358,9 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
     struct stat data;
     struct stat table;
     snprintf(running->table, sizeof running->table, "%.*s/table", PATH_MAX - 8, running->run);
+
+    /* Another file may have taken the path. So device and inode must be the recorded ones, and the
+     * owner must be that of the data. */
     if (stat(running->table, &table) == 0 && stat(paths->data, &data) == 0 &&
         table.st_uid == data.st_uid && (uint64_t)table.st_dev == running->device &&
         (uint64_t)table.st_ino == running->inode) {

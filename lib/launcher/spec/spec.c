@@ -148,6 +148,8 @@ static const char *find_clash(enum raft_transport transport, const struct raft_s
     if (is_same_endpoint(&other->http, &node->http)) {
         return "http_port: expected each one once";
     }
+
+    /* HTTP uses TCP, so it can share a port number with the transport only if that uses UDP. */
     if (transport == RAFT_TRANSPORT_TCP && (is_same_endpoint(&other->http, &node->endpoint) ||
                                             is_same_endpoint(&other->endpoint, &node->http))) {
         return "http_port: expected another one than for the other nodes";

@@ -141,7 +141,8 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 
-/* `compared` is a mask of enum raft_spec_given. */
+/* Compares the settings that the file gives and that are in `compared`, a mask of enum
+ * raft_spec_given. */
 static bool differs_in_settings(const struct raft_spec_file *file, const struct raft_spec *stored,
                                 uint32_t compared, char *text, size_t bytes)
 {

@@ -318,6 +318,7 @@ static void check_pair_of_logs(struct raft_fields *fields, uint32_t i, uint32_t 
             return;
         }
 
+        /* The logs agree in the term of this entry, although they differ in an earlier one. */
         if (k > common) {
             raft_fields_complain(fields, find_entry(reading, i, k),
                                  "n%u has this entry of term %llu too (line %u), so all before it "

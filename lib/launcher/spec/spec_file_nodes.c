@@ -26,6 +26,7 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
             ? raft_spec_find_name(&reading->file->spec, value->text)
             : NULL;
 
+    /* A config.json counts its nodes from 0, and ids begin at 1. */
     if (reading->file->is_course) {
         struct raft_fields_range range = {0, RAFT_NODES_MAX - 1,
                                           .what = "the number of an address, from 0"};

@@ -205,6 +205,9 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
     enum raft_error error = RAFT_OK;
 
     *port = 0; /* Otherwise is_port_in_spec() would find this very port. */
+
+    /* A server that runs elsewhere must be given each port that the recipe needs. For one that runs
+     * here, a given port is checked, and a missing one is chosen. */
     if (given > UINT16_MAX || (given == 0 && !runs_here && is_port_needed(spec, k))) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s",
                                node->id, suffix,

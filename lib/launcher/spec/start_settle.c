@@ -26,6 +26,8 @@ raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count,
             return states[i].id;
         }
 
+        /* Only the leader of a term creates its entries, so no other log that ends in this term is
+         * longer than the leader's. */
         if (term != 0 && raft_start_last_term(&states[i]) == term &&
             (leader == NULL || states[i].entries_count > leader->entries_count)) {
             leader = &states[i];
@@ -113,6 +115,8 @@ raft_term raft_start_find_open_term(const struct raft_start_state *states, uint3
     raft_id leader = raft_start_leader(states, count, led);
     uint32_t may_vote = 0;
 
+    /* A node can still vote for a second leader if it is not past this term and has not voted for
+     * the first one. */
     for (uint32_t i = 0; i < count; i++) {
         bool has_voted_for_leader = states[i].term == led && states[i].voted_for == leader;
         if (states[i].term <= led && !has_voted_for_leader) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Describes the program and the timing of a cluster, without the arguments of the program. */
 #include "spec/summary.h"
 
 #include <inttypes.h>
@@ -36,6 +37,8 @@ void raft_summary_program(const char *const *words, size_t count, char text[RAFT
         return;
     }
 
+    /* The script is the first word that is neither an option nor a class path: "python3 -u
+     * /home/me/node.py 8080" gives "python3 node.py". */
     for (size_t i = 1; i < count; i++) {
         if (words[i][0] == '-' || strcmp(words[i - 1], "-cp") == 0) {
             continue;

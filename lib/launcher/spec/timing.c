@@ -57,6 +57,8 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
         return RAFT_OK;
     }
 
+    /* The text is "300", "150-300" or "150-300/75": the election timeout, the end of its range, and
+     * the heartbeat. */
     bool is_valid = take_range(&at, spec);
     spec->heartbeat_interval = raft_timing_default_heartbeat(spec->election_timeout);
 

@@ -153,6 +153,8 @@ static enum raft_error set_quality(struct raft_spec *spec, enum raft_link_qualit
                               raft_link_quality_wanted(quality));
     }
 
+    /* The new value holds for all links, so the other faults lose this quality. A fault that has no
+     * quality left is dropped. */
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         spec->faults[i].link.quality[quality] = 0;
         if (raft_link_is_shaped(&spec->faults[i].link)) {
@@ -303,6 +305,8 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
         return;
     }
 
+    /* The server brings its own settings. The nodes, the faults and the two options that do not
+     * depend on the kind of node stay. */
     struct raft_spec *former = raft_malloc(sizeof *former);
     *former = *spec;
     *spec = *server;
