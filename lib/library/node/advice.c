@@ -186,6 +186,7 @@ void raft_node_advice(const struct raft_node_wait *wait, const struct raft_advic
         expand(rows[wait->kind].remedy, "RCPALV", steps, pattern, sizeof pattern);
     }
 
+    /* The steps have placeholders of their own, so the node's values are filled in last. */
     fill_in(pattern, wait->peer, node, text);
 
     /* The text was cut, which would damage a command. Placeholders are shorter than paths. */

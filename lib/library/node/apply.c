@@ -69,7 +69,8 @@ bool raft_node_must_yield(const struct raft_native *node)
     return options->must_yield != NULL && options->must_yield(options->must_yield_context);
 }
 
-/* Applies the result of a read of the log. False: the read was not for raft_node_apply(). */
+/* Applies the result of a read of the log. Returns false if the read was not for
+ * raft_node_apply(). */
 bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
                              const struct raft_entry *entries, uint32_t count)
 {
@@ -81,6 +82,7 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     node->apply_is_large = count == 0; /* Maybe the entry did not fit: then read with more room. */
 
     for (uint32_t i = 0; i < count && entries[i].index <= raft_node_last_to_apply(node); i++) {
+        /* While the read was open, a snapshot may have begun that needs the state unchanged. */
         if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
             may_apply(node, &entries[i])) {
             apply_entry(node, &entries[i]);
@@ -168,6 +170,8 @@ static enum raft_reply_status apply_command(struct raft_native *node,
             app->ops->apply(app, entry->index, raft_node_command(entry), node->result);
         ASSERT(answer->result.bytes <= sizeof node->result);
         raft_sessions_note(node->sessions, &name, answer);
+
+        /* Only a client's command has a session that can keep it. */
         if (name.seq != 0) {
             raft_sessions_keep_command(node->sessions, raft_node_command(entry));
         }

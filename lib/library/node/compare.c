@@ -124,6 +124,8 @@ static void compare_with_own(struct raft_native *node, struct raft_peer_info *pe
     peer_info->compared_at = digest->index;
     if (own.digest == digest->digest) {
         peer_info->equal_at = digest->index;
+
+        /* A peer that was told that it has diverged must learn that this is over. */
         peer_info->resends_left = peer_info->is_sure ? RAFT_NODE_STATE_REPEATS : 0;
         peer_info->differs_at = 0;
         peer_info->is_reportable = false;

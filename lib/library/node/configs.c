@@ -2,6 +2,9 @@
  *
  * Reads the configurations from the log at the start, and passes changes of the members to the
  * core.
+ *
+ * "Metadata" is what a configuration entry holds besides the members: their addresses and the ids
+ * of their data folders (metadata.c).
  */
 #include <stdlib.h>
 
@@ -84,6 +87,7 @@ raft_id raft_native_find_old(const struct raft_node *base, const struct raft_con
         }
     }
 
+    /* The capable voters must be able to commit the change without the old member. */
     return 2 * capable_voters > raft_config_count(&status.config, RAFT_MEMBER_VOTER) ? 0 : old;
 }
 

@@ -44,6 +44,8 @@ static struct raft_entry *make_entries(const struct raft_native *node, const str
 /* Drops what depends on the former log: batches for peers, and clients of removed entries. */
 static void drop_stale_state(struct raft_native *node, const struct raft_edit *edit)
 {
+    /* An edit may lower the term, or take back a vote or an entry, so the former promises do not
+     * hold. */
     memset(&node->promised, 0, sizeof node->promised);
 
     if (edit->truncate != 0 || edit->append_count > 0) {

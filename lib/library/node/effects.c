@@ -158,6 +158,9 @@ static void execute_persist(struct raft_native *node, const struct raft_effect *
     }
 
     node->folders.has_entries |= effect->persist.append_first > 0 || effect->persist.install > 0;
+
+    /* The writer uses the bytes of the entries in the tail, so they must stay until the write is
+     * done. */
     raft_node_persists_push(&node->persists, &node->tail, effect->persist.seq,
                             effect->persist.append_first, effect->persist.append_last);
     submit_write(node, effect);
@@ -292,6 +295,8 @@ static void execute_leader(struct raft_native *node, const struct raft_effect *e
     raft_node_forward_soon(node);
     raft_node_watch_leader(node, effect->leader.leader);
 
+    /* A new leader can give the waiting reads their index. It also outdates a peer's report that
+     * this node was removed. */
     if (effect->leader.leader != 0) {
         raft_node_read_again(node);
         raft_node_removal_check(node, 0);

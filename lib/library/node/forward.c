@@ -125,7 +125,8 @@ static void run_other_timers(struct raft_native *node)
     }
 }
 
-/* Sends the batch if a leader is known that accepts batches. Otherwise waits, or gives up. */
+/* Sends the batch if a leader is known that accepts batches. Otherwise waits, or gives up. A leader
+ * must have announced this feature, because an older version drops a batch without an answer. */
 void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
@@ -363,6 +364,7 @@ static void answer_command(struct raft_native *node, struct raft_forward *forwar
     forwards->missing--;
     forwards->copies = RAFT_FORWARD_SOME; /* The rest of the batch may have run too. */
 
+    /* This may free the command, so its callback was saved above. */
     close_batch_if_done(node);
     done(context, status, reply->index, reply->result);
 }
@@ -417,6 +419,7 @@ void raft_node_take_forwarded(struct raft_native *node, const struct raft_packet
     struct raft_span parts = packet->request.command;
     uint8_t *position = &single.request.client[POSITION_BYTE];
 
+    /* A batch has no reads, and its commands have sessions, so that none runs twice. */
     if (packet->request.read != RAFT_READ_NOT || packet->request.seq == 0) {
         return;
     }

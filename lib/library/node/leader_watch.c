@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides when a follower probes its leader, and passes a refusal to the core. */
+/* Decides when a follower probes its leader, and passes a refusal to the core.
+ *
+ * A "probe" is a state packet to the leader. If the leader's process has ended, its host refuses
+ * the packet, which comms reports as a "hint". A "series" repeats probes with pauses that double.
+ * A "doubt" is a sign that another node or a client has not reached the leader. */
 #include "node/leader_watch.h"
 
 #include <sys/param.h>

@@ -113,6 +113,9 @@ uint32_t raft_metadata_read_endpoints(struct raft_span metadata,
         char text[UINT8_MAX + 1] = "";
         struct raft_endpoint endpoint = {.id = note.id};
         memcpy(text, note.content.data, note.content.bytes);
+
+        /* Skip the notes that are no address, have a zero byte in their text, or cannot be
+         * parsed. */
         if ((note.kind != ENDPOINT && note.kind != HTTP) || strlen(text) != note.content.bytes ||
             raft_endpoint_read_name(text, &endpoint) != RAFT_OK) {
             continue;

@@ -128,6 +128,7 @@ static void step_space(struct raft_node *base, enum raft_space space)
     node->space = space;
     raft_node_step(node, &(struct raft_event){.type = types[space]});
 
+    /* On a full disk only a snapshot frees space. */
     if (space == RAFT_SPACE_LOW) {
         node->taking.is_due_for_space = true;
         raft_node_snapshot_consider(node);
@@ -187,6 +188,9 @@ static void copy_status(const struct raft_node *base, struct raft_node_status *s
     status->first = status->core.last > 0 ? node->first : 0;
     status->applied = node->applied;
     status->applied_term = node->applied_term;
+
+    /* The digest belongs to `applied`, so there is none while the state is missing or ahead of that
+     * entry. */
     status->digest = raft_node_has_state(node) && !node->is_ahead ? raft_node_digest(node) : 0;
     status->boots = node->boots;
     status->events = node->events;

@@ -2,6 +2,9 @@
  *
  * Creates, starts and destroys a node, and passes one event at a time to its Raft core. It also
  * dispatches the received packets. internal.h says what the other files do.
+ *
+ * The "host" is the program that runs the node. A "persist" is one write to the log. The "tail" is
+ * the newest entries, in memory (tail.h). NOTIFY calls the observers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -116,6 +119,9 @@ void raft_native_receive(void *context, const struct raft_packet *packet,
     read_clock(node);
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
+        /* The message must be from another node to this one. It is dropped if it belongs to another
+         * cluster or data folder (founding/stamps.c), or could help to elect a leader that lacks
+         * entries which this node has lost (state_packets.c). */
         if (packet->message.to == self && packet->message.from != self &&
             packet->message.from != 0 && raft_node_folders_admit(node, packet) &&
             raft_node_state_note_message(node, packet)) {
@@ -262,6 +268,8 @@ static enum raft_error load_log(struct raft_native *node, struct raft_event *sta
     node->first = state.first;
     node->tail.first = state.last + 1;
 
+    /* The seed differs for each node and each start, and so do the election timeouts and the
+     * request ids. */
     uint64_t seed = raft_hash_u64(node->options.seed, state.boots);
     raft_random_seed(&node->random, raft_hash_u64(seed, node->options.core.id));
 
@@ -289,6 +297,9 @@ static bool may_have_campaigned(const struct raft_node_options *options,
                                 const struct raft_event *start)
 {
     raft_id self = options->core.id;
+
+    /* It must be a voter that has voted for itself in a real term. The term table needs room for
+     * the entries of that term. */
     return start->start.term > 0 && start->start.term < RAFT_TERM_MAX &&
            start->start.vote == self && start->start.configs_count == 0 &&
            (raft_config_flags(&options->config, self) & RAFT_MEMBER_VOTER) != 0 &&
@@ -370,6 +381,7 @@ static void run_event(struct raft_native *node, struct raft_event *event)
     node->source_count = 0;
     raft_node_folders_update(node);
 
+    /* Batches may have waited for this write. During a gathering they wait for its end instead. */
     if (event->type == RAFT_EVENT_PERSISTED && !node->gathers) {
         raft_node_replicate_retry(node);
     }

@@ -20,6 +20,8 @@ void raft_outbox_finish(struct raft_outbox *outbox)
 
 bool raft_outbox_put(struct raft_outbox *outbox, const struct raft_message *message, uint64_t after)
 {
+    /* A copy of an append would point to entries that it does not own. Appends wait in
+     * replicate.c. */
     ASSERT(message->type != RAFT_MESSAGE_APPEND);
     if (outbox->count == outbox->capacity) {
         return false;

@@ -145,6 +145,9 @@ void raft_node_read_check_stall(struct raft_native *node)
                                      .index = node->commit};
 
     raft_index reachable = is_full ? raft_node_last_to_apply(node) : node->commit;
+
+    /* The reads are in the order of their arrival. Only those at the front whose index is out of
+     * reach are refused. */
     while ((is_full || status.leader == 0) && reads->known > 0 &&
            reads->list[reads->head].index > reachable &&
            raft_reads_take(reads, UINT64_MAX, &read)) {

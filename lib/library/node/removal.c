@@ -45,6 +45,8 @@ raft_index raft_node_removal_find(const struct raft_native *node, raft_id peer)
 {
     struct raft_status status;
     raft_status(node->core, &status);
+
+    /* Without a leader this configuration may be outdated, and an uncommitted one may be undone. */
     bool is_known = status.leader != 0 && status.config_committed;
     return is_known && raft_config_flags(&status.config, peer) == 0 ? status.config_index : 0;
 }

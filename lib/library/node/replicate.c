@@ -82,6 +82,9 @@ void raft_native_release(struct raft_node *base)
     raft_index last = raft_tail_next(&node->tail) - 1;
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX && node->batches[i].peer != 0; i++) {
         struct raft_effect *batch = &node->batches[i].effect;
+
+        /* A heartbeat stays without entries. A batch of an older term must not get entries of this
+         * one. */
         if (node->batches[i].waiting && !is_heartbeat(batch) &&
             batch->replicate.term == node->term) {
             batch->replicate.last_max = last;
@@ -227,6 +230,8 @@ static uint32_t gather_entries(struct raft_native *node, const struct raft_effec
         }
 
         size_t bytes = serializer->ops->entry_bytes(serializer, entry->bytes);
+
+        /* The first entry is sent even if it is larger than a datagram. */
         if (bytes > room && count > 0) {
             break;
         }

@@ -94,6 +94,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
         return;
     }
 
+    /* A pending command has only one caller, and the earlier copy still waits for its answer. */
     if (raft_clients_find(&node->clients, name->client, name->seq) != NULL) {
         reply_status(node, &pending.caller, RAFT_REPLY_BUSY, 0);
     } else {
@@ -266,6 +267,9 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
     struct raft_event event = {
         .type = RAFT_EVENT_PROPOSE,
         .propose = {.entries = entries, .count = count, .frees_space = true}};
+
+    /* On a full disk, only entries that all shrink the state may use the reserve. The app can tell
+     * that only from a loaded state. */
     for (uint32_t i = 0; i < count && event.propose.frees_space; i++) {
         event.propose.frees_space =
             node->leading && raft_node_has_state(node) &&

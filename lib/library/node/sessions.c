@@ -92,6 +92,9 @@ enum raft_session_verdict raft_sessions_judge(const struct raft_sessions *sessio
     }
 
     uint32_t slot = find_session(sessions, name->client);
+
+    /* The session may have been evicted. A command that ran in it has a `known` below the watermark
+     * (sessions.h). */
     if (slot == none) {
         return name->known >= sessions->watermark ? RAFT_SESSION_RUN : RAFT_SESSION_EXPIRED;
     }
@@ -163,6 +166,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
 
     link_newest(sessions, slot);
 
+    /* The newest session always stays, whatever the size of its result. */
     while (sessions->count > 1 && (sessions->small_bytes > sessions->bytes_max ||
                                    sessions->large_count > RAFT_SESSIONS_LARGE_MAX)) {
         evict_oldest(sessions);

@@ -93,6 +93,8 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
         to = raft_bytes_put(to, session->term, 8);
         (void)raft_bytes_put(to, session->bytes, 4);
 
+        /* The reference keeps the result as it is while later commands run: see store_result() in
+         * sessions.c. */
         copy->bytes = session->bytes;
         copy->result = session->bytes > 0 ? session->result : NULL;
         if (copy->result != NULL) {
@@ -194,6 +196,8 @@ bool raft_sessions_load_is_good(const struct raft_sessions_load *load)
 void raft_sessions_load_take(struct raft_sessions_load *load, struct raft_sessions *sessions)
 {
     ASSERT(raft_sessions_load_is_good(load));
+
+    /* Swaps the two tables, so that raft_sessions_load_end() frees the old one. */
     struct raft_sessions old = *sessions;
     *sessions = *load->sessions;
     *load->sessions = old;
@@ -229,6 +233,7 @@ static bool read_session(struct raft_sessions *sessions, struct raft_reader *rea
     uint64_t bytes = raft_reader_number(reader, 4);
     answer.result = raft_reader_span(reader, bytes);
 
+    /* A session has a real seq, and its command lies within the snapshot. */
     if (reader->bad || name.seq == 0 || answer.index < index_min || answer.index > applied ||
         answer.term < term_min || answer.term > NUMBER_MAX || bytes > RAFT_APP_RESULT_BYTES_MAX) {
         return false;

@@ -52,6 +52,9 @@ static bool has_folder_ids(const struct raft_native *node)
 static bool find_own_digest(const struct raft_native *node, struct raft_digest *digest)
 {
     const struct raft_app *app = node->ports.app;
+
+    /* A digest belongs to the entry at `applied`, so the state must be loaded and not ahead of it.
+     * An app without digests returns 0. */
     if (node->applied == 0 || node->is_ahead || !raft_node_has_state(node) ||
         app->ops->digest(app) == 0) {
         return false;
@@ -193,6 +196,9 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
     }
 
     raft_index lost = node->data_loss.lost;
+
+    /* A reply could elect this node itself, so it is dropped. A request counts only if the
+     * candidate's log reaches the lost entries. */
     if (lost != 0 && raft_durable(node->core) < lost) {
         return !is_request || message->vote.last_index < lost;
     }
@@ -204,6 +210,8 @@ static bool must_ignore(struct raft_native *node, const struct raft_message *mes
  * such call starts the time limit, and each call within it asks the silent members again. */
 static bool awaits_reports(struct raft_native *node)
 {
+    /* Nothing can be missing if the node had data at its start or the cluster is new. The wait also
+     * ends with the first entry on disk. */
     if (!node->began_empty || node->options.fresh || raft_node_founding_is_allowed(node) ||
         raft_durable(node->core) != 0) {
         return false;
@@ -304,6 +312,8 @@ static void handle_report(struct raft_native *node, raft_id from, const struct r
 {
     const raft_id self = node->options.core.id;
 
+    /* A report of earlier entries shows a loss only if this process began empty and has not got
+     * them back. With folder ids, founding/stamps.c finds the loss. */
     if (state->former > node->data_loss.lost && node->began_empty && !has_folder_ids(node) &&
         !raft_node_state_has_regained(node, state->former)) {
         node->data_loss = (struct raft_node_difference){
@@ -361,6 +371,8 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
         send_state(node, peer_info, false);
     }
 
+    /* A packet that does not name this process may be about an earlier one, so its verdicts do not
+     * count. */
     if (knows_this_process) {
         peer_info->has_reported = true;
         handle_report(node, packet->from, state);
