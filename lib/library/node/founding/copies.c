@@ -52,6 +52,7 @@ void raft_node_copies_load(struct raft_native *node)
         raft_metadata_find_voter(&folders->voter_folders, node->options.core.id);
     node->copies.leader_heard_at = node->now;
 
+    /* The first start has made the folder, so only a later one can find a copy. */
     if (node->options.copies == RAFT_COPIES_ASSUME && node->boots > 1 &&
         folders->label.folder != 0) {
         folders->label.folder = raft_folder_of_copy(folders->label.folder, node->options.folder);
@@ -180,6 +181,8 @@ bool raft_node_copies_need_all(const struct raft_native *node)
     bool has_copy = copies->copied_voter != 0 || folders->is_copy;
     bool is_possible = (has_copy && !copies->are_most_lost) || may_restore(node);
 
+    /* The election needs the vote of each member, and each request must name that member's folder
+     * (stamps.c). */
     if (!is_possible || !copies->are_all_heard || folders->has_failed) {
         return false;
     }

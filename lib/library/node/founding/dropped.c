@@ -36,6 +36,8 @@ static bool is_on_majority(const struct raft_native *node, const struct raft_con
 static bool may_be_newer(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer = raft_node_find_peer_info(node, id);
+
+    /* Without a report of its log, any other node may be newer. */
     if (peer == NULL || !peer->has_log_end) {
         return id != node->options.core.id;
     }
@@ -51,6 +53,7 @@ raft_id raft_node_dropped_find(const struct raft_native *node)
         return 0;
     }
 
+    /* Goes back through the changes that are neither committed nor on a majority. */
     while (change.index > node->commit && !is_on_majority(node, &change) &&
            raft_config_at(node->core, change.index - 1, &before)) {
         for (uint32_t i = 0; i < before.config.count; i++) {
@@ -100,8 +103,9 @@ static bool may_count_vote(const struct raft_native *node, const struct raft_pac
     return !has_copy || is_restore || raft_node_dropped_find(node) == 0;
 }
 
-/* Without a reply, the core would ask again and again. Each request would reset the voter's timer,
- * so the voter would never campaign and show its log. */
+/* Turns a vote that must not count into a refusal, and does not drop it. Without a reply, the core
+ * would ask again and again. Each request would reset the voter's timer, so the voter would never
+ * campaign and show its log. */
 struct raft_message raft_node_dropped_filter(const struct raft_native *node,
                                              const struct raft_packet *packet)
 {
@@ -110,6 +114,9 @@ struct raft_message raft_node_dropped_filter(const struct raft_native *node,
     if (message.type == RAFT_MESSAGE_VOTE_REPLY && message.vote_reply.granted &&
         !may_count_vote(node, packet)) {
         message.vote_reply.granted = false;
+
+        /* A granted pre-vote carries the proposed term, but a refusal must not raise this node's
+         * term. */
         if (message.vote_reply.pre) {
             message.term = node->term; /* not the proposed one */
         }

@@ -124,6 +124,7 @@ void raft_node_folders_load(struct raft_native *node, const struct raft_event *s
     const struct raft_config_at *committed = &first;
     const struct raft_config_at *newest = &first;
 
+    /* A log that has lost its entries is not empty: it must not help to found a cluster. */
     node->folders.has_entries = start->start.last > 0 || start->start.lost.index > 0;
     for (uint32_t i = 0; i < start->start.configs_count; i++) {
         newest = &start->start.configs[i];
@@ -240,6 +241,8 @@ void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config
 bool raft_node_store_founding(struct raft_native *node, uint64_t founding)
 {
     struct raft_log_label label = {.founding = founding};
+
+    /* After a full disk, the next attempt waits for an election timeout. */
     if (node->folders.has_failed || node->now < node->folders.retry) {
         return false;
     }

@@ -86,6 +86,9 @@ bool raft_node_founding_is_allowed(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     bool is_in_cluster = node->folders.label.founding != 0 || node->folders.has_entries;
+
+    /* Only an empty node that may found at all takes part, and only after both waits: step 1, and
+     * the extra one for silent nodes. */
     if (!raft_node_uses_folders(node) || is_in_cluster ||
         options->founding == RAFT_FOUNDING_NEVER || raft_node_founding_listens(node) ||
         raft_founding_awaits_missing(node)) {

@@ -83,6 +83,9 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
 bool raft_node_later_may_be_newest(const struct raft_native *node)
 {
     struct raft_config_at newest;
+
+    /* The first event is the start of the core. Before it, the core has no configuration to ask
+     * for. */
     bool is_core_started = node->events > 1;
     if (!is_core_started || raft_node_later_find_silent(node) != 0 ||
         raft_node_later_find_ahead(node) != 0 || !raft_config_at(node->core, UINT64_MAX, &newest)) {
@@ -92,6 +95,8 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
     for (uint32_t i = 0; i < newest.config.count; i++) {
         raft_id id = newest.config.members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
+
+        /* Each other member must have reported, and must know of no node that is ahead. */
         if (id != node->options.core.id && (peer_info == NULL || !peer_info->has_reported ||
                                             is_beyond_log(node, peer_info->commit_of_others))) {
             return false;

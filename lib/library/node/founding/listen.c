@@ -28,6 +28,8 @@ bool raft_node_founding_listens(const struct raft_native *node)
     for (uint32_t i = 0; i < searched->count; i++) {
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, searched->members[i].id);
+
+        /* A node counts as heard once it has shown its folder, or that it is empty. */
         if (peer_info == NULL || (peer_info->folder == 0 && !peer_info->is_empty)) {
             return true;
         }

@@ -66,6 +66,9 @@ static void query_founders(struct raft_native *node)
     const struct raft_node_options *options = &node->options;
 
     founding->due = node->now + QUERY_HEARTBEATS * options->core.heartbeat_interval;
+
+    /* If the listening ends before the next query, run then, so that the founding is not
+     * delayed. */
     if (!founding->has_seen_commit && node->now < founding->listens_until &&
         founding->listens_until < founding->due) {
         founding->due = founding->listens_until;

@@ -26,6 +26,9 @@ void raft_node_recovered_update(struct raft_native *node, const struct raft_conf
     const struct raft_voter_folders *named = &node->folders.voter_folders;
     struct raft_node_recovered *recovered = &node->founding.recovered;
     uint32_t joining = raft_config_count(&newest->config, RAFT_MEMBER_JOINING);
+
+    /* The rules at the top apply while the voters are only one, or no more than the joining
+     * nodes. */
     bool is_minority = named->count == 1 || named->count <= joining;
     bool is_voter = raft_metadata_find_voter(named, node->options.core.id) != NULL;
 

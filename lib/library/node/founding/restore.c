@@ -54,6 +54,7 @@ static bool is_awaited_by_all(struct raft_native *node)
             return false;
         }
 
+        /* A member that still runs on its registered folder has not lost its data. */
         const struct raft_voter_folder *voter =
             raft_metadata_find_voter(&node->folders.voter_folders, id);
         if (voter != NULL && peer_info->folder == voter->folder) {

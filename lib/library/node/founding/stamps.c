@@ -243,6 +243,8 @@ static bool admit_message(struct raft_native *node, struct raft_peer_info *peer_
     case RAFT_MESSAGE_TIMEOUT_NOW:
         return admit_request(node, packet);
     case RAFT_MESSAGE_APPEND_REPLY:
+        /* The core counts only a reply of this term, so any other one needs no check of its
+         * folder. */
         return packet->message.term != node->term ||
                admit_reply(node, peer_info, packet->stamp.folder);
     case RAFT_MESSAGE_VOTE_REPLY:

@@ -29,6 +29,9 @@ static bool is_ready(struct raft_native *node, const struct raft_peer_status *pe
 {
     const struct raft_peer_info *peer_info = raft_node_peer_info(node, peer->id);
     bool has_stopped = node->options.founds_late && is_silent(node, peer, 1);
+
+    /* `match` must be about the folder that the peer has now, and must reach what was committed
+     * when that folder was first heard. */
     return !has_stopped && raft_peer_sends_stamps(peer_info) && peer->heard != 0 &&
            peer_info->counted_folder == peer_info->folder &&
            peer->match >= peer_info->catch_up_index;
