@@ -65,6 +65,8 @@ uint32_t raft_download_request(struct raft_download *download, uint32_t bytes_ma
         download->next++;
     }
 
+    /* One request covers adjacent units: it ends at the end of the image, at bytes_max, or before a
+     * unit that is already wanted. It also needs a place in the ring. */
     while (download->requests_count < RAFT_DOWNLOAD_REQUESTS_MAX &&
            download->next < download->count && (units + 1) * RAFT_DOWNLOAD_UNIT <= bytes_max &&
            !has_bit(download->wanted, download->next)) {
@@ -117,6 +119,8 @@ bool raft_download_take(struct raft_download *download, uint64_t offset)
 {
     ASSERT(raft_download_unit(download, offset) > 0);
     uint32_t unit = (uint32_t)(offset / RAFT_DOWNLOAD_UNIT);
+
+    /* The unit was never requested, or is a duplicate. */
     if (unit >= download->end || has_bit(download->received, unit)) {
         return false;
     }

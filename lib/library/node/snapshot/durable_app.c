@@ -78,6 +78,7 @@ static enum raft_error load_sessions(struct raft_native *node, const struct raft
         return error;
     }
 
+    /* Only the head with the sessions is read into memory. The app has its own part on disk. */
     raft_image_buffer_init(&buffer);
     uint8_t *head = raft_image_buffer_fill(&buffer, bytes);
     error = raft_log_read_image(node->ports.log, snapshot->index, 0, bytes, head);

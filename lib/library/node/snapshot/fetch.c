@@ -77,6 +77,9 @@ void raft_node_fetch_receive_chunk(struct raft_native *node, const struct raft_p
 {
     struct raft_node_fetch *fetch = &node->fetch;
     const struct raft_chunk *chunk = &packet->chunk;
+
+    /* Only a chunk of this image, from the node that is asked now, counts. Any other is a late
+     * answer. */
     if (fetch->from == 0 || packet->from != fetch->from || fetch->whole ||
         chunk->index != fetch->snapshot.index || chunk->checksum != fetch->snapshot.checksum) {
         return;
@@ -135,6 +138,9 @@ void raft_node_fetch_stored(struct raft_native *node, enum raft_error error)
 void raft_node_fetch_drop_obsolete(struct raft_native *node)
 {
     const struct raft_node_fetch *fetch = &node->fetch;
+
+    /* The writer uses the buffer while it stores the image. raft_node_fetch_stored() checks
+     * again. */
     if (fetch->from != 0 && fetch->snapshot.index <= node->commit && !fetch->storing) {
         drop_fetch(node);
     }
@@ -143,6 +149,10 @@ void raft_node_fetch_drop_obsolete(struct raft_native *node)
 bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event)
 {
     struct raft_node_fetch *fetch = &node->fetch;
+
+    /* The event may have waited in the queue, so the fetch may be another one by now. node->install
+     * holds one snapshot at a time. The core must accept it, because the app's state is replaced
+     * below. */
     if (!is_ready(fetch) ||
         !raft_log_is_same_snapshot(&fetch->snapshot, &event->received.snapshot) ||
         node->install.seq != 0 || !raft_can_install(node->core, &fetch->snapshot)) {
@@ -163,6 +173,7 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
         raft_node_load_end(node, &fetch->load);
     }
 
+    /* A snapshot that this node is taking is of the older state. */
     raft_node_snapshot_stop(node);
     return true;
 }
@@ -172,6 +183,8 @@ void raft_node_fetch_install(struct raft_native *node, const struct raft_effect 
     struct raft_node_fetch *fetch = &node->fetch;
     ASSERT(fetch->whole && fetch->snapshot.index == effect->persist.install);
 
+    /* The buffer and the loaded state move to node->install, so the fetch is cleared and not
+     * freed. */
     node->install = (struct raft_node_install){
         .seq = effect->persist.seq,
         .snapshot = fetch->snapshot,
@@ -277,6 +290,8 @@ static void verify_image(struct raft_native *node)
 {
     struct raft_node_fetch *fetch = &node->fetch;
     struct raft_span bytes = {fetch->buffer.data, fetch->buffer.bytes};
+
+    /* The image must be undamaged, and must be the snapshot that was offered. */
     fetch->whole = fetch->buffer.checksum == fetch->snapshot.checksum &&
                    raft_image_read(bytes, &fetch->image) &&
                    fetch->image.index == fetch->snapshot.index &&

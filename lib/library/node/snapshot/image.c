@@ -146,6 +146,7 @@ bool raft_image_read(struct raft_span bytes, struct raft_image *image)
     image->sessions = raft_reader_span(&reader, raft_reader_number(&reader, 8));
     image->app = raft_reader_span(&reader, reader.left);
 
+    /* The configuration is the one in force at the snapshot's index, so its entry is not later. */
     if (reader.bad || image->index == 0 || image->config.index > image->index ||
         !raft_config_decode(config.data, config.bytes, &image->config.config)) {
         return false;

@@ -189,6 +189,7 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
         raft_node_load_run(node, &recovery->load, &recovery->image);
     }
 
+    /* A large image is loaded further after the start, by raft_node_snapshot_run(). */
     return raft_node_is_recovering(node) || finish_recovery(node) ? RAFT_OK : RAFT_CORRUPT;
 }
 
@@ -483,6 +484,8 @@ static void collect_slice(struct raft_native *node)
         !raft_sessions_write(taking->sessions, RAFT_NODE_SLICE_BYTES, &taking->buffer.sink)) {
         raft_sessions_thaw(&taking->sessions);
     }
+
+    /* The app's part follows the sessions, in what is left of this slice. */
     if (taking->sessions != NULL || taking->buffer.bytes >= end ||
         collect_piece(node, end - taking->buffer.bytes)) {
         return;
@@ -526,6 +529,8 @@ static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t 
 {
     const struct raft_image_buffer *buffer = &taking->buffer;
     size_t bytes = buffer->bytes - begin;
+
+    /* A piece is new unless it is empty, or repeats the piece before it. */
     bool is_new =
         bytes > 0 && (bytes != taking->piece ||
                       memcmp(buffer->data + begin, buffer->data + begin - bytes, bytes) != 0);
