@@ -132,6 +132,7 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
         }
     }
 
+    /* Text is left over if the line has too many words. */
     if (count == 0 || line[0] != '\0') {
         return 0;
     }
@@ -257,6 +258,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         start_step(actions);
     }
 
+    /* The line goes on while its next step runs. A step that could not be started ends it. */
     if (actions->child.pidfd >= 0) {
         return false;
     }

@@ -28,6 +28,8 @@ bool top_log_find(const struct top_log *known, const struct raft_shm_node *node,
     log->id = node->id;
     log->count = 0;
 
+    /* If the known part is valid, all entries after it have the last term, because terms never
+     * decrease. Entries before node->first are in a snapshot, and need no term. */
     for (uint32_t i = 0; i < entries && i < TOP_LOG_ENTRIES && log->first + i <= node->last; i++) {
         raft_index index = log->first + i;
         bool has_last_term = index == node->last || (is_valid && index >= end);

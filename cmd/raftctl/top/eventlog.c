@@ -84,6 +84,8 @@ static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event 
         return !update_set(log->leading, event->node, false);
     }
 
+    /* After a change of its process, or in any role but candidate, a node's next timeout is news
+     * again. */
     if (event->type == RAFT_SHM_EVENT_PROCESS ||
         (is_role && event->role.to != RAFT_ROLE_CANDIDATE)) {
         (void)update_set(log->waiting, event->node, false);
@@ -132,6 +134,7 @@ static struct top_event *add_to_ring(struct top_eventlog *log, struct top_event_
 
 void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
 {
+    /* is_repetition() comes first, because it must see every event to keep its sets up to date. */
     bool routine = is_repetition(log, event) || top_event_is_routine(event);
     struct top_event *kept = add_to_ring(log, routine ? &log->routine : &log->notable);
     kept->real = event->real;
@@ -210,6 +213,8 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
 void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows, int pages)
 {
     const struct top_event *events[2 * TOP_EVENTS_KEPT];
+
+    /* The whole list is needed to find the present position in it. */
     uint64_t until = log->shown_until;
     log->shown_until = 0;
     int count = (int)top_eventlog_list(log, filter, events, 2 * TOP_EVENTS_KEPT);
@@ -219,6 +224,8 @@ void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows,
         newer++;
     }
 
+    /* The oldest page stays full. At the newest event shown_until stays 0, so new events appear
+     * again. */
     newer = MIN(newer + rows * pages, count - rows);
     if (newer > 0) {
         log->shown_until = events[newer]->order;

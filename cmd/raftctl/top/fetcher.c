@@ -96,6 +96,8 @@ static void read_log(struct top_fetcher *fetcher, struct remote *remote,
 
     bool is_known = top_log_find(&remote->log, &node->node, needs->entries, log);
     bool is_edited = node->node.edited != 0 && remote->requested_seq[FETCH_LOG] != model->view.seq;
+
+    /* Keep the derived terms, so that the known part follows a growing log without a request. */
     if (is_known && log->count > 0) {
         remote->log = *log;
     }
@@ -163,6 +165,7 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
         remote->what = what;
     }
 
+    /* A failed request counts too, so that it is not repeated with every frame. */
     remote->requested_ms[what] = now_ms;
     remote->requested_seq[what] = view->seq;
     raft_json_free(&request);
@@ -300,6 +303,8 @@ static bool receive(struct remote *remote)
         }
 
         remote->length += (size_t)got;
+
+        /* A response is one line of JSON. */
         if (remote->answer[remote->length - 1] == '\n') {
             store_answer(remote);
             return true;

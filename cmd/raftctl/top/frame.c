@@ -203,6 +203,8 @@ void top_pen_text(struct top_pen *pen, uint8_t style, const char *text)
             add_accent(pen, glyph.rune);
         } else {
             top_pen_rune(pen, style, glyph.rune);
+
+            /* The right half of a wide character is a cell with the rune 0. */
             top_pen_repeat(pen, style, 0, glyph.columns - 1);
         }
 
@@ -264,6 +266,9 @@ void top_flow_text(struct top_flow *flow, uint8_t style, const char *text)
         int bytes = (int)strcspn(text, " ");
         int columns = top_frame_measure(pen->frame, text, (size_t)bytes);
         bool has_next_row = pen->y + 1 < flow->end;
+
+        /* Wrap only if that helps: a word at the start of a row or in the last row is cut off
+         * instead. */
         if (pen->x + columns > pen->end && pen->x > flow->left && has_next_row) {
             top_flow_break(flow);
         }

@@ -26,6 +26,7 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
     *request = (struct top_request){.want = TOP_WANT_NOTHING};
     model->notice[0] = '\0';
 
+    /* Any other key ends the number of a node that is being typed. */
     if (key < '0' || key > '9') {
         model->typed_number = 0;
     }
@@ -319,7 +320,7 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
 static void act_on_held(struct top_model *model, const struct top_key *row,
                         struct top_request *request)
 {
-    /* The mode does not change: on the nodes, a repeated x would stop one. */
+    /* The mode stays, because in the list of nodes a repeated x would stop a node. */
     if (!top_model_can_choose(model)) {
         snprintf(model->notice, sizeof model->notice, "no message waits (Esc: back to the nodes)");
         return;
@@ -364,7 +365,7 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
         return;
     }
 
-    /* No message can wait any more. */
+    /* In a running cluster no message can wait any more, so go back to the nodes. */
     if (!top_model_can_choose(model) && !top_model_is_frozen(model)) {
         model->mode = TOP_MODE_NODES;
     }
@@ -477,6 +478,8 @@ static void move_cut(struct top_model *model, int step)
 {
     raft_id id = model->cut_to;
     move_selection(model, &id, step);
+
+    /* A link needs two nodes, so the selected node is skipped. */
     if (id == model->selected) {
         move_selection(model, &id, step);
     }
@@ -489,6 +492,9 @@ static void press_cut(struct top_model *model, uint32_t key, struct top_request 
 {
     raft_id id = model->cut_to;
     bool is_other_node = select_digit(model, key, &id) && id != model->selected;
+
+    /* With 12 nodes, a 1 may be the start of 12. Then the digit only moves the mark, and Enter
+     * cuts. */
     bool may_get_digit = id * 10 <= top_model_highest_id(model);
 
     if (key == 'j' || key == TOP_KEY_DOWN || key == 'k' || key == TOP_KEY_UP) {

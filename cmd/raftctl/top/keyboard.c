@@ -63,6 +63,8 @@ bool top_keyboard_next(struct top_keyboard *keyboard, bool is_line, uint32_t *ke
         bool is_text =
             keyboard->state == TOP_KEYBOARD_TYPED ||
             (keyboard->state == TOP_KEYBOARD_AFTER_ESCAPE && !may_continue_escape(*keyboard->next));
+
+        /* A paste can begin only in plain text, not inside a sequence or a UTF-8 character. */
         if (is_text && keyboard->character_bytes == 0 && looks_pasted(keyboard, is_line)) {
             begin_paste(keyboard, TOP_KEYBOARD_BURST);
         }
@@ -225,7 +227,7 @@ static bool parse_alt(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key
     keyboard->character[0] = byte;
     keyboard->character_bytes = keyboard->drops_character ? 1 : 0;
 
-    /* This is the end of a string, and no key. */
+    /* ESC \ ends a string. Neither that nor another ESC inside a string is a key. */
     if (keyboard->in_string || byte == '\\') {
         return false;
     }
@@ -466,6 +468,8 @@ static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line)
     const uint8_t *text = keyboard->next;
     size_t length = measure_text(text, keyboard->left);
     if (!is_line) {
+        /* Many bytes at once are still keys if one key is held down, or if the first opens an input
+         * line for the rest. */
         bool repeats = length > 0 && memcmp(text, text + 1, length - 1) == 0; /* a key held down */
         return length > TYPED_AHEAD && !repeats && !opens_line(text[0]);
     }

@@ -46,6 +46,7 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
 
     free_rows -= client_rows;
 
+    /* The first arrangement that fits is used. The later ones need fewer rows. */
     int graph_rows = at_most(free_rows - 2 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
     if (!shows_held_messages(model) && width >= NORMAL_WIDTH && graph_rows >= GRAPH_ROWS_MIN) {
         int side_width = at_most(width / 2 + 1, SIDE_WIDTH);

@@ -36,7 +36,8 @@ struct top_live {
     struct raft_view_checks checks;
 };
 
-/* The main queue goes on: its commands may be those that have started this run. */
+/* Drops what belongs to the former run of the cluster. The main queue goes on: its commands may be
+ * those that have started this run. */
 static void begin_run(struct top_live *live, struct top_model *model)
 {
     raft_view_checks_finish(&live->checks);
@@ -70,6 +71,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     struct top_live *live = context;
     top_table_check(&live->table);
 
+    /* A table that was not read yet belongs to a new run of the cluster. */
     if (live->table.shm != NULL && live->table.archive == NULL) {
         begin_run(live, model);
     }
@@ -136,6 +138,9 @@ static bool is_client_command(const char *line)
 static bool run_line(void *context, const char *line, char *message, size_t message_bytes)
 {
     struct top_live *live = context;
+
+    /* A client's command in a frozen cluster would block the steps that it waits for, so it runs in
+     * the other queue. */
     struct top_actions *actions =
         live->is_frozen && is_client_command(line) ? live->clients : live->actions;
     live->has_news = true;
@@ -149,8 +154,8 @@ static bool run_beside(void *context, const char *line, char *message, size_t me
     return top_actions_add(live->clients, line, message, message_bytes);
 }
 
-/* The notice has one line. The last one of a failed load has the reason; warnings come before it.
- */
+/* Stores why the load has ended. The notice has room for one line, so it gets the last line of the
+ * output: warnings come before the reason. */
 static void note_load_end(struct top_live *live, const struct top_outcome *outcome)
 {
     if (outcome->exit_code == 0 || outcome->output_bytes == 0) {

@@ -62,6 +62,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     top_eventlog_add(&model->log, event);
     model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
 
+    /* Only a freeze of the whole cluster stops its time. Such an event names no slots. */
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
         track_freeze(model, event->freeze.state != RAFT_SHM_THAWED, event->real);
     }
@@ -210,6 +211,8 @@ void top_model_begin_run(struct top_model *model)
     if (model->prompt.state != TOP_RUN_RUNNING) {
         model->prompt.state = TOP_RUN_NONE;
     }
+
+    /* These modes refer to a message, a node or a question of the former run. */
     if (model->mode == TOP_MODE_HELD || model->mode == TOP_MODE_CUT ||
         model->mode == TOP_MODE_DIALOG) {
         model->mode = TOP_MODE_NODES;
@@ -354,6 +357,9 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
         bool paused = node->process == RAFT_SHM_PROCESS_PAUSED;
         bool down = raft_view_is_down(node);
         uint64_t seq = node->slot < RAFT_NODES_MAX ? model->stopped_seq[node->slot] : 0;
+
+        /* A node whose stop was not seen has seq 0. It is chosen only if there is nothing else to
+         * undo. */
         if ((paused || down) && (seq > newest || command[0] == '\0')) {
             newest = seq;
             snprintf(command, bytes, "%s n%u", paused ? "resume" : "start", node->id);

@@ -52,6 +52,8 @@ static void draw_row(const struct top_model *model, const struct top_box *box, i
 
     while (pen->x < pen->end) {
         uint64_t rate = find_rate(model, box, pen->end - pen->x - 1);
+
+        /* The height is rounded up, so that any rate above 0 is visible. */
         int height = (int)((rate * (uint64_t)rows * LEVELS + top - 1) / top) - row * LEVELS;
         int level = (height < LEVELS ? height : LEVELS) - 1;
 

@@ -64,6 +64,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
         raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - counted);
     }
 
+    /* The worst time is dropped first if the note does not fit. */
     if ((int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN > box->width) {
         snprintf(note, sizeof note, "%s%s", median, rest);
     } else if (summary.no_majority_count > 0) { /* The worst one may be among those left out. */

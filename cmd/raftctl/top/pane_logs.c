@@ -43,6 +43,8 @@ uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_b
     }
 
     uint32_t entries = (uint32_t)MIN(fits, TOP_LOG_ENTRIES);
+
+    /* While time runs, logs that do not fit are drawn as bars, which need no entries. */
     bool runs = !model->simulated && !top_model_is_frozen(model);
     return runs && top_log_end(&model->view) > entries ? 0 : entries;
 }

@@ -226,7 +226,8 @@ static void request_kill_leader(struct top_model *model, const struct top_key *k
     top_request_command(model, key->command, request);
 }
 
-/* After a kill in another terminal, the selection is seldom on the killed node. */
+/* Starts the selected or tagged nodes. If the selected node runs, starts those that are down: after
+ * a kill in another terminal, the selection is seldom on the killed node. */
 static void request_start(struct top_model *model, const struct top_key *key,
                           struct top_request *request)
 {
@@ -282,6 +283,7 @@ static void request_write(struct top_model *model, struct top_request *request)
         snprintf(request->text, sizeof request->text, "put 9%05u %llu", model->writes, commit);
     }
 
+    /* A frozen cluster responds only after the user's steps, which may take long. */
     if (top_model_is_frozen(model) && !model->simulated) {
         raft_text_append(request->text, sizeof request->text, " --timeout 1h");
     }

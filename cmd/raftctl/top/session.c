@@ -48,10 +48,13 @@ static size_t match_node(const char *step, const char *at, raft_id id)
 
     snprintf(verb, sizeof verb, "%.*s", (int)strcspn(step, " "), step);
     const struct command *command = command_find(verb);
+
+    /* The arguments of a client's command are data, except for the node after --at or --via. */
     bool is_data =
         command != NULL && command->app != NULL &&
         !(at - step > 5 && (begins_with(at - 5, "--at ") || begins_with(at - 6, "--via ")));
 
+    /* In a link such as n1-n2, a dash separates two nodes. Elsewhere it makes a range. */
     bool has_links = command == &command_link || begins_with(step, "partition cut ");
     const char *borders = has_links ? " ,;:>=!-" : " ,;:>=!";
     bool is_word = strchr(borders, at[-1]) != NULL && strchr(borders, at[bytes]) != NULL;
@@ -61,6 +64,7 @@ static size_t match_node(const char *step, const char *at, raft_id id)
 /* Writes the variable for a former leader that is named here. Returns the length of the name. */
 static size_t add_variable(struct top_session *session, const char *step, const char *at)
 {
+    /* The newest variable is tried first, because a node may have led several times. */
     for (uint32_t i = session->leaders_count; i > 0; i--) {
         size_t bytes = match_node(step, at, session->leaders[i - 1]);
         if (bytes > 0) {
@@ -113,6 +117,7 @@ static void begin_line(struct top_session *session, const char *line, const stru
         session->awaits_successor = fault != NULL && fault->ends_leader;
     }
 
+    /* Another node may lead when the script runs, so the leader is stored in a variable. */
     if (fault != NULL && session->leaders_count < TOP_SESSION_LEADERS) {
         session->leaders[session->leaders_count++] = view->leader;
         raft_text_append(session->text, sizeof session->text,

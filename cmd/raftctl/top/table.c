@@ -87,6 +87,7 @@ static void read_history(const struct raft_shm *shm, struct top_model *model)
 bool top_table_read(struct top_table *table, struct top_model *model)
 {
     if (table->shm) {
+        /* Read the bell before the table, so that a change in between causes another read. */
         table->bell = raft_shm_bell(table->shm);
         if (table->archive == NULL) {
             table->archive = raft_archive_open(&(struct raft_archive_source){

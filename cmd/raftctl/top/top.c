@@ -370,6 +370,8 @@ static void draw(struct top *top, uint64_t now_ms)
     int height = 0;
     const struct top_text *text = &top->model.text;
     bool shows_log = top->model.mode == TOP_MODE_TEXT && text->log_of != 0;
+
+    /* At the end of the page the log is read again, so that new lines appear. */
     if (shows_log && text->scroll >= top->frame.scroll_max) { /* It stays while one scrolls. */
         top_tail_show(top->options->paths, text->log_of, &top->model);
     }

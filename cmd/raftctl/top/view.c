@@ -112,6 +112,9 @@ static void draw_page(const struct top_model *model, struct top_frame *frame, co
                       int (*draw)(const struct top_model *, struct top_frame *, int))
 {
     int first = model->text.scroll; /* the first visible line, which goes to row 1 */
+
+    /* The length of a page is known only after it is drawn. If it was scrolled too far, it is drawn
+     * again. */
     int count = draw(model, frame, 1 - first) - 1 + first; /* all lines of the page */
     int rows = frame->height - 1;
     int scroll_max = count > rows ? count - rows : 0;

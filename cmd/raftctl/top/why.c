@@ -85,6 +85,8 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
         is_scene_complete &= add_node(model, &view->nodes[i], &scene);
     }
 
+    /* Logs are explained only in a frozen cluster. Otherwise they were read at different
+     * moments. */
     if (is_scene_complete && view->frozen) {
         raft_scene_explain(&scene, &sentence);
     }
