@@ -66,7 +66,7 @@ struct raft_family_killed raft_family_kill(pid_t leader)
 
         char children[CHILDREN_BYTES];
         if (!raft_file_read("/proc/thread-self/children", children, sizeof children)) {
-            break; /* A kernel without this file */
+            break; /* Some kernels do not have this file. */
         }
 
         char *list = children;

@@ -204,8 +204,10 @@ static bool read_stops(const struct raft_foreground *command)
         if (report.stopped == 0) {
             return true;
         }
-        (void)recv(command->socket, &report, sizeof report,
-                   0); /* After an error it is read again. */
+
+        /* The report of the end stays in the socket, but that of a stop is taken out. After an
+         * error it is read again. */
+        (void)recv(command->socket, &report, sizeof report, 0);
 
         /* A command that stops itself would block the terminal. The report is old after `fg`. */
         char state = 0;

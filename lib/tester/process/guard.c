@@ -36,6 +36,8 @@ _Noreturn static void report_end(int socket, struct raft_foreground_end end)
 
 _Noreturn static void run_command(const struct raft_guard_options *options, pid_t guard)
 {
+    /* The guard may have died before this call, and then no signal would come. So the parent is
+     * checked after it. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != guard) {
         _exit(0);
@@ -127,6 +129,7 @@ static int await_command(const struct guard *guard)
         if (got > 0) {
             pass_signal(guard, signal);
         } else if (got == 0 || errno != EAGAIN) {
+            /* The socket has ended, so the caller has ended too. */
             return SIGKILL;
         }
     }
@@ -147,6 +150,8 @@ _Noreturn void raft_guard_run(const struct raft_guard_options *options)
         report_end(guard.socket, (struct raft_foreground_end){.start_error = errno});
     }
 
+    /* The command was forked first, so it stays in the caller's group. Closing the pipe `hold`
+     * comes after setpgid(), because it lets the command start. */
     setpgid(0, 0);
     raft_process_close(0, guard.socket - 1);
     raft_process_close(guard.socket + 1, INT_MAX);

@@ -168,6 +168,8 @@ void raft_inject(struct raft_tracee *thread, const struct raft_inside *clock, si
     }
 
     raft_tracee_get(thread, &registers);
+
+    /* Our code runs only in a 64-bit program. Any other one keeps real time. */
     if (registers.cs != CODE_SEGMENT_64 || !raft_inside_code(&code)) {
         return;
     }

@@ -233,10 +233,13 @@ _Noreturn static void serve(struct keeper *keeper)
     fcntl(SOCKET_FD, F_SETFL, O_ASYNC);
 
     while ((events = reap_events(keeper, &end_status)) >= 0) {
+        /* Linux gives SIGUSR1 before SIGCHLD. So after a SIGCHLD the socket need not be read. */
         bool may_have_request = woken_by != SIGCHLD || needs_time(keeper);
         if (may_have_request && !serve_requests(keeper, &end_status)) {
             break;
         }
+
+        /* After EVENTS_MAX statuses more may be waiting, so the keeper does not sleep. */
         woken_by = events < EVENTS_MAX ? raft_disk_tracer_wait(keeper->disk, &keeper->signals) : 0;
     }
 
@@ -248,6 +251,7 @@ _Noreturn static void serve(struct keeper *keeper)
         keeper->write_end(END_FD);
     }
 
+    /* This comes last: when the caller learns of the end, no process is left. */
     send_event(RAFT_KEEPER_ENDED, end_status);
     _exit(0);
 }

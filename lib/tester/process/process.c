@@ -68,6 +68,8 @@ static enum raft_error explain_failure(const struct raft_program_options *option
         snprintf(message, message_bytes, "cannot use the directory %s: %s", options->folder,
                  reason);
     } else if (why->step == RAFT_KEEPER_TRACE || why->step == RAFT_KEEPER_FILTER) {
+        /* A refused clock is no error: raft_program_start() has tried again without it. So it is
+         * the tracing of the disk that was refused. */
         snprintf(message, message_bytes, "--disk-faults cannot trace %s: %s", name, reason);
     } else if (is_missing && strchr(name, '/') == NULL) {
         snprintf(message, message_bytes,
@@ -163,6 +165,9 @@ bool raft_program_rest(struct raft_program *program, uint32_t ms)
     uint64_t work;
     for (;;) {
         bool sleeps = raft_family_waits(program->pid, program->disk, &work);
+
+        /* One look can miss a thread that runs in short bursts. So two looks in a row must find all
+         * threads asleep, with no work between them. */
         if (sleeps && work == previous_work) {
             return true;
         }

@@ -128,6 +128,7 @@ void raft_sentinel_take(const struct raft_sentinel *sentinel, sigset_t *signals)
         return;
     }
 
+    /* That SIGCONT came from the loop above, and was not sent to the group. */
     if (was_stopped) {
         sigdelset(&pending, SIGCONT);
     }

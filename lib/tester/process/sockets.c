@@ -125,6 +125,7 @@ static void *run_job(void *context)
                                       : "they need seccomp filters, on x86-64 or arm64";
     }
 
+    /* A server is started also without the filter, but a client is not (sockets.h). */
     if (job->start != NULL && (job->calls >= 0 || !job->is_client)) {
         job->start(job->context);
     }
@@ -169,6 +170,8 @@ bool raft_sockets_next(int calls, struct raft_sockets_call *call)
 {
     struct seccomp_notif notice = {.id = 0};
     struct pollfd ready = {.fd = calls, .events = POLLIN};
+
+    /* The ioctl() would block if no call waits, so poll() asks first. */
     if (poll(&ready, 1, 0) <= 0 || (ready.revents & POLLIN) == 0 ||
         ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &notice) != 0) {
         return false;

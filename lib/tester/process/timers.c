@@ -115,6 +115,7 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", timer->pid, timer->fd);
     raft_file_read(path, info, sizeof info);
 
+    /* The file has lines such as "ticks: 0" and "it_value: (1, 500000000)". */
     const char *count = strstr(info, ticks_name);
     const char *value = strstr(info, left_name);
     if (count == NULL || value == NULL) {
@@ -132,6 +133,8 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
 static uint64_t find_next(const struct raft_timer_fd *timer, const struct raft_inside *former,
                           uint64_t left)
 {
+    /* A timer that fires once has no intervals. On a stopped clock none has passed while the timer
+     * still waits. */
     if (timer->interval == 0 || (former->rate == 0 && left > 0)) {
         return timer->next;
     }

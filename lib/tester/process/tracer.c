@@ -85,6 +85,8 @@ static void enter_call(struct raft_tracer *tracer, struct raft_tracee *thread)
 struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program)
 {
     const struct raft_program_time *time = &program->time;
+
+    /* This runs in the keeper, which must not call malloc() (keeper.h). */
     struct raft_tracer *tracer =
         mmap(NULL, sizeof *tracer, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     long options = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |
@@ -315,6 +317,9 @@ bool raft_tracer_has_stopped(const struct raft_tracer *tracer)
 {
     for (int i = 0; i < tracer->count; i++) {
         const struct raft_tracee *thread = &tracer->threads[i];
+
+        /* Two kinds of thread cannot stop now, and are not waited for: one in vfork(), and one that
+         * a disk fault holds. */
         if (thread->tid != 0 && !thread->has_stopped && !thread->is_forking &&
             !raft_disk_tracer_is_held(tracer->disk, thread->tid)) {
             return false;
@@ -372,6 +377,8 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
             if (former.rate != time->rate) {
                 count_cpu_time(thread, former.rate);
             }
+
+            /* The fields from `kernel` on differ between processes, and are not overwritten. */
             raft_tracee_write(thread, thread->page + RAFT_INSIDE_CLOCK, clock,
                               offsetof(struct raft_inside, kernel));
             if (thread->has_stopped && !thread->is_paused) {

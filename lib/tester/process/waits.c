@@ -85,6 +85,8 @@ static int read_timer_clock(pid_t pid, int timer, bool is_posix)
     }
     raft_file_read(name, info + 1, sizeof info - 1);
 
+    /* The list of POSIX timers has a block for each, with lines such as "ID: 1" and "ClockID: 0".
+     * The fdinfo of a timerfd has a line such as "clockid: 1". */
     snprintf(name, sizeof name, "\nID: %d\n", timer);
     const char *part = is_posix ? strstr(info, name) : info;
     const char *clock = part != NULL ? strcasestr(part, "clockid: ") : NULL;
@@ -256,7 +258,8 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
         return false;
     }
 
-    /* A call may stop twice, for is_watched and for the filter. Only one stop changes it. */
+    /* A call may stop twice, for is_watched and for the filter, and only one stop changes it. It
+     * also stays as it is without a valid timeout, or if its clock is not controlled. */
     if (has_changed_argument(thread) || !read_wait(thread, call, &registers, &wait) ||
         !raft_inside_offset(clock, wait.clock, &ahead)) {
         return false;
@@ -328,6 +331,8 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
     thread->changed = -1;
     raft_tracee_set(thread, &registers);
 
+    /* Some calls report how much of their timeout is left. The kernel has counted that in real
+     * time, so it is written again by the program's clock. */
     const struct raft_calls *call = raft_calls_find((long)registers.orig_rax);
     int rest = find_remainder_argument(&registers);
     if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
@@ -343,6 +348,8 @@ static long find_interrupted_call(const struct raft_tracee *thread,
                                   const raft_tracee_registers *now)
 {
     const raft_tracee_registers *wait = &thread->wait;
+
+    /* The same address and the same arguments show that it continues the remembered wait. */
     bool is_continued = now->orig_rax == SYS_restart_syscall && now->rip == wait->rip &&
                         now->rdi == wait->rdi && now->rsi == wait->rsi && now->rdx == wait->rdx &&
                         now->r10 == wait->r10;
@@ -394,6 +401,9 @@ void raft_waits_signal(struct raft_tracee *thread, int signal)
     raft_tracee_registers registers;
     const struct raft_tracee_interrupted *call = &thread->restarted;
     raft_tracee_get(thread, &registers);
+
+    /* raft_waits_restart() may have moved the thread back to its call, which it has not entered
+     * yet. */
     bool was_restarted = (long)registers.orig_rax < 0 && registers.rip == call->where &&
                          (long)registers.rax == call->number;
     if (!was_restarted && !is_interrupted(&registers)) {
