@@ -250,6 +250,9 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
     if (is_local) {
         const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
         claim_source(call, raft_relay_loopback(raft_relay_is_ipv4(&target.port), 0).ip);
+
+        /* With these options a program builds one datagram in several calls. The relay treats each
+         * call as a datagram of its own. */
         if (raft_relay_is_peer(call->relay, &target) &&
             (more != 0 || raft_relay_get_option(call->fd, IPPROTO_UDP, UDP_CORK) == 1)) {
             raft_relay_report(call->relay, RAFT_RELAY_SPLIT,
@@ -294,6 +297,7 @@ static int64_t make_send(struct raft_relay_call *call, bool is_local)
         claim_source(call, own.ip);
     }
 
+    /* sendmmsg() is not left to the kernel, because a later message of it may be for a node. */
     return is_local || is_several ? send_udp(call, is_local, (int)flags & MSG_MORE)
                                   : RAFT_SOCKETS_PASS;
 }

@@ -34,6 +34,7 @@ void raft_relay_send_copy(struct raft_relay *relay, const struct raft_relay_targ
     const struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
     int *fd = &relay->copies[to->slot];
 
+    /* EAGAIN means that the receiver does not read: the copy is lost, and the socket stays. */
     if (!wants_copies(relay) ||
         (*fd >= 0 && (sendmsg(*fd, &message, MSG_NOSIGNAL) > 0 || errno == EAGAIN))) {
         return;

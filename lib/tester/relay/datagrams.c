@@ -176,6 +176,8 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     }
 
     struct raft_link link = raft_relay_find_link(relay, relay->options.slot, to->slot);
+
+    /* A reordered datagram gets an extra delay, which ends when a later one has been sent. */
     if (datagram->is_reordered && relay->newest_sent[to->slot] < datagram->id) {
         link.quality[RAFT_LINK_DELAY] += OVERTAKE_US;
     }
@@ -256,6 +258,9 @@ static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy,
 
         const struct msghdr message = {.msg_iov = &(struct iovec){relay->buffer, (size_t)got},
                                        .msg_iovlen = 1};
+
+        /* The program's datagrams go on to the target, and the target's go back. All others are
+         * dropped, as a connected socket would drop them. */
         if (source.port == own->port.port && IN6_ARE_ADDR_EQUAL(&source.ip, &own->port.ip)) {
             raft_relay_send_datagram(relay, proxy->fd, &own->target, &message);
         } else if (source.port == own->target.port && !raft_relay_has_moved(relay, &program)) {

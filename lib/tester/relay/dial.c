@@ -152,6 +152,9 @@ static void hand_over(struct raft_relay_connection *connection, int far)
 
     const int for_other_relay[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
     int *remote = is_decoded ? &pair[0] : &far;
+
+    /* The connection fails if the dial has failed, if another node has opened the port meanwhile,
+     * or if the other relay cannot be told. */
     connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
                            !raft_relay_send_note(relay, &connection->peer, note, for_other_relay);
     if (!connection->is_reset) {

@@ -8,8 +8,7 @@
  * is 64 by default. So `near`, the relay's end of the connection, controls both directions:
  *
  *     from the client    `near` accepts only the TTL 255
- *     to the client      `near` sends with the TTL 1, and the client's socket accepts only 2 or
- * more
+ *     to the client      `near` sends with the TTL 1, and the client accepts only 2 or more
  *
  * The two flows of a client's connection (streams.c) share `near`, and may end at different times.
  * So each of them applies the faults to it.

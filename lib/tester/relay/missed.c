@@ -125,6 +125,7 @@ bool raft_relay_check_group(const struct raft_relay_call *call)
 /* Returns true for a TCP or UDP socket. Reports any other that can reach a node. */
 bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int protocol)
 {
+    /* raft_relay_check_unix() reports Unix sockets. Netlink and AF_ALG lead to the kernel. */
     if (family < 0 || family == AF_UNIX || family == AF_NETLINK || family == AF_ALG) {
         return false;
     }

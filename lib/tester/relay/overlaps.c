@@ -59,6 +59,8 @@ static bool read_row(FILE *file, uint16_t protocol, struct listed_socket *row)
     char state[3];
     char inode[21];
     while (fgets(line, sizeof line, file) != NULL) {
+        /* A row looks like "0: 0100007F:0035 00000000:0000 0A ..": local and remote address, state,
+         * five other columns, and the inode. The line of headings does not match. */
         if (sscanf(line, " %*[0-9]: %37s %37s %2s %*s %*s %*s %*s %*s %20s", local, remote, state,
                    inode) == 4) {
             *row = (struct listed_socket){parse_port(local, protocol), parse_port(remote, protocol),

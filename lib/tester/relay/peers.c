@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The Unix sockets between the relays of a cluster. Each carries "notes" in one direction: a note
- * hands over the two sockets of a TCP connection, offers a datagram, or answers such an offer. The
- * sockets have abstract names, so no file is left. Both ends check that they have the same user.
+ * hands over the two sockets of a TCP connection, offers a datagram, answers such an offer, or has
+ * the copy of a datagram for a decoder (copies.c). The sockets have abstract names, so no file is
+ * left. Both ends check that they have the same user.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -145,6 +146,8 @@ static void close_peer(struct raft_relay *relay, struct raft_relay_watch *to, ui
 bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay_target *to)
 {
     struct pollfd peer = {.fd = relay->to[to->slot].fd, .events = POLLOUT};
+
+    /* Without a socket no note waits. A broken socket counts as ready: the send then fails. */
     return peer.fd < 0 || poll(&peer, 1, 0) != 0;
 }
 

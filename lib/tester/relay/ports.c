@@ -114,6 +114,8 @@ bool raft_relay_is_local(const struct raft_shm_port *port)
 {
     bool is_loopback = raft_relay_is_ipv4(port) ? port->ip.s6_addr[IPV4_AT] == IN_LOOPBACKNET
                                                 : IN6_IS_ADDR_LOOPBACK(&port->ip);
+
+    /* The kernel binds a socket only to an address of this machine, so a bind is the test. */
     return is_loopback || IN6_IS_ADDR_LINKLOCAL(&port->ip) ||
            can_bind(&(struct raft_shm_port){.ip = port->ip, .protocol = RAFT_SHM_UDP});
 }
@@ -144,6 +146,8 @@ static int rank_claim(const struct raft_relay *relay, uint32_t slot,
                       const struct raft_shm_claim *claim, const struct raft_shm_port *port)
 {
     int rank = rank_address(claim, port);
+
+    /* The signal 0 only tests whether the node's process still exists. */
     if (rank != NO_RANK && claim->pid != 0 && kill(claim->pid, 0) == 0) {
         return RANKS + rank;
     }
@@ -192,6 +196,7 @@ static bool listens_at(const char *host, const struct raft_shm_port *port)
     }
 
     if (raft_relay_is_any(&bound)) {
+        /* A socket on :: takes both families, and one on 0.0.0.0 only IPv4. */
         return !raft_relay_is_ipv4(&bound) || raft_relay_is_ipv4(port);
     }
     return IN6_ARE_ADDR_EQUAL(&bound.ip, &port->ip);

@@ -231,6 +231,9 @@ bool raft_relay_is_cut(struct raft_relay *relay, uint32_t from, uint32_t to)
 {
     const struct raft_shm *shm = relay->options.shm;
     raft_relay_read_faults(relay);
+
+    /* A fault that only shapes the link, such as a delay, is no cut. A node without power is cut
+     * off from all others. */
     uint64_t cuts =
         raft_faults_on_link(&relay->faults, relay->now, from, to) & ~relay->faults.shaping;
     return cuts != 0 || !raft_shm_has_power(shm, from) || !raft_shm_has_power(shm, to);
@@ -292,6 +295,7 @@ void raft_relay_describe(const char *what, raft_id peer, size_t bytes, const cha
 
 void raft_relay_note_delivered(struct raft_relay *relay)
 {
+    /* The callback may poll the relay, so it is not called from within a poll. */
     if (!relay->is_polling && relay->gate != NULL && raft_gate_is_closed(relay->gate)) {
         relay->options.stepped();
     }

@@ -44,6 +44,8 @@ static ssize_t read_socket(struct raft_relay *relay, struct stream_socket *end)
     }
 
     ssize_t got = recv(end->watch.fd, relay->buffer, sizeof relay->buffer, MSG_DONTWAIT);
+
+    /* A short read has emptied the socket, unless must_drain says that more may follow. */
     end->is_readable = got == sizeof relay->buffer || (got > 0 && end->must_drain);
     if (got < 0 && errno == EAGAIN) {
         return -1;
@@ -105,6 +107,8 @@ void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed)
     for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
         uint64_t former = at->faults;
         at->faults = raft_relay_find_faults(at);
+
+        /* Only a connection that has lost one of its faults is reset. */
         if (!resets_healed || (former & ~at->faults) == 0) {
             continue;
         }
@@ -192,7 +196,8 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
     uint32_t from = connection->is_outgoing ? relay->options.slot : connection->peer.slot;
     uint32_t to = connection->is_outgoing ? connection->peer.slot : relay->options.slot;
 
-    /* Then the kernel holds the bytes for the client, and repeats them as the node's would. */
+    /* With drops_packets, the bytes for the client are written also during a cut. The kernel then
+     * holds them, and repeats them as the node's kernel would. */
     bool ignores_cuts = relay->options.drops_packets && !connection->is_outgoing;
 
     while (connection->first != NULL) {
@@ -204,6 +209,9 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
         }
 
         const struct raft_link link = raft_relay_find_link(relay, from, to);
+
+        /* These faults apply to whole messages. So they need a decoder that forwards the messages
+         * itself. */
         if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
              link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
             (connection->decoding == NULL || raft_relay_only_reads(relay))) {
