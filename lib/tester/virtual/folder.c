@@ -100,6 +100,8 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder)
     /* Forks may keep the pipe open, so the owner removes the folder itself and ends the remover. */
     if (folder->owner == getpid()) {
         raft_virtual_empty_folder(folder->path);
+
+        /* If the folder is still there, the remover stays: it also restores missing permissions. */
         if (rmdir(folder->path) == 0 || errno == ENOENT) {
             kill(folder->remover, SIGKILL);
             while (waitpid(folder->remover, NULL, 0) < 0 && errno == EINTR) {

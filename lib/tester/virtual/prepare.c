@@ -42,7 +42,8 @@ static void free_list(char **list)
     free((void *)list);
 }
 
-/* Copies an environment without PWD, OLDPWD and GOMAXPROCS, and with this folder as TMPDIR. */
+/* Copies an environment without PWD, OLDPWD and GOMAXPROCS. Sets TMPDIR to this folder, and turns
+ * on Python's fault handler. */
 static char **copy_environment(char *const *from, const char *folder)
 {
     size_t count = 0;
@@ -150,6 +151,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
 
         const struct raft_virtual_turn turn = {.now = raft_virtual_due(cluster, 0),
                                                .horizon = TRY_NS};
+
+        /* A life that has ended is never due, so this ends the loop in that case too. */
         if (turn.now > TRY_NS) {
             break;
         }

@@ -238,6 +238,8 @@ static void quit_spinning(struct raft_channel *channel, pid_t group, uint32_t re
 {
     const struct timespec patience = {.tv_sec = 3};
     pid_t pid = channel->pid;
+
+    /* The program can overwrite channel->pid, so the process must be in the template's group. */
     for (int i = 0; i < 2 && channel->replies == replies && pid > 0 && getpgid(pid) == group; i++) {
         kill(pid, SIGQUIT);
         syscall(SYS_futex, &channel->replies, FUTEX_WAIT, replies, &patience, NULL, 0);

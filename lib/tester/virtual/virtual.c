@@ -128,6 +128,7 @@ static void name_folder(const struct raft_virtual *cluster, uint32_t node, char 
 
 static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 {
+    /* The program can overwrite the channel, so the length is checked. */
     node->output_bytes = bytes > 0 && bytes <= RAFT_CHANNEL_OUTPUT ? (size_t)bytes : 0;
     node->read_bytes = 0;
     node->write.bytes = 0;
@@ -137,6 +138,9 @@ static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
 static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
+
+    /* A template has drawn the same random numbers in each run. So the seed chooses between two
+     * orders of the templates. */
     if (node->lives == 0) {
         node->swaps_templates = (seed ^ seed >> 32) % 2 != 0;
     }
@@ -307,6 +311,7 @@ bool raft_virtual_read(struct raft_virtual *cluster, uint32_t index,
         node->read_bytes += bytes + (line_end != NULL);
         node->write.bytes -= bytes + (line_end != NULL);
 
+        /* A line without an end is cut, so that it cannot use up the memory. */
         if (line_end != NULL || partial->bytes >= RAFT_CHANNEL_INPUT) {
             return output_line(node, node->write.is_stderr != 0, output);
         }
