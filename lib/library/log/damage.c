@@ -58,6 +58,8 @@ enum raft_error raft_damage_find(const struct raft_store *store, struct raft_jou
     bool has_later_frames = reader->next.seq != missing_seq;
     *damage = has_later_frames ? RAFT_DAMAGE_KNOWN : RAFT_DAMAGE_NONE;
 
+    /* The salt tells the journals of one store apart. The record may be about an earlier
+     * journal. */
     bool is_of_this_journal = last_write->salt == reader->journal->salt;
     if (error == RAFT_OK && is_of_this_journal && last_write->seq >= reader->next.seq) {
         /* last_write names a frame that is missing. After a reboot, even later ones may be lost. */

@@ -24,7 +24,7 @@
 
 enum { SPACE_STEP_BYTES = 1024 * 1024 }; /* allocated in advance, if there is room */
 
-/* What raft_directory_reserve_ahead() leaves free: an eighth of the file, but at most 4 MiB. */
+/* raft_directory_reserve_ahead() leaves an eighth of the file's size free, but at most 4 MiB. */
 enum { LEFT_SHARE = 8, LEFT_BYTES_MAX = 4 * 1024 * 1024 };
 
 bool raft_directory_is_recovering(const char *directory, char *text, size_t text_bytes)
@@ -129,8 +129,9 @@ enum raft_error raft_directory_sync_parents(const char *directory)
     return error;
 }
 
-/* Whether the disk has fewer free bytes than these; root may use the reserved blocks too. False if
- * the file system reports no size. False promises nothing: only an allocation does. */
+/* Returns whether the disk has fewer than `bytes` free; root may use the reserved blocks too.
+ * Returns false if the file system reports no size. False promises nothing: only an allocation
+ * does. */
 static bool lacks_space(int fd, uint64_t bytes)
 {
     struct statvfs disk;
@@ -308,6 +309,8 @@ bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, ui
     if (bytes > space->bytes_max || fstat(fd, &file) != 0) {
         return false;
     }
+
+    /* Only growth needs the check, which leaves some of the disk to other files. */
     uint64_t size = (uint64_t)file.st_size;
     if (bytes > size && lacks_space(fd, bytes - size + MIN(size / LEFT_SHARE, LEFT_BYTES_MAX))) {
         return false;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Opens LMDB environments, and shares each one within the process. */
+/* Opens LMDB environments, and shares each one within the process. An "environment" is an open
+ * database file with its memory map. LMDB loses its locks if a process opens a file twice. The
+ * "copy" is a compact copy of data.mdb that is about to replace it. */
 #include "log/environment.h"
 
 #include <errno.h>
@@ -152,6 +154,8 @@ static enum raft_error make_environment(const struct raft_table_options *options
 
     int code = open_largest(self, options);
     enum raft_error error = raft_environment_error(code);
+
+    /* These two codes may mean that the file is whole, but another release of LMDB wrote it. */
     if ((code == MDB_INVALID || code == MDB_VERSION_MISMATCH) &&
         raft_table_is_of_other_lmdb(options, message, message_bytes)) {
         error = RAFT_VERSION;
@@ -281,6 +285,7 @@ enum raft_error raft_environment_replace(struct raft_environment *environment,
     struct raft_environment former;
     raft_lock(&mutex);
 
+    /* The file is not replaced while another table uses it. */
     if (environment->users > 1 ||
         renameat(directory_fd, RAFT_TABLE_COPY_LOCK, directory_fd, "lock.mdb") != 0) {
         raft_unlock(&mutex);
@@ -291,6 +296,8 @@ enum raft_error raft_environment_replace(struct raft_environment *environment,
     if (is_renamed) {
         int failed = pthread_rwlock_wrlock(&environment->map_lock);
         ASSERT(failed == 0);
+
+        /* The two structs exchange their files, so closing `copy` closes the old file. */
         take_file(&former, environment);
         take_file(environment, copy);
         take_file(copy, &former);
@@ -298,6 +305,8 @@ enum raft_error raft_environment_replace(struct raft_environment *environment,
     }
 
     raft_unlock(&mutex);
+
+    /* The renames are durable only after the directory is synced. */
     return is_renamed && fsync(directory_fd) == 0 ? RAFT_OK : RAFT_IO;
 }
 
@@ -361,6 +370,8 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
     }
 
     bool is_new = stat(path, &file) == 0 ? file.st_size == 0 : errno == ENOENT;
+
+    /* An open file is used without a lock file. A reader of a missing store must create none. */
     int code = is_file || (is_new && options->read_only) ? 0 : reserve_lock_file(options);
     if (code == 0) {
         code = mdb_env_create(&self->env);
@@ -396,6 +407,8 @@ static int open_largest(struct raft_environment *self, const struct raft_table_o
     size_t map_bytes = options->map_bytes != 0 ? options->map_bytes : (size_t)MAP_BYTES_DEFAULT;
     bool is_limited = options->map_bytes == 0 && getrlimit(RLIMIT_AS, &limit) == 0 &&
                       limit.rlim_cur != RLIM_INFINITY;
+
+    /* The default map takes at most a quarter of a limited address space. */
     while (is_limited && map_bytes > limit.rlim_cur / 4 && map_bytes > MAP_BYTES_MIN) {
         map_bytes /= 2;
     }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Detects that the files of an open store were deleted, moved or unmounted. */
+/* Detects that the files of an open store were deleted, moved or unmounted. A write to a deleted
+ * file succeeds, so only a lookup of its path shows that the next start would not find it. A
+ * "fault" is the sentence that says what has happened. The first fault stays for good. */
 #include "log/folder.h"
 
 #include <errno.h>
@@ -35,7 +37,8 @@ struct raft_folder {
     _Atomic(const char *) fault; /* the sentence of the first failed check; NULL = none */
 };
 
-/* Where a path leads: to the known file, to another one, to none; or the lookup does not tell. */
+/* The result of a lookup: a path leads to the known file, to another file, or to no file. With
+ * UNKNOWN, the lookup has failed for a reason that says nothing about the file. */
 enum comparison { SAME, OTHER, UNREACHABLE, UNKNOWN };
 
 static const char unmounted[] = "its data folder was unmounted while the node ran";
@@ -178,6 +181,7 @@ static const char *check_file(const struct raft_folder *folder, const char *name
         return deleted_text;
     }
 
+    /* A lookup that tells nothing is no proof of a fault. */
     if (comparison == UNKNOWN) {
         return NULL;
     }
@@ -216,6 +220,7 @@ bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, cons
         return false;
     }
 
+    /* Under the mutex, no check sees the new file while it still expects the old one. */
     raft_lock(&folder->mutex);
     bool is_renamed = renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
     if (is_renamed) {

@@ -221,6 +221,9 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
     }
 
     memcpy(&head, from, sizeof head);
+
+    /* Each entry has at least its header. This bounds the count before memory is allocated for
+     * it. */
     if (!has_valid_flags(&head) || head.count > bytes->left / sizeof(struct raft_frame_entry)) {
         return RAFT_CORRUPT;
     }

@@ -76,7 +76,13 @@ enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored
     }
 
     error = raft_table_find(table, name);
+
+    /* The pieces are visited in the order of their names, up to the first record that is no
+     * piece. */
     while (error == RAFT_OK && *pieces < pieces_max && read_name(name, &index)) {
+        /* An image stays if it is the stored one, if the journal may refer to it (claimed), or if
+         * it is being written. An image of the old format has index 0 here, and stays if it is the
+         * stored one. */
         bool is_claimed = index > stored && index <= claimed;
         bool is_needed = index == stored || is_claimed || index == written;
         bool is_kept = index == 0 ? has_old : is_needed;

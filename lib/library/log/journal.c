@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Appends checksummed frames to a ring file, and reads them back. */
+/* Appends checksummed frames to a ring file, and reads them back. A "frame" is one atomic write: a
+ * header and a body, padded to whole blocks. `seq` numbers the frames. A "position" counts all
+ * bytes since the ring was started, so the offset in the file is the position modulo its size. The
+ * "salt" is a random number in each checksum, so that frames of an earlier start are not valid. */
 #include "log/journal.h"
 
 #include <errno.h>
@@ -30,7 +33,7 @@ enum { ZEROS_BYTES = 32 * 1024 };
 /* A frame takes at most a quarter of the ring: a larger one leaves too much unused at the end. */
 enum { SHARE_MAX = 4 };
 
-/* Free space that a new file leaves, as a multiple of its size. */
+/* A new file is made only if the free space of the disk is so many times its size. */
 enum { SPARE_FILES = 4 };
 
 /* The rate limit for checking the files (folder.h): a burst, then one check each CHECK_MS. */
@@ -291,6 +294,7 @@ static bool are_files_in_place(struct raft_journal *journal)
         return true;
     }
 
+    /* Lifts the rate limit, so that the next frame is checked too. */
     journal->checked_ms = 0;
     return false;
 }
@@ -308,6 +312,8 @@ enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, 
 
     enum raft_error error =
         write_all(journal->fd, journal->buffer, frame_bytes, position % journal->bytes);
+
+    /* A failed sync is never RAFT_FULL, because the frame may be on the disk in spite of it. */
     if (error == RAFT_OK && fdatasync(journal->fd) != 0) {
         journal->has_failed_for_space = raft_directory_is_full(journal->fd, errno);
         error = RAFT_IO;
@@ -347,7 +353,9 @@ static enum raft_error read_frame(struct raft_journal_reader *reader, uint64_t p
 
     memcpy(head, reader->buffer, sizeof *head);
 
-    /* The ring has frames of earlier rounds, and the file may be damaged. */
+    /* The number and the position rule out the frames of earlier rounds of the ring. The size is
+     * checked because the checksum is not yet known to be right, and no frame crosses the end of
+     * the file. */
     if (head->seq < seq_min || head->seq > seq_max || head->position != position ||
         head->bytes > left - sizeof *head) {
         return RAFT_NOT_FOUND;
@@ -405,6 +413,8 @@ enum raft_error raft_journal_find_later(struct raft_journal_reader *reader)
     const uint64_t blocks = reader->journal->bytes / BLOCK;
     enum raft_error error = RAFT_NOT_FOUND;
 
+    /* The size of the missing frame is not known, so each block is tried. A frame takes at least
+     * one block, which bounds the numbers of later frames. */
     for (uint64_t i = 0; i < blocks && error == RAFT_NOT_FOUND; i++) {
         struct frame_head head;
         error = read_frame(reader, missing.position + i * BLOCK, missing.seq + 1,
@@ -425,6 +435,8 @@ enum raft_error raft_journal_find_any(struct raft_journal_reader *reader)
         struct frame_head head;
         error = raft_journal_copy(journal, offset, sizeof head, &head);
         if (error == RAFT_OK) {
+            /* The round of the ring is not known, so the position is taken from the header. It must
+             * fit the offset. */
             error = head.position % journal->bytes != offset
                         ? RAFT_NOT_FOUND
                         : read_frame(reader, head.position, 1, UINT64_MAX, &head);

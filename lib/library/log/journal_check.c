@@ -9,10 +9,14 @@ static enum raft_error find_term(struct raft_log_journal *self, const struct raf
                                  uint32_t done, raft_index index, raft_term *term)
 {
     *term = index == self->summary.snapshot.index ? self->summary.snapshot.term : 0;
+
+    /* Index 0 means that no term is needed. The entry of the snapshot may be gone from the log. */
     if (index == 0 || index == self->summary.snapshot.index) {
         return RAFT_OK;
     }
 
+    /* The newest source counts, because a write may have replaced the entry: first the batch, then
+     * the journal, then the store. */
     if (raft_log_writes_find_term(writes, done, index, term)) {
         return RAFT_OK;
     }

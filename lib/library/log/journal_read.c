@@ -17,7 +17,8 @@ enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, ra
         return error != RAFT_OK ? error : RAFT_INVALID;
     }
 
-    /* The store has the entries before recent.first. The journal's follow if all of these fit. */
+    /* The store has the entries before recent.first. The entries of the journal are read only if
+     * all wanted entries of the store have fitted, so that the result has no gap. */
     uint32_t from_store = 0;
     if (first < self->recent.first) {
         raft_index end = last < self->recent.first ? last : self->recent.first - 1;

@@ -78,7 +78,12 @@ static bool keep_room(const struct raft_log_journal *self, uint64_t bytes)
 void raft_log_journal_keep_reserve(struct raft_log_journal *self)
 {
     struct raft_store *store = self->store;
+
+    /* The flag is read before the size, because the setter writes it last. If it is true, the size
+     * is that of the whole state. */
     const bool is_state_loaded = self->is_state_loaded; /* first: the size is then as new */
+
+    /* No room for a snapshot is wanted, so the reserve needs only what the app has asked for. */
     if (self->snapshot_bytes == 0) {
         self->lacks_reserve = !keep_room(self, self->app_bytes);
         return;

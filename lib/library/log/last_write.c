@@ -53,9 +53,12 @@ void raft_last_write_read(const char *directory, struct raft_last_write_found *f
         uint64_t modified = to_nanoseconds(status.st_mtim);
         found->record = record;
         found->is_same_boot = record.boot != 0 && record.boot == hash_boot_id();
-        /* Only within one boot: after a power failure, mtime may be that of a lost later write. */
+        /* This holds only within one boot: after a power failure, mtime may be that of a later
+         * write that was lost. */
         found->is_overwritten =
             found->is_same_boot && modified > record.time + RAFT_LAST_WRITE_NS_MAX;
+
+        /* A real write sets mtime and ctime to the same value. A copying tool cannot do that. */
         found->is_touched = modified != to_nanoseconds(status.st_ctim);
     }
 

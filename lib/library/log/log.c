@@ -90,7 +90,8 @@ enum raft_error raft_log_check(const struct raft_log *log, char *message, size_t
     bool is_older = log->ops != NULL && log->ops->version >= VERSION_MIN &&
                     log->ops->version < RAFT_LOG_VERSION;
 
-    /* raft_port_check() accepts only the version in `port`, so that names the older one. */
+    /* raft_port_check() accepts only the version in `port`. So an older adapter that is still
+     * supported is checked against its own version. */
     const struct raft_port port = {"log", is_older ? log->ops->version : RAFT_LOG_VERSION,
                                    sizeof ops / sizeof ops[0], ops};
     return raft_port_check(&port, log->ops, message, message_bytes);

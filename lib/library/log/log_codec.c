@@ -133,6 +133,8 @@ static enum raft_error read_log(struct raft_log *log, raft_index first, raft_ind
                                 void *buffer)
 {
     const struct codec_log *self = cast_log(log);
+
+    /* The records are larger than their payloads, and each has its own overhead. */
     size_t room = record_bytes_max(self, bytes_max) + *count * record_bytes_max(self, 0);
     void *stored = raft_malloc(room);
 

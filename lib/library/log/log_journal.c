@@ -88,7 +88,8 @@ static void copy_frames(void *context)
     }
 }
 
-/* The file last_write names the files of the store, and data.mdb may be a new one. */
+/* After a trim, data.mdb may be a new file. The file last_write names the files of the store, so it
+ * is written again. */
 static void finish_trim(struct raft_log_journal *self)
 {
     break_if_fatal(self, self->trim_error);
@@ -102,6 +103,8 @@ static enum raft_error finish_task(struct raft_log_journal *self)
 {
     if (self->is_making) {
         self->is_making = false;
+
+        /* The log works without a journal, so a failure only postpones it. */
         if (self->task_error != RAFT_OK ||
             raft_journal_open(self->directory, false, &self->journal) != RAFT_OK) {
             self->writes_left = WRITES_BEFORE_RETRY;
@@ -131,6 +134,8 @@ static enum raft_error finish_task(struct raft_log_journal *self)
         }
 
         break_if_fatal(self, self->task_error);
+
+        /* The copy may have succeeded, and the trim after it may have broken the log. */
         return self->is_broken && self->task_error == RAFT_OK ? RAFT_IO : self->task_error;
     }
 
@@ -165,6 +170,8 @@ static enum raft_error flush_journal(struct raft_log_journal *self)
     enum raft_error error = wait_for_store(self);
 
     bool has_frames = self->is_active && self->journal->tail.seq != self->journal->head.seq;
+
+    /* RAFT_FULL was the result of an earlier copy, and this one may succeed. */
     if (has_frames && (error == RAFT_OK || error == RAFT_FULL)) {
         start_copy(self);
         error = wait_for_store(self);
@@ -196,7 +203,7 @@ static void trim_store(struct raft_log_journal *self)
     }
 }
 
-/* After a new snapshot. The trim begins at once, because no further write may come. */
+/* Call it after a new snapshot. The trim begins at once, because no further write may come. */
 static void trim_if_shrunk(struct raft_log_journal *self, const struct raft_snapshot *former)
 {
     if (former->bytes > SMALL_IMAGE_BYTES && self->summary.snapshot.bytes < former->bytes) {
@@ -303,12 +310,15 @@ static enum raft_error append_frame(struct raft_log_journal *self, size_t bytes,
     struct raft_journal *journal = self->journal;
     uint64_t seq = journal->head.seq;
     enum raft_error error = raft_journal_append(journal, bytes, position);
+
+    /* last_write comes after the frame, because it must never name more than is durable. */
     return error == RAFT_OK
                ? raft_last_write_note_frame(&self->last_write, journal->salt, seq, summary)
                : error;
 }
 
-/* After a direct change with this result: takes over the summary, and activates the journal. */
+/* Call it with the result of a direct change. After a success, it takes over the store's summary
+ * and activates the journal. */
 static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raft_error error)
 {
     if (error == RAFT_OK) {
@@ -362,6 +372,8 @@ static size_t frame_bytes_for(const struct raft_log_journal *self,
     size_t bytes = raft_frame_bytes(writes, count) + sizeof(struct raft_frame_end);
     bool fits = self->is_active && raft_journal_is_large_enough(self->journal, bytes);
 
+    /* A snapshot needs a direct write if it must be in the store at once, or if its image is large
+     * and was not prepared. */
     for (uint32_t i = 0; i < count && fits; i++) {
         fits = writes[i].install == NULL ||
                (!self->stores_snapshots && claim_image(self, writes[i].install, writes[i].image));
@@ -403,6 +415,7 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
     raft_frame_put_end(frame, bytes, &summary);
     error = append_frame(self, bytes, &summary, &position);
 
+    /* The state in memory changes only when the frame is durable. */
     if (error == RAFT_OK) {
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
@@ -563,6 +576,9 @@ static enum raft_error store_compaction(struct raft_log *log, const struct raft_
 {
     struct raft_log_journal *self = cast_log(log);
     size_t bytes = raft_frame_compaction_bytes(snapshot, image);
+
+    /* A frame needs an active journal of sufficient size, and an image that is small or prepared.
+     * The claim comes last, because it has an effect: the store then keeps the image. */
     if (!self->is_broken && self->is_active && raft_journal_is_large_enough(self->journal, bytes) &&
         claim_image(self, snapshot, image)) {
         return append_compaction(self, snapshot, image, first);
@@ -592,6 +608,7 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
 static enum raft_error prepare_image(struct raft_log *log, const struct raft_snapshot *snapshot,
                                      const void *image, uint64_t *done)
 {
+    /* A small image goes into the frame, so there is nothing to prepare. */
     if (raft_frame_has_image(snapshot, image)) {
         *done = snapshot->bytes;
         return RAFT_OK;
@@ -615,6 +632,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
         error = raft_log_load(&self->store->base, state);
     }
 
+    /* A reader cannot copy the journal, so its summary may be newer than that of the store. */
     if (!is_writable) {
         raft_log_summary_to_state(&self->summary, state);
         return error;
@@ -670,6 +688,8 @@ static void close_log(struct raft_log *log)
     enum raft_error error = wait_for_store(self);
     raft_worker_free(&self->worker);
 
+    /* A clean stop renews the origin, so that a data.mdb from before it counts as a copy
+     * (origin.h). */
     if (self->is_active && !self->is_broken && error == RAFT_OK) {
         error = raft_origin_renew_and_sync(&self->store->origin);
     }

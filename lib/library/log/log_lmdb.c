@@ -80,7 +80,8 @@ enum raft_error raft_table_begin(struct raft_table *table)
     int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
     raft_environment_count_use(code == 0 ? 1 : 0);
 
-    /* The lock file belongs to another data file, and a reader keeps LMDB from renewing it. */
+    /* An unexpected number means that the lock file belongs to another data file. LMDB does not
+     * renew the lock file while a reader has it open. */
     if (code == 0 && mdb_txn_id(table->txn) != raft_table_transaction(table) + 1) {
         raft_table_abort(table);
         return RAFT_IO;
@@ -305,6 +306,7 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
     MDB_val key = make_key(&number);
     MDB_val value = {.mv_size = 0};
 
+    /* Entries are mostly read in order, and a step of the cursor saves a search. */
     bool is_next = view->index != 0 && index == view->index + 1;
     int code = mdb_cursor_get(view->cursor, &key, &value, is_next ? MDB_NEXT : MDB_SET_KEY);
     view->index = index;
@@ -314,6 +316,8 @@ enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index
     }
 
     *record = make_span(&value);
+
+    /* After a gap in the keys, MDB_NEXT returns another record. */
     return read_key(&key) == index ? RAFT_OK : RAFT_CORRUPT;
 }
 

@@ -105,12 +105,17 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
 
     error = raft_journal_open(options->directory, true, &journal);
     if (error == RAFT_OK) {
+        /* Only the mark has the salt, without which no frame is valid. */
         journal->salt = store->mark.salt;
         struct raft_log_journal *self = raft_log_journal_make(store, journal, options);
         *log = &self->base;
+
+        /* A running node overwrites frames only after it has moved the mark. If the mark is
+         * unchanged, the copy in memory has all frames from there on. */
         error =
             raft_store_is_mark_current(store, options->directory) ? add_frames(self) : RAFT_BUSY;
     } else if (options->repairable && (error == RAFT_NOT_FOUND || error == RAFT_CORRUPT)) {
+        /* The store has a mark, but its journal is unusable. Any number of writes may be lost. */
         store->summary.lost.index = RAFT_LOG_LOST_UNKNOWN;
         error = raft_store_is_mark_current(store, options->directory) ? RAFT_OK : RAFT_BUSY;
     }

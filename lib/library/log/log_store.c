@@ -227,6 +227,8 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
     }
 
     error = raft_store_commit(self, error);
+
+    /* The state in memory follows only a transaction that is durable. */
     if (error == RAFT_OK) {
         self->is_room_stored |= writes_room;
         self->summary = *summary;
@@ -241,6 +243,7 @@ enum raft_error raft_store_end(struct raft_store *self, const struct raft_log_su
     self->has_lost = self->summary.lost.index != 0; /* undoes put_lost() after an error */
     raft_unlock(&self->mutex);
 
+    /* This takes the mutex itself. It gives the caller's next attempt a chance. */
     if (error == RAFT_FULL) {
         raft_store_free_space(self);
     }
@@ -283,6 +286,8 @@ static enum raft_error truncate_log(struct raft_store *self, const struct raft_l
 {
     raft_index last = summary->last;
 
+    /* Without keep_suffix, a leader's snapshot also discards the entries after it. The entries up
+     * to the snapshot are removed later, by remove_old_entries(). */
     if (write->install != NULL && !write->keep_suffix && write->install->index < last) {
         last = write->install->index;
     } else if (write->install == NULL && raft_log_truncates(last, write)) {

@@ -73,6 +73,8 @@ static bool is_restored_in_place(const struct raft_record_origin *stored,
     bool is_of_these_files = last->files == stored->files;
     bool is_unclosed = is_of_these_files && !last->is_closed;
     bool is_ctime_usable = found->access == stored->access;
+
+    /* The node writes last_write by itself. Other timestamps show that a tool has written it. */
     bool is_last_write_restored =
         last_write->is_overwritten || (is_ctime_usable && last_write->is_touched);
     if (is_unclosed && is_last_write_restored) {
@@ -100,6 +102,9 @@ bool raft_origin_is_copy(const struct raft_origin *origin,
     const struct raft_last_write_record *last = &last_write->record;
     bool has_other_files = found.files != stored->files;
     bool is_data_outdated = last->files == stored->files && last->transaction > transaction;
+
+    /* Each of these shows a copy: the inodes differ, data.mdb is older than last_write says, a
+     * running store has no last_write, or a backup was written over the files. */
     return has_other_files || is_data_outdated ||
            raft_origin_lacks_last_write(origin, last_write, is_marked) ||
            is_restored_in_place(stored, &found, last_write, is_marked);

@@ -126,6 +126,7 @@ static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
         return RAFT_OK;
     }
 
+    /* The read overwrites the buffer, so the former frame is gone also after an error. */
     recent->frame = 0;
     recent->reader.journal = recent->journal;
     enum raft_error error = raft_journal_read(&recent->reader, frame, &recent->body);

@@ -103,10 +103,13 @@ static enum raft_error copy_part(struct raft_store *store, struct raft_journal_r
         copy->has_more = reader->next.position - begin.position >= copy->bytes_max;
     }
 
+    /* Only after a crash is the end of the journal not known. A missing frame is then either that
+     * end or damage. */
     if (error == RAFT_NOT_FOUND && copy->end == UINT64_MAX) {
         error = check_damage(store, reader, &summary);
     }
 
+    /* The mark stays while the store lacks frames, or while the journal will get new ones. */
     if (copy->keeps_mark || copy->has_more) {
         mark = (struct raft_record_journal){.version = RAFT_JOURNAL_VERSION,
                                             .salt = reader->journal->salt,
@@ -145,6 +148,8 @@ static enum raft_error copy_frames(struct raft_store *store, struct raft_journal
      * them. A part cannot: it may end before that frame. */
     store->obsolete = 0;
     copy->bytes_max = PART_BYTES;
+
+    /* Goes on while parts are left. Each part gets its own attempts on a full disk. */
     while ((error == RAFT_FULL && attempts > 0) || (error == RAFT_OK && copy->has_more)) {
         attempts = error == RAFT_OK ? RAFT_STORE_ATTEMPTS : attempts - 1;
         error = copy_part(store, reader, copy);

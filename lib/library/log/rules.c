@@ -164,6 +164,9 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
                                        const struct raft_log_write *write, raft_term needed_term)
 {
     const struct raft_snapshot *snapshot = write->install;
+
+    /* The snapshot must be complete, and the write must not truncate as well. The snapshot must be
+     * newer than all that is committed here, and not from a term that the node has not reached. */
     if (!is_well_formed(snapshot) || write->image == NULL || write->truncate != 0 ||
         snapshot->index <= summary->commit || snapshot->term > summary->term ||
         (write->keep_suffix && needed_term != snapshot->term)) {
@@ -183,7 +186,7 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
 enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
                                          const struct raft_log_write *write, raft_term needed_term)
 {
-    /* It works on a copy, so that a refused write changes nothing. */
+    /* The changes go to a copy, so that a refused write changes nothing. */
     struct raft_log_summary next = *summary;
     if (!is_term_and_vote_valid(summary, write)) {
         return RAFT_INVALID;
@@ -206,6 +209,7 @@ enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
         next.last_term = write->entries[i].term;
     }
 
+    /* The commit index never decreases, and never passes the last entry. */
     if (write->commit > next.commit) {
         next.commit = write->commit;
     }
@@ -224,6 +228,8 @@ enum raft_error raft_log_summary_compact(struct raft_log_summary *summary,
 {
     bool is_newer = snapshot->index > summary->snapshot.index;
     bool matches_log = snapshot->index <= summary->last && snapshot->term == stored;
+
+    /* Removed entries cannot come back, and no gap may open between the snapshot and the log. */
     bool is_first_valid = first > summary->base && first <= snapshot->index + 1;
     if (!is_well_formed(snapshot) || !is_newer || !matches_log || !is_first_valid) {
         return RAFT_INVALID;
@@ -278,6 +284,7 @@ enum raft_error raft_log_summary_check_image(const struct raft_log_summary *summ
 bool raft_log_writes_find_term(const struct raft_log_write *writes, uint32_t count,
                                raft_index index, raft_term *term)
 {
+    /* The search goes backwards, because a later write may replace the entry of an earlier one. */
     for (uint32_t i = count; i > 0; i--) {
         const struct raft_log_write *write = &writes[i - 1];
         if (write->count > 0 && index >= write->entries[0].index &&

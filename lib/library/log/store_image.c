@@ -71,7 +71,8 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
                                 const void *image, uint64_t *done, bool is_last_attempt)
 {
     raft_lock(&self->mutex);
-    /* Pieces are named by their index, so these could replace an image that the log needs. */
+    /* An image that is not newer is skipped. Pieces are named by the snapshot's index, so its
+     * pieces could replace those of an image that the log needs. */
     bool is_new = snapshot->index > self->summary.snapshot.index && snapshot->index > self->claimed;
     if (!is_new && !is_read_only(self)) {
         *done = snapshot->bytes;
@@ -84,6 +85,7 @@ static enum raft_error try_part(struct raft_store *self, const struct raft_snaps
         self->image = *snapshot;
     }
 
+    /* *done advances only after the commit, so that a failed part is written again. */
     uint64_t end = *done;
     enum raft_error error = is_read_only(self) ? RAFT_PERMISSION : raft_table_begin(self->table);
     if (error == RAFT_OK) {

@@ -83,6 +83,8 @@ static enum raft_error read_log_end(struct raft_store *self, struct raft_table_v
         summary->last = summary->base;
     }
 
+    /* The entries must have no gap, and base <= snapshot <= commit <= last must hold: only a
+     * snapshot replaces entries, and it contains only committed ones. */
     if (summary->last < summary->base || count != summary->last - summary->base ||
         summary->commit > summary->last || summary->snapshot.index < summary->base ||
         summary->snapshot.index > summary->commit) {
@@ -231,6 +233,8 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
     struct raft_record_state state;
 
     enum raft_error error = read_identity(self, view, message, message_bytes);
+
+    /* read_identity() has written a better message for these two errors. */
     if (error == RAFT_FOREIGN || error == RAFT_VERSION) {
         return error;
     }
@@ -255,6 +259,8 @@ static enum raft_error read_store(struct raft_store *self, struct raft_table_vie
 
     if (error == RAFT_OK) {
         struct raft_record_reserve reserve;
+
+        /* The record is optional, so a failure to read it is no error. */
         self->is_room_stored = read_record(view, "reserve", &reserve, sizeof reserve) == RAFT_OK;
         self->had_snapshot_room = self->is_room_stored;
         error = read_log_end(self, view);

@@ -135,6 +135,8 @@ static enum raft_error adopt_copy(struct raft_store *self, struct raft_table *co
                                   struct raft_folder *folder)
 {
     struct raft_record_origin origin = raft_origin_of_file(&self->origin, RAFT_TABLE_COPY);
+
+    /* Without an origin record of its own, the copy would count as a restored backup. */
     if (self->origin.next.files == 0 || origin.files == 0) {
         return RAFT_BUSY;
     }
@@ -174,6 +176,9 @@ static enum raft_error replace_file(struct raft_store *self, uint64_t room,
     if (error == RAFT_OK) {
         error = adopt_copy(self, copy, folder);
     }
+
+    /* The next origin was made only for the copy. If the copy is not used, no transaction stores
+     * it. */
     if (!is_renewed) {
         self->origin.next.files = 0;
     }
@@ -213,6 +218,7 @@ enum raft_error raft_store_prepare_file(struct raft_store *self)
     raft_lock(&self->mutex);
     struct raft_table_size size = raft_table_measure(self->table);
 
+    /* Version 0.5 made files with large holes, and a commit would have to allocate them all. */
     if (size.file > size.allocated + size.used + GAIN_BYTES_MIN) {
         error = replace_file(self, 0, NULL);
     }

@@ -197,8 +197,8 @@ static uint64_t count_free_runs(struct raft_environment *environment, uint64_t e
     return runs * run_pages * environment->page_bytes;
 }
 
-/* Updates run_bytes, once after each commit. It counts without space_mutex, which a commit needs.
- */
+/* Updates run_bytes, at most once after each commit. It counts without space_mutex, because a
+ * commit needs that mutex. */
 static void update_free_runs(struct raft_table *table)
 {
     raft_lock(&table->space_mutex);
@@ -217,6 +217,9 @@ static bool try_keep_room(struct raft_table *table, uint64_t bytes, uint64_t aga
 {
     raft_lock(&table->space_mutex);
     uint64_t wanted = bytes + MIN(table->used_bytes, again_max);
+
+    /* The free pages cover a part of the wanted bytes: either the estimated half of them, or those
+     * that were counted in runs, whichever is more. */
     uint64_t growth = MIN(count_growth(table, wanted), wanted - MIN(wanted, run_bytes));
     uint64_t end = table->end_bytes + growth;
     bool has_room = raft_directory_reserve_ahead(&table->space, table->environment->file_fd, end);
@@ -231,7 +234,8 @@ bool raft_table_keep_room(struct raft_table *table, uint64_t bytes, uint64_t aga
         return true;
     }
 
-    /* The estimate of count_growth() would keep a node full whose deletes have freed enough. */
+    /* count_growth() counts only half of the free pages. With that estimate alone, a node could
+     * stay full although its deletes have freed enough. So the usable pages are counted. */
     update_free_runs(table);
     return try_keep_room(table, bytes, again_max, table->run_bytes);
 }
@@ -329,6 +333,7 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint
         (void)fchmodat(directory_fd, RAFT_TABLE_COPY_LOCK, original.st_mode & ACCESSPERMS, 0);
     }
 
+    /* The copy must have both databases. If the open had to create them, it is damaged. */
     return error == RAFT_OK && raft_table_is_new(*copy) ? RAFT_CORRUPT : error;
 }
 
