@@ -166,6 +166,9 @@ struct raft_json *raft_server_answer_snapshot(struct raft_server *server,
     }
 
     bool is_taken = error == RAFT_OK; /* RAFT_EXISTS: the stored snapshot is up to date. */
+
+    /* The publisher reports it if this snapshot is dropped, because `raftctl snapshot` waits for
+     * it. */
     server->publisher.asked_snapshot = is_taken ? index : 0;
 
     struct raft_json *answer = raft_control_ok(seq);
@@ -209,6 +212,8 @@ static void add_command_line(struct raft_json *row, struct raft_span command,
     char text[RAFT_APP_WORDS_MAX * TEXT_BYTES_MAX + 32];
     char argument[TEXT_BYTES_MAX];
     bool has_dash = false;
+
+    /* An argument that begins with a dash would be read as an option. */
     for (size_t i = 0; i < words->count; i++) {
         const struct raft_span *word = &words->arguments[i];
         has_dash = has_dash || (word->bytes > 1 && *(const char *)word->data == '-');

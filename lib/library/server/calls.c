@@ -77,6 +77,7 @@ static enum raft_error wait_for_answer(struct caller *caller, uint32_t timeout_m
     caller->is_abandoned = !is_answered;
     raft_unlock(&caller->lock);
 
+    /* After a timeout the loop still has the pointer, so wake_caller() frees the caller. */
     if (is_answered) {
         free_caller(caller);
     }

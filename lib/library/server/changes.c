@@ -87,6 +87,8 @@ static void note_appended(void *context, const struct raft_entry *entry)
 static void note_truncated(void *context, raft_index first)
 {
     struct raft_server *server = context;
+
+    /* Readers must get the changes in their order, so a truncation does not wait for the quota. */
     if (server->changes.has_unwritten) {
         write_change(server, RAFT_SHM_LOG);
     }
@@ -172,6 +174,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     struct raft_server *server = context;
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;
 
+    /* Both functions remember the message, so both must be called. */
     bool is_new = is_new_information(&server->changes, outgoing, message);
     is_new &= !is_retry(&server->changes, outgoing, message);
     is_new &= is_vote || !server->changes.has_unwritten; /* The log gets the quota first. */

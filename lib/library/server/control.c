@@ -179,6 +179,8 @@ static struct raft_json *finish_transfer(struct pending *pending,
     }
 
     pending->transfer_to = 0;
+
+    /* The transfer is over. If this node still leads, it has failed. */
     if (status->core.role == RAFT_ROLE_LEADER) {
         return raft_control_error(EXIT_FALSE, "n%u did not take over in time; n%u still leads", to,
                                   status->core.id);
@@ -386,6 +388,7 @@ static struct raft_json *finish_read(struct raft_server_control *control, struct
                                      enum raft_error error, const struct raft_entry *entries,
                                      uint32_t count)
 {
+    /* RAFT_NOT_FOUND is no failure: the entries were removed after the request had come. */
     if (count == 0 && error != RAFT_NOT_FOUND) {
         raft_json_free(&pending->answer);
         pending->token = 0;

@@ -196,6 +196,8 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         return;
     }
 
+    /* After an edit by hand, such a contradiction is expected. The node keeps running, and its
+     * record shows that it is stuck. */
     if (is_commit_lost && is_edited(server)) {
         raft_node_status(server->node, &status);
         server->publisher.contradicted =
@@ -219,6 +221,8 @@ static void note_failed(void *context, enum raft_error error, const char *why)
             (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
                                       status.core.role == RAFT_ROLE_LEADER ? 1 : 0, text);
         }
+
+        /* This file keeps the node from starting again: see check_commit_lost(). */
         write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
     }
 
@@ -243,6 +247,7 @@ static void check_key(struct raft_server *server)
     raft_comms_counters(server->comms, &counters);
     uint64_t dropped = counters.dropped[RAFT_DROP_KEY] + counters.dropped[RAFT_DROP_FORGED];
 
+    /* A valid message shows that the key is right, so the count of dropped ones begins again. */
     if (counters.received != server->keys.received) {
         server->keys.received = counters.received;
         server->keys.dropped = dropped;
@@ -314,6 +319,9 @@ static enum raft_error check_founders(struct raft_server *server, char *message,
     struct raft_node_status status;
     raft_node_status(server->node, &status);
     bool has_first_members = status.core.config_index == 1; /* Entry 1 is the bootstrap. */
+
+    /* Nothing can be compared after a change of the members, or if this node joins and has no
+     * list. */
     if (!has_first_members || given->count == 0 || raft_config_equals(given, &status.core.config)) {
         return RAFT_OK;
     }

@@ -115,14 +115,17 @@ static void forget_if_removed(struct raft_discovery *discovery, struct known_nod
     }
 }
 
-/* All members list the endpoint in the log, also if they have found a node at its given one. Only
- * that node knows for sure where it listens. */
+/* Warns if this embedded node listens at another endpoint than the one in the log. All members list
+ * the endpoint in the log, also if they have found the node at its given one. Only the node itself
+ * knows for sure where it listens. */
 static void warn_if_moved(const struct raft_discovery *discovery, const struct known_node *node)
 {
     union raft_socket_address address;
     char logged[80], given[80];
     bool is_any =
         raft_endpoint_parse(&node->given, &address) == RAFT_OK && raft_family_is_any(&address);
+
+    /* A node that listens at all addresses has not moved as long as its port is the logged one. */
     if (!discovery->server->options.embedded || !is_self(discovery, node) ||
         !has_two_endpoints(node) || (is_any && node->given.port == node->logged.endpoint.port)) {
         return;

@@ -345,7 +345,8 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
     options->patience = config->patience;
 }
 
-/* Checks that enough descriptors are free, because a server cannot handle a lack of them later. */
+/* Checks that enough descriptors are free, by opening them. A server cannot handle a lack of them
+ * later. */
 static enum raft_error check_descriptors(char *message, size_t message_bytes)
 {
     int fds[DESCRIPTORS];
@@ -484,6 +485,8 @@ enum raft_error raft_server_introduce(struct raft_server *server,
     }
 
     bool is_forgotten = place != NULL && place->id != 0 && place->endpoint == NULL;
+
+    /* A node cannot introduce itself. To forget a node, its id is enough. */
     if (place == NULL || place->id == server->options.node.core.id ||
         (!is_forgotten && check_node(place) != NULL)) {
         return RAFT_INVALID;

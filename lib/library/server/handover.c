@@ -34,6 +34,9 @@ static raft_id choose_successor(const struct raft_server *server)
         const struct raft_peer_status *peer = &status.core.peers[i];
         bool is_ready =
             !peer->full && peer->heard + server->options.node.core.election_timeout > server->now;
+
+        /* Rank 0 is for a peer that is full or silent. It is chosen only if there is no better
+         * one. */
         uint64_t rank = is_ready ? peer->match + 1 : 0;
         if ((peer->flags & RAFT_MEMBER_VOTER) != 0 && !peer->differs &&
             (best == 0 || rank > best_rank) && is_staying(server, peer->id)) {
@@ -47,6 +50,7 @@ static raft_id choose_successor(const struct raft_server *server)
 
 static void hand_over(struct raft_server *server)
 {
+    /* A frozen node handles no messages, so it cannot hand over. */
     raft_id to = raft_gate_is_closed(server->gate) ? 0 : choose_successor(server);
     if (to != 0 && raft_node_transfer(server->node, to, NULL) == RAFT_REFUSAL_NONE) {
         server->handover.to = to;
@@ -96,6 +100,9 @@ uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
     raft_node_status(server->node, &status);
     uint64_t now = raft_clock_ns();
     bool is_over = status.core.transferee == 0 && status.core.leader != 0;
+
+    /* There is nothing more to wait for if a leader is known after the transfer, if the time is up,
+     * or if the successor ends too. */
     if (is_over || now >= server->handover.deadline || !is_staying(server, server->handover.to)) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
         return sleep_ns;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Keeps a follower's TCP connection to its leader, and the leader's port for it. */
+/* Keeps a follower's TCP connection to its leader, and the leader's port for it. The connection
+ * carries no data. It ends when the leader's process does, and the next attempt is then refused.
+ * The node gets that refusal as a "hint" that the leader is gone, and can elect another one
+ * early. */
 #include "server/leader_link.h"
 
 #include <errno.h>
@@ -64,8 +67,8 @@ static void connect_after_pause(struct raft_leader_link *link)
     await(link, 0, begin_connection, &pause);
 }
 
-/* The hint comes after the leader's last datagrams. If one is later, the next refusal repeats it.
- */
+/* Tries again later, and gives the hint after a refusal. The leader's last datagrams are read
+ * before the hint. If one of them arrives later, the next refusal repeats the hint. */
 static void fail_connection(struct raft_leader_link *link, int error)
 {
     struct raft_server *server = link->server;
@@ -162,6 +165,8 @@ static void follow_leader(void *context, raft_id leader, raft_term term)
 struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
 {
     const struct raft_comms *comms = server->options.udp;
+
+    /* Only the UDP transport needs the link, and only with fast_failover. */
     if (comms->ops->fd != raft_comms_udp_fd || !((const struct raft_network *)comms)->gives_hints) {
         return NULL;
     }

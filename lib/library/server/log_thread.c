@@ -175,6 +175,8 @@ static void watch_folder(struct raft_server_log_thread *thread)
         return;
     }
 
+    /* The reserve is left alone while the loop writes to the log, or while a write waits for
+     * space. */
     thread->is_renewing = !thread->is_loop_writing && thread->space != RAFT_SPACE_GONE;
     raft_unlock(&thread->mutex);
 
@@ -266,6 +268,8 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     }
 
     bool is_newly_low = thread->space == RAFT_SPACE_ENOUGH && raft_log_lacks_reserve(thread->log);
+
+    /* The write may have used up the reserve, or it has succeeded after the disk was full. */
     if (error == RAFT_OK && (is_newly_low || thread->space == RAFT_SPACE_GONE)) {
         renew_reserve(thread);
         thread->folder_check_ms = 0; /* The pause depends on the result. */
@@ -411,6 +415,10 @@ static bool acquire_log(struct raft_server_log_thread *thread)
     }
 
     raft_lock(&thread->mutex);
+
+    /* The loop may write only if that keeps the order of the results: no earlier operation is open
+     * or waits for its delivery. The thread must not be using the log or ending. The write must be
+     * quick, and the reserve complete, because only the thread renews it. */
     thread->is_loop_writing = thread->open == thread->preparing && thread->finished.head == NULL &&
                               !thread->is_stopping && !thread->is_slow && !thread->is_renewing &&
                               thread->sink.is_quick(thread->log) &&
@@ -473,6 +481,7 @@ bool raft_server_log_write(struct raft_server_log_thread *thread)
         return false; /* If the disk is full, the thread tries again. */
     }
 
+    /* Only the last operation is reported, which implies the earlier ones. */
     struct raft_operation *operation = raft_operation_pop(&thread->gathered);
     while (operation != last) {
         raft_operation_free(operation);
@@ -557,6 +566,8 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
     }
     raft_unlock(&thread->mutex);
 
+    /* The loop's own writes come first: it writes only while `finished` is empty, so they are
+     * older. */
     while ((operation = raft_operation_pop(&written)) != NULL ||
            (operation = raft_operation_pop(&finished)) != NULL) {
         raft_operation_deliver(operation, &thread->sink.outcomes, gate);

@@ -85,6 +85,8 @@ void raft_mailbox_introduce(struct raft_server_mailbox *mailbox,
     raft_lock(&mailbox->lock);
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         struct raft_endpoint *at = &mailbox->endpoints[i];
+
+        /* The node's own slot counts if it has one, else the first free slot. */
         if (at->id == endpoint->id || (at->id == 0 && slot == NULL)) {
             slot = at;
         }
@@ -449,6 +451,8 @@ static enum raft_error post_message(struct raft_server *server, const struct mes
                                !runs_on_loop(mailbox); /* A callback knows of the refusal. */
         *mailbox->last = message;
         mailbox->last = &message->next;
+
+        /* A quit is the last message that the mailbox accepts. */
         mailbox->is_closed = fields->kind == QUIT;
         wake_loop(mailbox);
     }

@@ -94,7 +94,8 @@ struct wanted_members {
     uint32_t places_count;
 };
 
-/* Reads the "id" of a change, a number such as 3 or a name such as "n3". Returns 0 if invalid. */
+/* Reads the "id" of a change, such as {"id": "n3", "as": "voter"}. The id may also be a number,
+ * such as 3. Returns 0 if it is invalid. */
 static raft_id read_id(const struct raft_json *change)
 {
     const char *name = raft_json_string(change, "id", "");

@@ -85,7 +85,8 @@ static void publish_parked(struct raft_server *server, bool is_closed)
     uint64_t epoch = raft_shm_gate_epoch(server->options.shm);
     struct raft_gate_counts counts;
 
-    /* RAFT_SERVER_WORKS: the log thread has not finished its work. On a held disk it cannot. */
+    /* The node is parked if its gate is closed, the freeze still holds, and the log's thread has
+     * finished its work. On a held disk that work cannot finish, so it is not awaited. */
     bool is_parked = is_closed && must_stop(server) &&
                      (raft_server_log_work(server->log_thread) != RAFT_SERVER_WORKS ||
                       raft_faults_hold_disk(&server->faults, server->now, server->options.slot));

@@ -17,6 +17,8 @@ void raft_server_promise_commit(void *context, raft_index from, raft_index to)
     struct raft_server_publisher *publisher = context;
     struct raft_node_status status;
     (void)from;
+
+    /* Only a leader of our own Raft makes this promise. No later process reads a private table. */
     if (publisher->record.role != RAFT_ROLE_LEADER || publisher->record.unknown != 0 ||
         publisher->has_no_readers) {
         return;

@@ -98,8 +98,8 @@ static void add_contact(const struct raft_server_publisher *publisher, struct ra
                          raft_shm_last_contact(&publisher->record));
 }
 
-/* What a server has committed is read from its probes or its streams, and may be late or missing.
- * So its outages are not timed by that. */
+/* Returns whether the node is a third-party server. What it has committed is read from its probes
+ * or its streams, and may be late or missing. So its outages are not timed by its commits. */
 static bool is_server(const struct raft_server_publisher *publisher)
 {
     struct raft_shm_cluster cluster;
@@ -421,7 +421,8 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
     struct raft_shm_cause cause;
     raft_shm_cause(publisher->shm, publisher->slot, &publisher->record, &cause);
 
-    /* It hides the causes after it in the list, so it does not show that one of them has ended. */
+    /* This cause hides the causes after it in the list, so it does not show that one of them has
+     * ended. */
     if (cause.kind == RAFT_SHM_CAUSE_WAITS) {
         return;
     }
@@ -432,6 +433,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
         return;
     }
 
+    /* A cause that may return is not yet reported as over (see CAUSE_OVER_US). */
     bool may_return =
         publisher->cause != RAFT_SHM_CAUSE_SILENT && now - publisher->cause_seen < CAUSE_OVER_US;
     if (!has_cause && (publisher->cause == RAFT_SHM_CAUSE_NONE || may_return)) {

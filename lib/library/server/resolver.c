@@ -225,6 +225,8 @@ const union raft_socket_address *raft_resolver_own(const struct raft_resolved *a
     uint32_t count = 0;
     for (uint32_t i = 0; i < answer->count; i++) {
         const union raft_socket_address *address = &answer->addresses[i];
+
+        /* An address that repeats the previous local one is not counted again. */
         if (address->any.sa_family == family && raft_resolver_is_local(address) &&
             (own == NULL || !raft_endpoint_has_host(own, address))) {
             own = address;

@@ -94,6 +94,9 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
     union raft_socket_address address;
     bool is_numeric = raft_endpoint_parse(endpoint, &address) == RAFT_OK;
     bool needs_own_address = !is_numeric && needs_own_name(discovery);
+
+    /* This node sends nothing to itself. Its own endpoint matters only if it must look its name
+     * up. */
     if (endpoint->port == 0 || (is_self(discovery, node) && !needs_own_address)) {
         return;
     }
@@ -109,6 +112,7 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
                                RAFT_SERVER_LATER, wake_loop, discovery->server->loop);
     }
 
+    /* The first attempt can do with an IPv4 address. Some name servers never answer for IPv6. */
     bool wants_all = node->attempt > 0 || is_self(discovery, node);
     raft_resolver_ask(discovery->resolver, endpoint->host, wants_all);
 }
@@ -259,6 +263,7 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
         discovery->peers->is_searching = record->leader == 0;
     }
 
+    /* A follower hears only its leader, so the silence of the other peers means nothing. */
     bool is_following = record->role != RAFT_ROLE_LEADER && record->leader != 0;
     if (is_following) {
         discovery->search_start = 0;

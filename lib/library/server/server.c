@@ -47,7 +47,8 @@ static void begin_slice(struct raft_server *server)
     server->slice_began_ns = raft_clock_read(CLOCK_MONOTONIC_COARSE);
 }
 
-/* What a step or a breakpoint shows must not depend on the speed of the machine. */
+/* The node never yields while it is frozen or has breakpoints. What a step or a breakpoint shows
+ * must not depend on the speed of the machine. */
 bool raft_server_must_yield(void *context)
 {
     struct raft_server *server = context;
@@ -129,6 +130,8 @@ static bool run_round(struct raft_server *server, bool was_empty)
     bool had_mailbox_requests = raft_mailbox_deliver(server->mailbox);
 
     server->backlog = has_unread ? server->backlog + 1 : 0;
+
+    /* Unread datagrams may include a heartbeat, so the timers wait for them, but not for ever. */
     if (server->backlog == 0 || server->backlog >= BACKLOG_MAX) {
         raft_parking_run_timers(server);
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Sets the size of the log's reserve, and reports a full disk with its cause. */
+/* Sets the size of the log's reserve, and reports a full disk with its cause. The "reserve" is disk
+ * space that the log allocates in advance, so that data can still be deleted on a full disk. */
 #include "server/space.h"
 
 #include <inttypes.h>

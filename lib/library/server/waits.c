@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Shows the advice of a waiting node, and handles the file trust_once. */
+/* Shows the advice of a waiting node, and handles the file trust_once. A "wait" is the reason why a
+ * node cannot take part yet (node/wait.h), and the "advice" tells the operator what to do about it.
+ * With the file trust_once, the operator says that a moved data folder is no old copy. */
 #include "server/waits.h"
 
 #include <libgen.h>
@@ -26,7 +28,8 @@ static void find_folder(const char *error_file, char folder[PATH_MAX])
     raft_text_format(folder, PATH_MAX, "%s", dirname(copy));
 }
 
-/* Looks first, because unlink() blocks on a frozen file system even without the file. */
+/* Returns whether the file exists. Call it before unlink(), which blocks on a frozen file system
+ * even without the file. */
 static bool has_trust(const char *folder, char path[PATH_MAX])
 {
     raft_text_format(path, PATH_MAX, "%s/" TRUST_FILE, folder);
@@ -53,8 +56,9 @@ void raft_waits_remove_trust(const struct raft_server *server)
     }
 }
 
-/* An old copy with this file would vote, so it stays only while the node waits for a leader without
- * a vote. Otherwise the second check removes it, which leaves the time for a restart. */
+/* An old copy of the folder would vote if it had the file. So the file stays only while the node
+ * has neither a vote nor a leader. Otherwise the second check removes it, which leaves the operator
+ * time for a restart. */
 static void check_trust(struct raft_server *server)
 {
     char path[PATH_MAX];
@@ -176,6 +180,8 @@ void raft_waits_turn(struct raft_server *server)
     bool may_wait = record->leader == 0 || raft_shm_lacks_vote(record) ||
                     waits->published.kind != RAFT_WAIT_NOTHING;
 
+    /* A node with a leader and a vote is examined only once in CHECK_US, unless the table still
+     * shows a wait. */
     if (!is_due && !may_wait) {
         return;
     }

@@ -21,7 +21,7 @@ static uint64_t read_clock(void *context)
     return raft_clock_ns();
 }
 
-/* Costs a fifth of the exact clock. It is read four times for each command. */
+/* The coarse clock costs a fifth of the exact clock. It is read four times for each command. */
 static uint64_t read_coarse_clock(void *context)
 {
     (void)context;
