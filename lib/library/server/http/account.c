@@ -168,6 +168,8 @@ int raft_account_open(int listener)
     union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
     socklen_t bytes = sizeof address;
     int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+
+    /* Without the listener's address the test is not possible, and netlink is assumed to work. */
     if (diag < 0 || getsockname(listener, &address.any, &bytes) != 0) {
         return diag;
     }
@@ -236,7 +238,9 @@ static unsigned long read_number(const char *path, int column, unsigned long oth
     return end != at ? number : otherwise;
 }
 
-/* The third column of uid_map is the number of mapped ids; UINT32_MAX means all of them. */
+/* Returns whether this is the id of all unmapped users, in a namespace that has such users. The
+ * third column of uid_map, as in "0 1000 1", is the number of mapped ids; UINT32_MAX means all of
+ * them. */
 bool raft_account_is_shared(uid_t uid)
 {
     return uid == read_number("/proc/sys/kernel/overflowuid", 0, SHARED_UID) &&

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Limits the open updates of HTTP clients by the measured speed of commits. */
+/* Limits the open updates of HTTP clients by the measured speed of commits. An update is "open"
+ * until it has its outcome. The "target" is the time in which it should be committed. The "window"
+ * is the number of open bytes that can be committed in that time. */
 #include "server/http/admission.h"
 
 #include <stddef.h>
@@ -24,12 +26,15 @@ static uint64_t most_of_target(const struct raft_admission *admission)
 enum raft_admission_verdict raft_admission_judge(const struct raft_admission *admission,
                                                  uint64_t bytes, uint64_t waited_ms)
 {
+    /* Small updates have room of their own, so that large ones do not keep them out. OPEN_MIN
+     * updates of any size may be open. Any other update needs a window that is not full yet. */
     bool has_small_room = bytes <= SMALL_BYTES && admission->small_bytes < SMALL_OPEN_BYTES;
     if (has_small_room || admission->open_count < OPEN_MIN ||
         admission->open_bytes < MAX(admission->window_bytes, WINDOW_BYTES_MIN)) {
         return RAFT_ADMISSION_TAKE;
     }
 
+    /* Waiting helps only while commits are quick, because only then does the window grow. */
     if (admission->is_saturated || waited_ms >= most_of_target(admission)) {
         return RAFT_ADMISSION_REFUSE;
     }
@@ -42,6 +47,8 @@ struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint
 {
     if (admission->open_count == 0) {
         admission->is_saturated = false;
+
+        /* After a pause the speed is not known, so the window begins small again. */
         if (now_ms - admission->ended_ms > admission->target_ms) {
             admission->window_bytes = 0;
         }
@@ -77,6 +84,8 @@ void raft_admission_end(struct raft_admitted *update, bool was_committed, uint64
 
 static void measure(struct raft_admission *admission, uint64_t bytes, uint64_t ms)
 {
+    /* `bytes` were committed in `ms`, which gives the bytes for the target time. The window shrinks
+     * to that at once, but its growth is limited (GROWTH_MAX). */
     uint64_t in_time = bytes * admission->target_ms / MAX(ms, 1);
     admission->window_bytes = MIN(in_time, MAX(admission->window_bytes, GROWTH_MAX * bytes));
     admission->is_saturated = ms > most_of_target(admission);

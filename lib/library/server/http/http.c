@@ -45,8 +45,8 @@ static char *copy_token(const char *token)
     return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : NULL;
 }
 
-/* The limit grows with the election timeout, from that of the timing "lan" to that of "wan". An
- * embedding program sets it by itself. */
+/* Returns the default time limit for the outcome of a command. It grows with the election timeout,
+ * from that of the timing "lan" to that of "wan". An embedding program sets its own limit. */
 static uint32_t choose_answer_ms(const struct raft_server_options *options)
 {
     enum { LAN_US = 500000, WAN_US = 2000000 };
@@ -143,6 +143,8 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
                               endpoint->host);
     }
 
+    /* Without a token, the guard relies on the client's user id, which is known only on this
+     * machine. */
     bool is_loopback = raft_endpoint_is_loopback(&address);
     if (!is_loopback && http->options.token == NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,

@@ -158,6 +158,9 @@ static void write_head(struct raft_http_call *call, int code, const char *type, 
 {
     struct raft_http_connection *connection = call->connection;
     const struct raft_http_reader *reader = &connection->reader;
+
+    /* The connection ends if the handler or the client asks for that. HTTP/1.0 ends it by
+     * default. */
     bool is_last = call->is_last || reader->is_closing || (reader->is_http_1_0 && !reader->is_kept);
 
     begin_head(connection, code, type);
@@ -231,6 +234,7 @@ void raft_http_answer(struct raft_http_call *call, int code, const char *type)
         type = "application/json";
     }
 
+    /* The answers 204 and 304 have no body. */
     if (code != 204 && code != 304) {
         (void)snprintf(length, sizeof length, "Content-Length: %zu\r\n",
                        evbuffer_get_length(call->out));
@@ -265,6 +269,8 @@ static void add_piece(struct raft_http_call *call)
 {
     struct raft_http_connection *connection = call->connection;
     size_t bytes = evbuffer_get_length(call->out);
+
+    /* An empty chunk would end the body. */
     bool is_chunk = !connection->reader.is_http_1_0 && bytes > 0;
 
     int printed = is_chunk ? evbuffer_add_printf(connection->out, "%zx\r\n", bytes) : 1;
@@ -301,6 +307,7 @@ void raft_http_answer_pieces(struct raft_http_call *call, const char *type,
     struct raft_http_connection *connection = call->connection;
     call->context = context;
 
+    /* A body of one piece is sent as an ordinary answer, with its length. */
     bool has_more = write_piece(call, context);
     if (!has_more || raft_http_evaluate_conditions(&connection->reader) != 200) {
         raft_http_answer(call, 200, type); /* It replaces 200 if a condition fails. */

@@ -36,6 +36,8 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     }
     ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
 
+    /* For a repeated request, the result is that of the command that first ran with its
+     * X-Raft-Seq. */
     struct raft_bank_command ran;
     raft_bank_text(raft_bank_decode(call->ran, &ran) ? &ran : call->context, &result, text);
     /* These two sentences name the operation, which may not be that of this request. */

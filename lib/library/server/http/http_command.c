@@ -63,6 +63,7 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
         return true;
     }
 
+    /* A session needs both X-Raft-Client and X-Raft-Seq. X-Raft-Known is optional. */
     return client != NULL && seq != NULL && read_client_id(client, name->client) &&
            read_number(seq, &name->seq) && name->seq != 0 &&
            (known == NULL || read_number(known, &name->known));
@@ -212,7 +213,8 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     call->is_pending = false;
 
     if (call->admitted.admission != NULL) {
-        /* An outcome during the delivery is that of an earlier request. */
+        /* An outcome that comes during the delivery is that of an earlier request with this name.
+         * It says nothing about the speed of commits. */
         bool was_committed = status == RAFT_REPLY_OK && call != call->http->delivered;
         raft_admission_end(&call->admitted, was_committed, raft_clock_ms());
     }
@@ -295,6 +297,8 @@ static void add_path(struct raft_http_text *to, const struct raft_http_call *cal
     for (size_t i = 0; i < call->rest_bytes; i++) {
         bool is_beside_dot = rest[i + 1] == '.' || (i > 0 && rest[i - 1] == '.');
         char code[4];
+
+        /* A slash beside a dot is encoded, so that the path has no segment "." or "..". */
         if (is_only_dots || memchr(plain, rest[i], sizeof plain - 1) == NULL ||
             (rest[i] == '/' && is_beside_dot)) {
             (void)snprintf(code, sizeof code, "%%%02X", (unsigned char)rest[i]);

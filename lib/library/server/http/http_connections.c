@@ -131,6 +131,9 @@ static bool close_oldest(struct raft_http *http)
          connection != NULL; connection = LIST_NEXT(connection, link)) {
         bool has_call =
             connection->phase == RAFT_HTTP_WAITING || connection->phase == RAFT_HTTP_ANSWERING;
+
+        /* The list has the newest connection first, so of equally silent ones the oldest is
+         * chosen. */
         if (!has_call && (oldest == NULL || connection->since <= oldest->since)) {
             oldest = connection;
         }
@@ -153,6 +156,8 @@ void raft_http_connection_enter(struct raft_http_connection *connection, enum ra
 static void limit_large_requests(struct raft_http_connection *connection)
 {
     struct raft_http_reader *reader = &connection->reader;
+
+    /* The announced rest of the body counts too, so the limit applies before it is read. */
     if (connection->is_large || reader->body.bytes + reader->left <= LARGE_BYTES) {
         return;
     }
@@ -368,6 +373,7 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
 
     raft_http_resume_listening(http);
 
+    /* A paused listener still needs the sweep, which switches it on again. */
     if (LIST_EMPTY(&http->connections) && !http->is_paused) {
         (void)event_del(http->sweep); /* If that fails, it finds nothing to do. */
         http->is_sweeping = false;

@@ -111,6 +111,8 @@ static bool extend_deadline(struct raft_http_call *call)
     struct raft_http *http = call->http;
     struct raft_node_status status;
     raft_node_status(http->server->node, &status);
+
+    /* Only a leader of our own Raft knows whether a majority still answers. */
     if (status.unknown != 0 || status.core.role != RAFT_ROLE_LEADER) {
         return false;
     }
@@ -127,6 +129,8 @@ static bool extend_deadline(struct raft_http_call *call)
     uint32_t half_ms = MAX(http->options.answer_ms / 2, 1);
     raft_time now = raft_shm_now(http->server->options.shm);
     raft_time since = now - MIN(now - call->waits_since, half_ms * UINT64_C(1000));
+
+    /* During a joint change, a commit needs a majority of both the old and the new voters. */
     if (!has_majority(&status.core, RAFT_MEMBER_VOTER, since) ||
         !has_majority(&status.core, RAFT_MEMBER_OLD_VOTER, since)) {
         return false;
@@ -153,6 +157,7 @@ static void end_waits(struct raft_http *http, uint64_t until, const char *reason
             continue;
         }
 
+        /* A read changes nothing, and a held command has not reached the node. */
         bool has_no_effect = call->is_read || call->is_held;
         (void)snprintf(text, sizeof text, "%s%s", has_no_effect ? "" : "outcome unknown: ", reason);
         raft_http_refuse(call, 503, text);

@@ -2,7 +2,7 @@
  *
  * Decides which clients may use a node over HTTP.
  *
- * With a token: the clients that send it. Without a token the node listens on the loopback only,
+ * A node with a token serves all who send it. Without a token it listens on the loopback only,
  * and serves the user that runs it and root; options.open admits the machine's other users too.
  *
  * Without a token web pages are refused, because any page on the web can make the user's browser

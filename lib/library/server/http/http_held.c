@@ -128,10 +128,10 @@ struct raft_gate_input raft_http_input(void)
 
 /* -- what waits ---------------------------------------------------------------------------------*/
 
-/* poll() alone cannot tell: it also reports a client that has only shut down its sending side. But
- * raft_account_find() finds the socket of a client on this machine as long as it is open. If it
- * found it earlier (has_user), its failure is proof enough. Otherwise poll() must report the end
- * too. */
+/* Returns whether the client has closed its socket. poll() alone cannot tell: it also reports a
+ * client that has only shut down its sending side. But raft_account_find() finds the socket of a
+ * client on this machine as long as it is open. If it has found the socket earlier (has_user), its
+ * failure is proof enough. Otherwise poll() must report the end too. */
 bool raft_http_has_left(const struct raft_http_call *call)
 {
     const struct raft_http_connection *connection = call->connection;

@@ -68,6 +68,7 @@ static const char *find_unknown_key(const struct raft_json *object, const char *
 static void add_warning(struct raft_json *answer, const struct raft_json *body,
                         const char *repeated)
 {
+    /* "index", "committed" and "joint" come with an answer of GET /members that is sent back. */
     static const char *const outer[] = {"members", "force", "index", "committed", "joint", NULL};
     static const char *const inner[] = {"id", "as", "endpoint", "http", NULL};
 

@@ -61,6 +61,8 @@ static void answer_command(struct raft_http_call *call, struct raft_span result)
         return;
     }
 
+    /* For a repeated request, the result is that of the command that first ran with its
+     * X-Raft-Seq. */
     struct raft_queue_command ran;
     int op = raft_queue_decode(call->ran, &ran) ? (int)ran.op : (int)call->route->op;
 

@@ -49,7 +49,7 @@ static bool would_remove(const struct raft_http_call *call)
 
 static void retry(struct raft_http_call *call, bool can_read)
 {
-    /* The message would be taken for nobody. */
+    /* If the client has left, a message that is taken now would be lost. */
     if (raft_http_has_left(call)) {
         raft_http_connection_close(call->connection); /* This ends the call too. */
         return;
@@ -110,13 +110,13 @@ void raft_http_removal_refused(struct raft_http_call *call)
         return;
     }
 
-    /* The node is calling us, so the read can begin only after that. */
+    /* This runs in a callback of the node. The read can begin only after that has returned. */
     raft_http_pause(call, 0, confirm_absent);
 }
 
 void raft_http_removal_wake(struct raft_http *http)
 {
-    /* Spares the search while disks have room. */
+    /* While the disks have room, no removal waits, and the search is not needed. */
     if (raft_clock_ms() >= http->removals_wait_until) {
         return;
     }

@@ -144,6 +144,9 @@ static void route_call(struct raft_http_call *call)
     unsigned allowed = 0; /* the methods of the routes that match the path */
     for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
         const struct raft_http_route *route = route_tables[i];
+
+        /* The search stops at the first route with this method. Without one, it collects the
+         * methods for the header Allow. */
         for (; route->path != NULL && (allowed & method) == 0; route++) {
             if (matches_path(route, call, path)) {
                 call->route = route;
