@@ -250,6 +250,8 @@ static uint32_t check_contradictions(struct raft_live *live, const struct raft_s
 {
     char text[RAFT_SHM_NOTE_BYTES];
     uint32_t failed = 0;
+
+    /* Note 0 is about a committed entry that a leader lacks, and note 1 about a second leader. */
     for (uint32_t i = 0; i < 2; i++) {
         enum raft_live_check check = i == 0 ? RAFT_LIVE_COMPLETENESS : RAFT_LIVE_ELECTION;
         if (raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, i, text) > 0) {

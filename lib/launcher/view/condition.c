@@ -44,6 +44,9 @@ static void update_break_terms(struct raft_condition *condition, const struct ra
         struct raft_condition_term *term = &condition->terms[i];
         if (term->kind == RAFT_CONDITION_BREAK) {
             bool is_wanted_breakpoint = term->number == 0 || term->number == event->breakpoint.id;
+
+            /* A thaw clears `seen`. A hit of the wanted breakpoint sets it, and other hits leave it
+             * as it is. */
             term->seen = is_hit && (term->seen || is_wanted_breakpoint);
         }
     }
@@ -76,6 +79,9 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
         if (term->kind == RAFT_CONDITION_EVENT && !term->seen) {
             term->seen = regexec(&term->regex, line, 0, NULL, 0) == 0;
         }
+
+        /* A node may leave the substate before the next view, so each node that enters it is noted
+         * once. */
         if (term->kind == RAFT_CONDITION_SUBSTATE && event->type == RAFT_SHM_EVENT_SUBSTATE &&
             event->substate.state == term->number && term->seen_count < RAFT_NODES_MAX &&
             !has_seen(term, event->node)) {
@@ -114,6 +120,8 @@ bool raft_condition_expects_death(const struct raft_condition *condition)
 {
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
+
+        /* These terms can wait for the exit of a node, or for what follows from it. */
         if (term->kind == RAFT_CONDITION_DOWN || term->kind == RAFT_CONDITION_EVENT ||
             term->kind == RAFT_CONDITION_NO_LEADER || term->kind == RAFT_CONDITION_NEW_LEADER ||
             (term->negated &&
@@ -431,6 +439,7 @@ static bool is_comparison_known(const struct raft_condition_term *term,
                                              !raft_view_knows(node, field));
     }
 
+    /* Until commit+N has its base, the number to compare with is not known. */
     bool has_base = term->seen || !term->is_relative; /* see evaluate() */
     return !may_be_higher || (has_base && highest >= wanted &&
                               raft_compare(highest, term->test, wanted) ==

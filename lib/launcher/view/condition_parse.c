@@ -217,6 +217,8 @@ static bool check_target(struct parser *parser, const char *target)
     static const char *const random_words[] = {",follower,", ",minority,", ",majority,",
                                                "!follower,", "!minority,", "!majority,"};
 
+    /* With a comma at both ends, each item of a target such as "n1,follower" is found as a whole
+     * word. */
     char items[RAFT_CONDITION_TEXT] = "";
     raft_text_append(items, sizeof items, ",%s,", target);
     for (size_t i = 0; i < sizeof random_words / sizeof random_words[0]; i++) {
@@ -257,6 +259,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
 
     raft_text_append(term->text, sizeof term->text, " %s", word);
 
+    /* The word is "n2=follower" for state and substate, and "n2>=7" for last. */
     if (kinds[term->kind].follows == NODE_VALUE) {
         char *value = strchr(word, '=');
         if (value == NULL) {

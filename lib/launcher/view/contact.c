@@ -94,6 +94,8 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 void raft_view_judge_quorum(struct raft_view *view)
 {
+    /* has_quorum says that a quorum may be up, and has_seen_quorum that it is known to be up. If it
+     * is not known who votes, only a leader proves a quorum. */
     bool has_unknown_voters = raft_view_has_unknown_voters(view);
     view->has_quorum = has_unknown_voters || has_majorities_up(view, &view->config, true);
     view->has_seen_quorum = !has_unknown_voters && has_majorities_up(view, &view->config, false) &&
@@ -143,6 +145,7 @@ bool raft_view_is_contested(const struct raft_view *view)
             leads && (raft_view_has_other_founding(node) || raft_view_has_unknown_voters(view));
     }
 
+    /* The question is open only if no leader was found, although one could be elected. */
     return view->leader == 0 && view->has_quorum &&
            ((leaders > 1 && !terms_decide) || has_doubtful_leader ||
             raft_view_has_outside_voters(view));
@@ -192,6 +195,9 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
 
     bool is_follower =
         raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_be_follower(view, leader, voter);
+
+    /* A term has one leader, so a voter of the same term follows this one. That does not hold among
+     * watched servers, which may be of different clusters. */
     bool term_decides = has_terms && voter->node.term == leader->node.term && !is_watched(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
@@ -216,6 +222,8 @@ static raft_time find_last_contact(const struct raft_view *view,
         return now;
     }
 
+    /* The contact is the later one of two: when the voter has heard the leader, and when the leader
+     * has heard the voter. */
     raft_time at = is_same_term && voter->node.leader == leader->id ? voter->node.heard : 0;
     for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
         if (leader->node.peers[i].id == voter->id && leader->node.peers[i].heard > at) {

@@ -133,6 +133,8 @@ static uint64_t read_value(const struct raft_field *field, const struct raft_vie
 bool raft_field_knows(const struct raft_view *view, const struct raft_view_node *node,
                       uint32_t known)
 {
+    /* A program or server shows its state only some time after its start. Until then the record is
+     * that of its former process. */
     bool is_former = node->process == RAFT_SHM_PROCESS_STARTING && !raft_view_is_current(node) &&
                      !raft_view_can(view, RAFT_CAN_REPORT);
     return raft_view_knows(node, known) && !(is_former && known != 0);

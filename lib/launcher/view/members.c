@@ -67,6 +67,9 @@ static const struct raft_view_node *find_config_node(const struct raft_view *vie
     const struct raft_view_node *leader = source;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
+
+        /* The leader's configuration is replaced only by that of a node which is ahead of it. Among
+         * the nodes that qualify, the newest configuration wins. */
         if (node->has_record && raft_config_is_valid(&node->node.config) &&
             (leader == NULL || is_ahead_of(node, leader)) &&
             (source == NULL || is_newer(node, source))) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Joins the interruptions of leaders and their stalls into outages. */
+/* Joins the interruptions of leaders and their stalls into outages. In an "interruption" the leader
+ * does not work (succession.h). In a "stall" it works, but reports that writes wait. Each of them
+ * is a "part" of an outage, and parts that overlap are joined. The leader "serves" while it takes
+ * writes. A "repair" is an act, such as a heal, that ends an interruption. */
 #include "view/outages.h"
 
 #include <signal.h>
@@ -29,7 +32,8 @@ uint64_t raft_outage_us(const struct raft_outage *outage)
 
 /* -- joining ------------------------------------------------------------------------------------*/
 
-/* Gives `whole` the beginning and the cause of both. */
+/* Joins a part into `whole`, which gets the earlier beginning of the two, and normally its
+ * cause. */
 static void join(struct raft_outage *whole, const struct raft_outage *part)
 {
     bool is_part_first = is_before(part->begin, whole->begin);
@@ -120,6 +124,7 @@ static bool may_lead_unseen(const struct raft_reading_state *state)
 static bool make_part(const struct raft_outages *outages, const struct raft_failover *interruption,
                       struct raft_outage *part)
 {
+    /* The start of a run is no outage. After missing events, the beginning is not known. */
     if (!outages->has_served || interruption->timing == RAFT_FAILOVER_UNTIMED) {
         return false;
     }
@@ -335,6 +340,8 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
         has_committed = take_report(outages, event, now);
     }
 
+    /* The leader takes writes if it works, is ready and is not stalled. If it commits before that,
+     * the start of the run is over all the same. */
     if (!succession->is_out && outages->is_ready && !outages->is_stalled) {
         note_service(outages, succession->is_new ? succession->elected : now, has_committed);
     } else if (has_committed && !outages->has_served) {

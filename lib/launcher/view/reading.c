@@ -229,6 +229,8 @@ static void judge_claim(struct raft_reading *reading, struct raft_reading_node *
         return;
     }
 
+    /* A leader of an older term is replaced from the start. So is a newer one that is cut off while
+     * a majority follows its rival. */
     bool is_older = state->term != 0 && state->term < reading->term;
     bool is_newer = state->term > reading->term || is_elected_without_term;
     if (is_older ||

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds when a leader stops working, and who follows it. */
+/* Finds when a leader stops working, and who follows it. succession.h defines "works" and
+ * "interruption". A voter "supports" the leader while it can answer, is not cut off from it, and
+ * has not left it. An "act" is an event that stops or restores the leader from outside, such as a
+ * kill, a cut or a heal. A "repair" is an act that ends an interruption. A leader is "hit" if it is
+ * killed, stopped, paused or cut off. */
 #include "view/succession.h"
 
 #include <string.h>
@@ -53,6 +57,8 @@ static bool is_new_leader(const struct raft_succession *succession,
         return false;
     }
 
+    /* The same node is a new leader too if its term has risen, or if it was seen down or in another
+     * role since its election. */
     return node->id != old->id || (old->term != 0 && node->state.term > old->term) ||
            succession->has_left;
 }
@@ -254,6 +260,8 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
     struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
     struct raft_failover whole = succession->interruption;
 
+    /* A repair does not count if no majority has heard the leader after it. Then the interruption
+     * before it belongs to this one. */
     for (uint32_t i = succession->repairs_count; i-- > 0;) {
         const struct raft_repair *repair = &succession->repairs[i];
         enum hearing hearing = judge_repair(repair, &whole, voter, contact.cluster_us,
@@ -270,13 +278,15 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
         }
     }
 
+    /* Without a known act, the interruption begins at the last contact with a majority. */
     if (whole.cause == RAFT_FAILOVER_UNKNOWN && contact.cluster_us < whole.begin.cluster_us) {
         whole.begin = keep_in_term(succession, contact);
     }
     return whole;
 }
 
-/* A voter that comes back by itself has heard the leader. After an act that is not known yet. */
+/* Ends the interruption without an election. A voter that comes back by itself has heard the
+ * leader. If an act ends the interruption, the leader may still be unheard, so a repair is kept. */
 static void end_interruption(struct raft_succession *succession,
                              const struct raft_succession *before, const struct step *step)
 {
@@ -392,6 +402,7 @@ static void watch_leader(struct raft_succession *succession, const struct step *
         update_voter(succession, step, &step->reading->nodes[i], &succession->voters[i]);
     }
 
+    /* No voter has left as late as UINT64_MAX, so only those that support the leader now count. */
     bool works = has_worked_since(succession, step, UINT64_MAX);
     if (works && succession->is_out) {
         end_interruption(succession, &before, step);
@@ -419,7 +430,7 @@ static void find_first_candidate(const struct raft_succession *succession,
     }
 }
 
-/* `end` is the time of the election. */
+/* Describes the failover from the present leader to `winner`, whose election was at `end`. */
 static struct raft_failover make_failover(const struct raft_succession *succession,
                                           const struct step *step, struct raft_leadership winner,
                                           struct raft_instant end)
@@ -480,6 +491,8 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command};
 
+    /* The other candidates have lost this election, so their role does not show that they have left
+     * the new leader. */
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         succession->voters[i].has_lost =
             step->reading->nodes[i].state.role != RAFT_READING_PRE_VOTE;
@@ -598,5 +611,7 @@ bool raft_succession_is_done(struct raft_succession *succession, const struct ra
     }
 
     struct raft_leadership leader = leadership_of(node);
+
+    /* If a term is not known, only another id shows a new leader. */
     return leader.term != 0 && hit->term != 0 ? leader.term > hit->term : leader.id != hit->id;
 }

@@ -302,6 +302,8 @@ static void find_timing(struct raft_view *view, const struct raft_view_node *lea
     bool is_estimated = leader != NULL && !raft_view_knows(leader, RAFT_KNOWN_TIMER);
     raft_time measured = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
+        /* A node that does not know its timer, but has heard a leader, has an estimate as its
+         * timeout. */
         raft_time timeout = view->nodes[i].node.election_timeout;
         if (!raft_view_knows(&view->nodes[i], RAFT_KNOWN_TIMER) && timeout != 0 &&
             view->nodes[i].node.heard != 0 && (measured == 0 || timeout < measured)) {
@@ -326,6 +328,7 @@ static void find_leader(struct raft_view *view)
     const struct raft_view_node *claimant = raft_view_claimant(view);
     find_timing(view, claimant);
 
+    /* No node is the leader while the nodes may form two clusters. */
     if (claimant == NULL || raft_view_has_other_founding(claimant) ||
         raft_view_has_second_group(view)) {
         return;
@@ -338,6 +341,9 @@ static void find_leader(struct raft_view *view)
 
     if (heard != 0 && view->now - heard <= view->patience) {
         view->leader = claimant->id;
+
+        /* Without a further contact it stops being the leader after `patience`. A single voter
+         * needs no contact. */
         expect_change_at(view, view->quorum == 1 ? UINT64_MAX : heard + view->patience + 1);
     } else {
         /* Its next heartbeat may confirm it, without an event. */
