@@ -223,7 +223,7 @@ static void write_scalar(struct raft_json *json, const struct raft_fields_row *r
     }
 }
 
-/* The elements of a list have no lists. */
+/* Writes a list. Its elements cannot contain lists, because only scalars are written for them. */
 static void write_list(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
     struct raft_json *list = raft_json_add_array(json, row->name);
@@ -287,6 +287,8 @@ static const char *find_nearest(const struct raft_fields *fields, struct raft_fi
 
     for (size_t i = 0; i < rows.count; i++) {
         const char *known = rows.rows[i].name;
+
+        /* Each match lowers the limit, so the first of the nearest names wins. */
         size_t mistakes = is_beginning(name, known) ? 0 : raft_text_mistakes(name, known);
         if (is_of_form(&rows.rows[i], fields->form) && mistakes < limit) {
             limit = mistakes;
@@ -338,7 +340,7 @@ static void report_unknown(struct raft_fields *fields, const struct raft_tree *v
     }
 }
 
-/* False: no row has this name. */
+/* Reads a field by the row of its name. Returns false if the present form has no such row. */
 static bool read_field(struct raft_fields *fields, const struct raft_tree *value,
                        struct raft_fields_rows rows)
 {
@@ -388,7 +390,7 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
 
 enum { PATH_BYTES = 128, SHOWN_BYTES = 80, LINE_BYTES = 512 };
 
-/* "FILE:LINE: PATH: " and the text. */
+/* Writes a message in the form "FILE:LINE: PATH: TEXT", or only the text if there is no file. */
 static void write_line(const struct raft_fields *fields, const struct raft_tree *value,
                        const char *text, char *line, size_t bytes)
 {

@@ -125,7 +125,8 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
 
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
-    /* the last value so far in the open list or map; NULL = this value is the root */
+    /* `last` points to the newest value in the open list or map. It is NULL if this value is the
+     * root. */
     struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
 
     check_value(builder, scalar);
@@ -221,6 +222,8 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
         text.text = read;
         text.is_json = is_json(path, read);
         error = raft_tree_parse(&text, tree, message, message_bytes);
+
+        /* Without the extension .json, the format was only guessed from the first character. */
         if (error != RAFT_OK && text.is_json && !ends_with(path, ".json")) {
             error = retry_as_yaml(text, tree, message, message_bytes);
         }

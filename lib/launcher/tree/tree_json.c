@@ -19,6 +19,7 @@ static size_t measure_token(const char *at)
         return strchr(BLANKS ",:[]{}", at[0]) != NULL ? 1 : strcspn(at, BLANKS ",]}");
     }
 
+    /* The text is valid JSON, so the string has a closing quote. */
     size_t end = 1;
     while (at[end] != '"') {
         end += at[end] == '\\' ? 2 : 1;

@@ -28,7 +28,8 @@ static bool is_one_of(const char *text, size_t bytes, const char *const *words)
     return false;
 }
 
-/* Returns the kind of a number after its sign: digits, an optional fraction and exponent. */
+/* Returns the kind of a number after its sign: "12" is an integer, "1.5" and "1e3" are numbers, and
+ * "12ms" is a text. */
 static enum raft_tree_kind find_number_kind(const char *at)
 {
     size_t whole = strspn(at, DIGITS);
@@ -117,6 +118,8 @@ static bool is_tagged(const yaml_event_t *event)
 static bool handle_event(struct reading *reading, const yaml_event_t *event)
 {
     struct raft_tree_builder *builder = reading->builder;
+
+    /* libyaml reports the keys and the values of a map in turn, and does not mark them. */
     bool wants_key =
         builder->open != NULL && builder->open->kind == RAFT_TREE_MAP && !reading->has_key;
 
