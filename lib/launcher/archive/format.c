@@ -305,6 +305,7 @@ static void take_field(struct raft_reader *reader, const struct stored_field *fi
 static const struct stored_field *take_key(struct raft_reader *reader,
                                            const struct stored_field *fields)
 {
+    /* A key is a msgpack fixstr: its first byte is 0xa0 plus its length, which is below 32. */
     uint64_t bytes = raft_reader_number(reader, 1) - LEAD_FIXSTR;
     raft_reader_require(reader, bytes > 0 && bytes < 32);
     const char *name = (const char *)raft_reader_take(reader, bytes);
@@ -320,6 +321,8 @@ static const struct stored_field *take_key(struct raft_reader *reader,
 
 static void take_map(struct raft_reader *reader, const struct stored_field *fields, void *object)
 {
+    /* A map of up to 15 fields has its count in its first byte. A longer one has it in the next
+     * two. */
     uint64_t lead = raft_reader_number(reader, 1);
     uint64_t count = lead == LEAD_MAP16 ? raft_reader_number(reader, 2) : lead - LEAD_FIXMAP;
     raft_reader_require(reader, lead == LEAD_MAP16 || count < 16);
@@ -357,6 +360,7 @@ bool raft_archive_decode(const struct raft_archive_frame *frame, void *object)
         }
     }
 
+    /* The caller must not see a half-filled object. */
     if (reader.bad) {
         memset(object, 0, payloads[frame->kind].count * bytes);
     }

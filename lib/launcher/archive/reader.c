@@ -121,6 +121,8 @@ static bool accept_gap(struct raft_archive_position *position, struct raft_archi
 static bool read_event(struct raft_archive *archive, const struct raft_archive_frame *frame,
                        struct raft_archive_item *item)
 {
+    /* A caller may ask to skip routine events. They are still returned from the newest segments,
+     * and between a gap and the next state. */
     bool is_skipped = frame->kind == RAFT_ARCHIVE_FRAME_ROUTINE && archive->source.skips_routine &&
                       !archive->needs_state &&
                       archive->loaded + RECENT_SEGMENTS <= archive->segments.count;
@@ -199,6 +201,7 @@ static bool read_from_segments(struct raft_archive *archive, struct raft_archive
     struct raft_archive_position *position = &archive->position;
     struct raft_archive_frame frame;
     for (size_t before; take_frame(archive, &frame, &before);) {
+        /* `previous` is the seq of the last event before this frame. */
         uint64_t previous = frame.seq - (is_event(&frame) && frame.seq > 0);
         bool has_event_time = frame.kind != RAFT_ARCHIVE_FRAME_COMMIT; /* It can end a gap. */
 

@@ -154,6 +154,8 @@ static void shrink(const char *data, struct raft_archive_segments *all, size_t b
     char path[PATH_MAX];
     size_t total = 0;
     size_t old_count = 0;
+
+    /* A segment is old if the newer ones fill more than a quarter of the limit. */
     for (size_t i = all->count; i > 0; i--) {
         if (total > bytes_max / 4) {
             old_count++;

@@ -38,6 +38,7 @@ bool raft_archive_tail_event(const struct raft_shm *shm, struct raft_archive_pos
         return false;
     }
 
+    /* Lost events make a new gap only if the last gap does not cover them. */
     if (cursor.lost > 0 && item->event.seq > covered + 1) {
         item->gap = measure_gap(shm, covered + 1);
         if (item->gap.missing > 0) {

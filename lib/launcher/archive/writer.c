@@ -237,6 +237,7 @@ static bool write_new(struct raft_archive_writer *writer, bool is_last)
         }
     }
 
+    /* The state must follow all events that it reflects, so it waits while events are left. */
     if (add_new_events(writer) && (writer->needs_state || is_last)) {
         add_state(writer);
     }
@@ -254,6 +255,8 @@ static bool write_new(struct raft_archive_writer *writer, bool is_last)
 
 bool raft_archive_write(struct raft_archive_writer *writer, bool is_last)
 {
+    /* After a failure the file may differ from what the writer believes. The next call reads it
+     * again. */
     writer->is_open = (writer->is_open || resume(writer)) && write_new(writer, is_last);
     return writer->is_open;
 }
