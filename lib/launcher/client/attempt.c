@@ -46,6 +46,8 @@ static bool send_request(struct raft_client *client, struct client_call *call)
 static void forget_refused(struct client_call *call, const struct raft_packet *packet)
 {
     enum raft_reply_status status = packet->reply.status;
+
+    /* These replies are no refusals: the command has run, or may have. */
     if (status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED) {
         return;
     }

@@ -207,6 +207,9 @@ static bool try_once(struct raft_client *client, struct client_call *call,
     }
 
     bool reply_is_missing = attempt == ATTEMPT_SILENT || attempt == ATTEMPT_BROKEN;
+
+    /* A missed attempt is remembered, because a late refusal can still show that it has not run. If
+     * it cannot be remembered, the command may have run. */
     if (attempt == ATTEMPT_SILENT && !client->is_once && call->missed_count < MISSED_MAX) {
         call->missed[call->missed_count++] = call->sent_id;
     } else if (reply_is_missing) {
