@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The sentence for the moment of a crash. */
+/* Writes the sentence that says between which two file changes a program has crashed. */
 #include "disk/change.h"
 
 #include <string.h>

@@ -136,6 +136,9 @@ static bool seal_file(struct unsynced_file *file, struct disk_cut *unused)
 static bool unseal_file(struct unsynced_file *file, struct disk_cut *unused)
 {
     (void)unused;
+
+    /* If the ctime differs from the seal, the file has changed while it was not traced. Its record
+     * is then out of date. */
     return !file->has_record || (file->head.seal == seal_of(file) && write_seal(file, 0)) ||
            raft_disk_note_gap(file->disk, &file->about, RAFT_DISK_GAP_UNWATCHED);
 }
@@ -251,6 +254,7 @@ static bool restore_file(const struct unsynced_file *file, int data, struct disk
     long first = file->head.first_page;
     long end = file->head.end_page;
 
+    /* Of a torn file some appended pages stay, and their sectors may be lost too. */
     if (size > least) {
         first = MIN(first, least / RAFT_DISK_PAGE);
         end = (size - 1) / RAFT_DISK_PAGE + 1;
@@ -342,5 +346,6 @@ bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
         raft_text_append(loss->text, sizeof loss->text, "; not checked: %s", loss->unchecked);
     }
 
+    /* What is in the files after the cut counts as synced. */
     return raft_disk_sync(disk) && raft_disk_delete(disk, RAFT_DISK_MAPPED);
 }

@@ -53,11 +53,15 @@ bool raft_disk_is_edited(const char *folder, bool is_server)
     char stored[sizeof(uint64_t) + 1];
     (void)snprintf(path, sizeof path, "%s" RAFT_DISK_ENDED, folder);
 
+    /* A missing or empty file means that the program has not ended, so there is nothing to
+     * compare. */
     if (stat(path, &end) != 0 || end.st_size == 0) {
         return false;
     }
 
     uint64_t hash = hash_folder(folder, is_server, &newest);
+
+    /* On a full disk no hash was stored. Then any change after the end counts as an edit. */
     return raft_file_read(path, stored, sizeof stored) == sizeof hash
                ? memcmp(stored, &hash, sizeof hash) != 0
                : is_later(newest, end.st_ctim);

@@ -68,6 +68,8 @@ void raft_full_disk_begin(struct raft_full_disk *full, const struct raft_disk *d
 
     raft_text_format(path, sizeof path, "%s/" RAFT_DISK_SIZE, disk->undo);
     int fd = openat(disk->undo_at, path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    /* An earlier process of the node may have measured the folder for the same fault. */
     if (read(fd, full, sizeof *full) != (ssize_t)sizeof *full || full->since != since) {
         *full = (struct raft_full_disk){true, since, measure_folder(disk)};
         (void)!pwrite(fd, full, sizeof *full, 0); /* Without it, the next process measures again. */

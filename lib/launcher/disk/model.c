@@ -105,6 +105,8 @@ static bool save_former(const struct raft_disk *disk, const struct raft_disk_eff
     bool is_saved = CALL(pread64, record, &head, sizeof head, 0) >= 0;
     head.least_bytes = MIN(head.least_bytes, (long)write->about.stx_size);
 
+    /* Bytes above the least size need no copy, because the record's size tells that they are
+     * unsynced. */
     long end = MIN(write->end, head.least_bytes);
     if (is_saved && write->from < end) {
         long first_page = write->from / PAGE;
@@ -221,6 +223,8 @@ static bool enter_write(const struct raft_disk *disk, const struct raft_disk_eff
         return raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_THREADS);
     }
 
+    /* If the former content cannot be saved, the write is kept, and the cut names the file as not
+     * checked. */
     return save_former(disk, write) ||
            raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_FAILED);
 }

@@ -42,6 +42,7 @@ static bool set_mark(const struct raft_disk *disk, const char *name, bool is_set
 
 bool raft_power_request(const struct raft_disk *disk, bool is_torn)
 {
+    /* The mark `torn` comes first, so that it is right whenever a cut is pending. */
     return set_mark(disk, torn_mark, is_torn) && set_mark(disk, pending_mark, true);
 }
 
@@ -74,6 +75,7 @@ bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_se
     raft_random_seed(&random, raft_random_system());
     bool is_torn = faccessat(disk->undo_at, torn_mark, F_OK, 0) == 0;
 
+    /* The mark is removed last. If this process is killed before, the cut stays pending. */
     bool is_cut = count_cut(disk) && raft_disk_unseal(disk) &&
                   raft_disk_cut(disk, is_torn ? &random : NULL, loss) &&
                   unlinkat(disk->undo_at, pending_mark, 0) == 0;

@@ -112,6 +112,8 @@ bool raft_disk_tracer_filter(void)
         RETURN(SECCOMP_RET_TRACE | DISK_CALL),
         RETURN(SECCOMP_RET_ALLOW)};
 
+    /* FIXED is the number of the instructions above. Each call that the model must see adds two
+     * more. */
     unsigned short count = FIXED;
     for (const short *call = raft_disk_calls; *call >= 0; call++) {
         filter[count++] = (struct sock_filter)IF(BPF_JEQ, (uint32_t)*call);
@@ -303,6 +305,7 @@ void raft_disk_tracer_resume(pid_t thread, int status)
     if (event == PTRACE_EVENT_STOP && WSTOPSIG(status) != SIGTRAP) {
         ptrace(PTRACE_LISTEN, thread, NULL, NULL); /* It stays paused. */
     } else if (WIFSTOPPED(status)) {
+        /* Event 0 is a stop for a signal, which the thread must still get. */
         ptrace(PTRACE_CONT, thread, NULL, event == 0 ? (long)WSTOPSIG(status) : 0L);
     }
 }
