@@ -198,12 +198,15 @@ static void judge_progress(struct raft_live *live, const struct raft_live_node *
 static void judge_promises(struct raft_live *live, const struct raft_live_node *before,
                            const struct raft_live_node *node)
 {
+    /* Each start on the same store raises `boots`. If it has not risen, the store is a new one. */
     bool has_new_store = node->boots != 0 && node->boots <= before->boots;
     if (before->incarnation == node->incarnation || has_new_store ||
         !count_if_known(live, RAFT_LIVE_PROMISES, node->unknown)) {
         return;
     }
 
+    /* Vote and log are compared only in the promised term. In a later one the node may have voted
+     * again, and a new leader may have replaced its entries. */
     bool is_vote_lost = node->term == before->promised_term && before->promised_vote != 0 &&
                         node->vote != before->promised_vote;
     bool is_log_lost = node->term == before->promised_term && node->last < before->promised_index &&
@@ -270,6 +273,7 @@ static void count_pair(struct raft_live_result *result, raft_index index, raft_t
 
 const char *raft_live_proof(const struct raft_live_result *result, const char *note)
 {
+    /* A note is "INDEX TERM MESSAGE". */
     char *rest;
     raft_index index = strtoull(note, &rest, 10);
     raft_term term = strtoull(rest, &rest, 10);
@@ -306,6 +310,8 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
         *known = (struct mark){.index = index, .term = term, .hash = hash, .id = id};
     }
 
+    /* A node has applied this entry in the term `present`, so each leader of a later term must have
+     * it. */
     if (leading != 0 && applied->index == index && leading > applied->present) {
         count_pair(&live->results[RAFT_LIVE_COMPLETENESS], index, term, applied->term);
         if (applied->term != term) {
@@ -324,6 +330,8 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
         return;
     }
 
+    /* The first report of an index is kept for the comparisons. A newer index takes its place in
+     * the ring. */
     if (known->index != applied->index) {
         if (applied->index > known->index) {
             *known = *applied;
@@ -466,6 +474,8 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                                      : "the traffic raises a doubt, but does not prove a mistake");
     }
 
+    /* After an edit, a failure may be the user's work. Lost events may have hidden a second
+     * leader. */
     if ((live->edited >> check & 1) != 0) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
