@@ -247,7 +247,10 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
     raft_paths_spec(&call->paths, path, sizeof path);
     if (needs_own && raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK) {
         bool is_server = (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
-        if (is_server || (spec.program[0] != 0 && !stopped_is_fine)) { /* `up` would not help. */
+
+        /* Neither a server nor a user's program supports this command, so the advice to start the
+         * cluster would mislead. */
+        if (is_server || (spec.program[0] != 0 && !stopped_is_fine)) {
             return refuse_foreign(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING, is_server);
         }
     }
@@ -294,6 +297,8 @@ static int open_table(struct call *call, bool stopped_is_fine)
     raft_paths_table(&call->paths, path, sizeof path);
     enum raft_error error = raft_shm_open(path, false, &call->shm, message, sizeof message);
 
+    /* Without a usable table the cluster counts as stopped. A table of another version, or a
+     * damaged one, may still belong to running processes. */
     if (error == RAFT_NOT_FOUND || error == RAFT_FOREIGN) {
         return check_stopped(call, stopped_is_fine);
     }
@@ -365,7 +370,8 @@ void call_stoppable(const struct call *call)
     }
 }
 
-/* Our own requests do not pass the relay of `exec`, and must not seem to get past a fault. */
+/* Under `exec`, refuses load and bench, and any other request while the client has a fault.
+ * raftctl's own requests do not pass the relay of `exec`, so they would ignore the fault. */
 static int check_client(const struct call *call)
 {
     const struct raft_view *view = call->view;
@@ -460,6 +466,9 @@ bool view_runs(const struct raft_view *view)
 static int seed_target_choice(const struct call *call, struct raft_random *random)
 {
     const char *text = getenv("RAFTCTL_SEED");
+
+    /* The number of the newest event is mixed in, so that the next command can choose other
+     * nodes. */
     uint64_t seed = call->view->cluster.seed ^ call->view->seq;
     if (text != NULL && text[0] != 0 && !raft_text_number(text, &seed)) {
         return complain(call, EXIT_USAGE, "RAFTCTL_SEED in the environment: \"%s\" is not a number",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks whether a cluster has or can have disk faults, and tends its undo records.
+ * Checks whether a cluster has or can have disk faults, and drops its undo records.
  */
 #include "common/disk_faults.h"
 

@@ -37,6 +37,7 @@ raft_id explain_cause(const struct call *call)
         return 0;
     }
 
+    /* A freeze is named first, also if the main reason is another one. */
     if (call->view->up > 0 && raft_reasons_frozen(call->view, &frozen) &&
         reason.kind != RAFT_REASON_FROZEN) {
         fprintf(stderr, "  %s\n", frozen.text);
@@ -71,6 +72,9 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
                          const struct raft_view_node *explained)
 {
     const char *failure = node->service.failure;
+
+    /* A node that has refused its own data can get the cluster's, if a quorum of built-in nodes is
+     * up. */
     bool can_get_data = node->service.exit_code == RAFT_SHM_EXIT_CORRUPT &&
                         call->view->has_quorum && raft_view_can(call->view, RAFT_CAN_MANAGE);
 
@@ -189,6 +193,8 @@ const char *explain_unread_messages(const struct call *call)
         return "raftctl does not see the messages of a cluster that it only watches";
     }
 
+    /* raftctl reads the messages that pass its own transport, the traffic that it has understood,
+     * and the messages of etcd. */
     bool is_read = raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) ||
                    (raft_view_reads_traffic(call->view) &&
                     (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||

@@ -79,7 +79,8 @@ bool explain_traffic_is_whole(const struct call *call)
     return is_whole;
 }
 
-/* Returns whether there was any. */
+/* Prints a hint for each field that no node has found, and a line `program_fields` to complete.
+ * Returns whether there was a hint. */
 static bool print_hints(const struct call *call, const struct traffic_notes *notes)
 {
     static struct raft_spec spec;
@@ -144,7 +145,8 @@ void explain_traffic(const struct call *call)
         say(call, "%s", unread);
     }
 
-    /* Beside unread traffic, messages without a term are hardly those of Raft. */
+    /* If some traffic is unreadable and no message had a term, the readable messages are probably
+     * not Raft's. Then they get no hints. */
     bool is_raft_unread = format == NULL && unread != NULL;
     bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
     if (is_raft_unread) {

@@ -46,6 +46,7 @@ static pid_t start_with_pipe(const char *program, char *const *argv, int *output
         posix_spawn_file_actions_destroy(&actions);
     }
 
+    /* The reader sees the end of the output only if this process closes the writing end too. */
     close(ends[1]);
     *output = ends[0];
     if (pid == 0) {

@@ -92,6 +92,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
     bool ok = true;
     while (ok) {
         struct getopt_tables tables;
+
+        /* The tables are made again for each word, because the options that count depend on it. */
         make_tables(options, stop_at_argument, words[optind == 0 ? 1 : optind], &tables);
         int result = getopt_long(argc + 1, words, tables.letters, tables.longs, NULL);
         if (result == -1) {
@@ -365,6 +367,8 @@ static bool set_value(struct option_value *value, const char *text, char *messag
                       size_t message_bytes)
 {
     const struct option_row *row = value->row;
+
+    /* The same value given twice is neither joined nor refused. */
     bool is_second =
         value->given && row->repeated != OPTION_REPLACED && strcmp(value->text, text) != 0;
     if (is_second && !join_or_refuse(value, &text, message, message_bytes)) {

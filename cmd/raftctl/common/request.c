@@ -34,10 +34,10 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
     }
 }
 
-/* Returns whether the supervisor died before it acted on the request, so that a retry is safe.
- * That is so if nothing listened (RAFT_NOT_FOUND), or if the connection was closed and the command
- * has no event. The supervisor writes this event first, with the sender's pid in `a`. An older
- * supervisor writes 0 there, so any such event may be that of this command. */
+/* Returns whether the supervisor died before it acted on the request, so that a retry is safe. That
+ * is so if nothing listened (RAFT_NOT_FOUND), or if the connection was closed and the command has
+ * no event. The supervisor writes this event first, with the sender's pid. An older supervisor
+ * writes 0 as the pid, so any such event may be that of this command. */
 static bool was_not_received(struct call *call, enum raft_error error, uint64_t seq_before)
 {
     struct raft_shm_cursor cursor = {.next = seq_before + 1};
@@ -51,6 +51,8 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
                 return false;
             }
         }
+
+        /* A lost event may have been that of this command. */
         return cursor.lost == 0;
     }
 
@@ -211,6 +213,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
         return check_answer(call, *answer);
     }
 
+    /* The node may have ended or been frozen during the request, so its state is read again. */
     call_refresh(call);
     node = raft_view_find(call->view, id);
     const char *process = node == NULL ? "gone" : raft_shm_process_name(node->process);

@@ -58,6 +58,8 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
     }
     output[*bytes] = '\0';
 
+    /* A pipe at its end is closed even while the child runs, because poll() would report it again
+     * and again. */
     bool may_get_more = !has_ended && got != 0 && errno == EAGAIN;
     if (!may_get_more) {
         raft_file_close(&process->ready);

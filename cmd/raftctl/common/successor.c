@@ -83,6 +83,8 @@ static void read_events(struct watch *watch, struct raft_archive *archive)
         }
 
         raft_timeline_item(&watch->timeline, &item);
+
+        /* Up to the command's event, the timeline shows the state before the fault. */
         if (watch->timeline.seq <= watch->seq) {
             watch->former = failovers->succession.leader;
             watch->earlier_count = failovers->count;
@@ -128,7 +130,7 @@ static bool stays_frozen(struct watch *watch)
     return raft_clock_ms() - watch->moved_ms >= FROZEN_MS;
 }
 
-/* A signal may end the leader at any later time. */
+/* Returns whether the leader is among the nodes that the command has hit. */
 static bool was_leader_signalled(const struct watch *watch)
 {
     bool is_found = false;
@@ -225,11 +227,13 @@ static bool print_outcome(const struct watch *watch)
         return true;
     }
 
+    /* The same leader works again after an outage. */
     if (watch->has_outage) {
         print_leader(watch->call, *leader, "still leads", "");
         return true;
     }
 
+    /* A signal may end the leader at any later time, so its survival so far is no outcome. */
     if (was_leader_signalled(watch)) {
         return false;
     }
@@ -252,7 +256,8 @@ static int decide(struct watch *watch)
     }
 
     if (!may_elect(watch)) {
-        call->view->leader = 0; /* The view keeps it for a timeout, and would explain only that. */
+        /* The view keeps the old leader for a timeout, which would hide the cause. */
+        call->view->leader = 0;
         (void)complain(call, EXIT_NO_LEADER, "no leader can be elected");
         explain_cause(call);
         return EXIT_NO_LEADER;
@@ -293,6 +298,7 @@ int successor_wait(struct call *call, const struct raft_target *target)
     struct raft_archive *archive = open_recent(watch);
     int code = KEEP_WAITING;
     while (code == KEEP_WAITING) {
+        /* Read the bell first, so that a change during the tests ends the sleep below. */
         uint32_t bell = raft_shm_bell(call->shm);
         read_events(watch, archive);
         call_refresh(call);

@@ -137,6 +137,8 @@ static struct raft_archive *open_record(const struct call *call,
     struct raft_shm_cursor cursor = {.next = condition->after + 1};
     struct raft_shm_event event;
     bool has_more = asks_for_events(condition) || asks_for_events(or_fail);
+
+    /* Read the rings once, only to learn whether they have lost an event. */
     while (has_more && cursor.lost == 0) {
         has_more = raft_shm_event_next(call->shm, &cursor, &event);
     }
@@ -163,6 +165,8 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
     }
 
     bool has_event = record == NULL && raft_shm_event_next(call->shm, cursor, event);
+
+    /* Events up to `after` do not matter, so neither does their loss. */
     if (has_event && event->seq - 1 <= after) {
         cursor->lost = 0;
     }
@@ -329,6 +333,8 @@ static void note_unsupervised_deaths(struct wait_run *run)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool lives = node->process == RAFT_SHM_PROCESS_UP;
+
+        /* The process that was alive at the last check has ended. */
         if (run->pids[i] != 0 && run->pids[i] == node->service.pid &&
             node->process == RAFT_SHM_PROCESS_DOWN && !view->supervised) {
             run->dead = node->id;
@@ -414,7 +420,8 @@ static bool test_goal(struct wait_run *run)
     run->tested_at = raft_clock_ns();
     bool holds = test_condition(condition, run->call->view, &run->cursor);
 
-    /* Any leader counts as `stable` here, so that its time and hold_ms pass side by side. */
+    /* raft_condition_is_holding() takes any leader for `stable`. So the time that `stable` needs
+     * and hold_ms run together, and do not add up. */
     if (!is_ready(run) || !raft_condition_is_holding(condition)) {
         run->true_since = 0;
         return false;
