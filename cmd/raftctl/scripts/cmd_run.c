@@ -299,6 +299,7 @@ static size_t play_line(struct script_run *run, size_t at)
         return play_end(run, at);
     }
 
+    /* The line is split again, this time with the values of its variables. */
     if (!script_split(line->text, &run->variables, &run->words, why, sizeof why)) {
         finish_line(run, line, why);
     }

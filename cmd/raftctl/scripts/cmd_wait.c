@@ -154,6 +154,7 @@ static int run_wait(struct call *call)
 
     open_cluster(call);
 
+    /* Without --after, only events from now on count. */
     waiting.after = options_number(&call->options, "after", call->view->seq);
     parse_condition(call, call->argc, call->argv, waiting.after, &waiting.condition);
     if (waiting.hold_ms > 0) {
@@ -164,6 +165,8 @@ static int run_wait(struct call *call)
     }
 
     warn_of_freeze(call, waiting.condition);
+
+    /* A death ends the wait with an error, unless the condition waits for one. */
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
     int code = waiting_run(call, &waiting);
 
@@ -219,10 +222,14 @@ static int run_assert(struct call *call)
 {
     struct raft_condition *condition = NULL;
     open_cluster(call);
+
+    /* Unlike `wait`, `assert` counts all earlier events unless --after is given. */
     parse_condition(call, call->argc, call->argv, options_number(&call->options, "after", 0),
                     &condition);
 
     uint64_t watch_ms = options_number(&call->options, "hold", 0);
+
+    /* For `stable`, --hold is the time before now, so there is nothing to watch. */
     if (raft_condition_only_looks_back(condition)) {
         watch_ms = 0;
     }

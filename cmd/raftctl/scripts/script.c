@@ -138,6 +138,8 @@ static bool parse_command(struct parsing *parsing)
         return false;
     }
 
+    /* The variable is defined from the next line on. Its real value is known only when the line
+     * runs. */
     if (is_let) {
         snprintf(parsing->line.name, sizeof parsing->line.name, "%s", parsing->words.words[1]);
         script_set(&parsing->variables, parsing->line.name, "0");

@@ -31,6 +31,8 @@ static bool read_pattern(const struct raft_words *words, size_t at, struct patte
                          char *message, size_t message_bytes)
 {
     const char *word = words->words[at];
+
+    /* Quotes make a leading ~ or = plain text. */
     bool has_kind = !words->is_quoted[at] && (word[0] == '~' || word[0] == '=');
     pattern->kind = has_kind ? word[0] : ' ';
     pattern->text = word + (has_kind ? 1 : 0);
@@ -60,6 +62,7 @@ static bool read_expectation(const struct raft_words *words, struct script_expec
     size_t at = 1;
     *expectation = (struct script_expectation){0};
 
+    /* Example: expect 2 times ~leader */
     if (words->count > 2 && raft_text_number(words->words[1], &expectation->times) &&
         strcmp(words->words[2], "times") == 0) {
         expectation->counts_lines = true;
@@ -141,6 +144,7 @@ static bool judge(const struct script_expectation *expectation, const struct scr
     char *text = copy_output(seen);
     bool holds = false;
     if (expectation->counts_lines) {
+        /* An empty output has no lines, not one empty line. */
         uint64_t count = text[0] == 0 ? 0 : count_lines(&expectation->pattern, text);
         holds = count == expectation->times;
         snprintf(message, message_bytes, "%" PRIu64 " line%s %s \"%s\"", count,
