@@ -67,5 +67,8 @@ bool raft_shm_bell_wait(const struct raft_shm *shm, uint32_t seen, uint64_t time
 
     long woken = syscall(SYS_futex, bell, FUTEX_WAIT, seen,
                          timeout_ns == UINT64_MAX ? NULL : &timeout, NULL, 0);
+
+    /* Only a timeout with an unchanged bell returns false. A ring just before the wait, or a
+     * signal, ends the wait with another errno. */
     return woken == 0 || errno != ETIMEDOUT || raft_shm_bell(shm) != seen;
 }

@@ -90,6 +90,8 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
     disk->age = elapsed_us(load(&cell->ended), now);
     disk->last = load(&cell->took[(count - 1) % RAFT_SHM_WRITES]) / 1000 + 1; /* never 0 */
 
+    /* The shortest of the last writes is used, so that a single slow one does not make a disk
+     * slow. */
     disk->least = count < RAFT_SHM_WRITES ? 0 : disk->last;
     for (uint32_t i = 0; i < RAFT_SHM_WRITES && disk->least != 0; i++) {
         uint64_t took = load(&cell->took[i]) / 1000 + 1;
@@ -195,6 +197,8 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     bool is_commit_late = record->waiting != 0 && now > record->waiting + commit_timeout;
 
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};
+
+    /* Only the first cause that applies is shown. */
     if ((record->unknown & RAFT_SHM_SILENT) != 0) {
         cause->kind = RAFT_SHM_CAUSE_SILENT;
         write_text(cause->text, "its probe has no usable answer, so its values are old");

@@ -57,6 +57,8 @@ void raft_cuts_of_sides(const struct raft_sides *sides, struct raft_cuts *cuts)
 void raft_cuts_of_event(const struct raft_shm_event *event, struct raft_cuts *cuts)
 {
     static const struct raft_cuts none;
+
+    /* An event without a list of cut links has at most the sides. */
     if (memcmp(event->data.links.ids, none.ids, sizeof none.ids) != 0) {
         *cuts = event->data.links;
     } else {

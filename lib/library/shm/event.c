@@ -162,6 +162,8 @@ static uint64_t bisect_records(const struct raft_shm_ring_cell *cell, uint64_t h
     while (low < high) {
         uint64_t middle = low + (high - low) / 2;
         uint64_t seq = read_seq(cell, middle);
+
+        /* A seq above `newest` is of a record that was overwritten after the head was read. */
         if (seq >= next && seq <= newest) {
             high = middle;
         } else {
@@ -295,6 +297,7 @@ static bool copy_event(const struct raft_shm *shm, const struct search_result *r
     event->seq = result->found;
     event->real = raft_shm_wall_load(shm, event->real);
 
+    /* A damaged table may hold texts without an end. */
     event->text[RAFT_SHM_TEXT - 1] = '\0';
     event->data.kind[RAFT_FAULT_KIND - 1] = '\0';
     event->data.detail[RAFT_SHM_DETAIL - 1] = '\0';
@@ -350,6 +353,8 @@ bool raft_shm_event_next(const struct raft_shm *shm, struct raft_shm_cursor *cur
             continue;
         }
 
+        /* Skipped numbers are lost events if they were overwritten, or if their writer still lives.
+         * A killed writer's number never was an event. */
         bool is_lost = result.is_overrun || (given_up && is_event_coming(shm, result.behind_mask));
         if (is_lost) {
             cursor->lost += result.found - cursor->next;

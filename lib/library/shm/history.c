@@ -23,6 +23,7 @@ void raft_shm_history_write(struct raft_shm *shm, uint64_t commit)
         return;
     }
 
+    /* The column is written last, so that a reader that finds it also finds its commit index. */
     atomic_store_explicit(&cell[COMMIT], commit, memory_order_relaxed);
     atomic_store_explicit(&cell[COLUMN], column, memory_order_release);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the results of safety checks in the file of the status table. */
+/* Stores "notes" in the file of the status table, after the table: texts such as the result of a
+ * safety check, or the advice of a node. Its kind and a number give each note a fixed offset. */
 #include "shm/notes.h"
 
 #include <errno.h>
@@ -79,5 +80,7 @@ size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind ki
     const struct iovec parts[] = {{&sum, sizeof sum}, {text, find_size(kind) - sizeof sum}};
     ssize_t got = preadv(shm->fd, parts, 2, find_offset(kind, number)) - (ssize_t)sizeof sum;
     text[got > 0 ? got : 0] = '\0';
+
+    /* A note that was never written, or is being written, has a wrong checksum. */
     return sum == raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) ? strlen(text) : 0;
 }

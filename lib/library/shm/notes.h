@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores the results of safety checks as texts ("notes"). Unlike events, they are never overwritten
- * by newer ones and last as long as the status table.
+ * Stores the results of safety checks as texts ("notes"). Unlike events, they do not expire: a note
+ * lasts as long as the status table, or until another one is written to its slot.
  *
  * They lie after the table in its file, each at a fixed offset, and take no space until they are
  * written. Any process may write one, without a lock. Readers ignore a note with a wrong checksum,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and writes which node has opened which port, in the file of the status table. */
+/* Reads and writes which node has opened which port, in the file of the status table. Such a record
+ * is a "claim". A node may have one port number on several addresses; each gets its own "place". */
 #include "shm/owners.h"
 
 #include <unistd.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts the voters that a node reaches. */
+/* Counts the voters that a node reaches. A voter is "able" if it can answer. A "half" is the flag
+ * of the new or of the old voters of a joint configuration. */
 #include "shm/reach.h"
 
 #include "raft/config.h"

@@ -15,6 +15,9 @@ static bool read_other_voter(const struct raft_shm *shm, uint32_t slot,
                              const struct raft_config *config, struct raft_shm_node *record)
 {
     struct raft_shm_service service;
+
+    /* The record must be of the process that runs now: one that has ended leaves its record
+     * behind. */
     return raft_shm_service_read(shm, slot, &service) && service.id != 0 &&
            service.process == RAFT_SHM_PROCESS_UP && raft_shm_node_read(shm, slot, record) &&
            record->incarnation == service.incarnation && record->role != RAFT_ROLE_LEADER &&
@@ -92,6 +95,8 @@ raft_time raft_shm_last_contact(const struct raft_shm_node *record)
         return record->heard;
     }
 
+    /* Finds the latest time since which a majority has replied. The time 1 means never
+     * (timers.h). */
     raft_time last = 1;
     for (uint32_t i = 0; i < record->peers_count; i++) {
         if (record->peers[i].heard > last && has_heard_majority(record, record->peers[i].heard)) {
