@@ -37,6 +37,8 @@ static void add_append(const struct raft_append *append, char *text, size_t byte
 static void add_append_reply(const struct raft_append_reply *reply, char *text, size_t bytes)
 {
     bool has_hint = reply->hint_index != RAFT_UNREAD;
+
+    /* A program's reply may show neither an index nor a hint. */
     if (!has_hint && reply->index == 0) {
         raft_text_append(text, bytes, reply->ok ? ", accepts" : ", refuses");
         return;

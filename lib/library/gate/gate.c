@@ -4,6 +4,10 @@
  * item of the gate (ops is NULL: a message, or an entry to apply), a call of the log's writer, and
  * an input of the host. Each kind before RAFT_GATE_TIMER has a queue (queue.c); the timer has none.
  * raft_gate_take() only removes an input from its queue, and pass() gives it to the node.
+ *
+ * The "host" is the program that runs the node. A "hit" is a match of a breakpoint; holds_output
+ * then keeps the node's messages back. A "step" is one input that a user passes through the closed
+ * gate, and its "fate" says whether it is delivered, lost or copied.
  */
 #include "gate/gate.h"
 
@@ -101,6 +105,7 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
         return false;
     }
 
+    /* The step may send messages, also after a hit has held the output back. */
     raft_gate_allow(gate);
 
     if (is_timer) {

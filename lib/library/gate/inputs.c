@@ -2,6 +2,9 @@
  *
  * Passes the inputs of the host through the gate: finished writes, requests, timers, and the
  * traffic of servers (relay/relay.h).
+ *
+ * A "point" is a place at which a breakpoint can stop the node, and a "moment" is one arrival at a
+ * point. A closed gate queues its inputs, and "ready" counts those that only wait for it to open.
  */
 #include "gate/internal.h"
 

@@ -72,6 +72,8 @@ static void transmit(struct raft_gate *gate, const struct raft_gate_item *item)
 void raft_gate_pass_message(struct raft_gate *gate, const struct raft_gate_item *item)
 {
     struct raft_gate_item copy = *item; /* At a hit, the host may change the packet. */
+
+    /* A held message passes a closed gate only by a user's step. */
     struct raft_gate_verdict verdict = {.is_step = gate->is_closed && item->input.id != 0};
 
     if (!item->input.is_checked) {
@@ -162,6 +164,8 @@ static void receive_packet(void *context, const struct raft_packet *packet,
         return;
     }
 
+    /* A state packet always goes straight to the node. A local read does so while the gate is
+     * closed, and otherwise meets the breakpoints like any request. */
     if (is_read_only(packet) && (gate->is_closed || packet->kind == RAFT_PACKET_STATE)) {
         gate->is_reading = true; /* send_packet() lets the reply pass too. */
         gate->receiver(gate->receiver_context, packet, from);
