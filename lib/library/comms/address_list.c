@@ -38,6 +38,8 @@ uint32_t raft_address_list_read(struct raft_span bytes, struct raft_node_address
     uint32_t count = 0;
     raft_reader_init(&reader, bytes);
 
+    /* An item is id, size, address and port. In hex, n1 at 127.0.0.1:9101 is 00000001 04 7f000001
+     * 238d. */
     for (; reader.left > 0 && count < RAFT_NODES_MAX; count++) {
         raft_id id = (raft_id)raft_reader_number(&reader, ID_BYTES);
         struct raft_span host = raft_reader_span(&reader, raft_reader_number(&reader, 1));

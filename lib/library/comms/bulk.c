@@ -143,6 +143,7 @@ void raft_bulk_run(struct raft_bulk *bulk, raft_time now)
             raft_bulk_queue_repeat(bulk, link);
         }
 
+        /* Frees an unfinished packet whose sender has fallen silent. */
         if (link->in.missing > 0 && bulk->now - link->used >= IDLE_US) {
             raft_fragment_in_finish(&link->in);
             link->in.count = 0;
@@ -201,6 +202,7 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
         return RAFT_BULK_FULL;
     }
 
+    /* A late fragment must not replace the packet that is being reassembled. */
     if (is_old(link, header, &fragment)) {
         return RAFT_BULK_PART;
     }
@@ -214,6 +216,7 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
         }
     }
 
+    /* A repeated fragment gets a report too, because the earlier report may have been lost. */
     bulk->must_answer = true;
     link->must_report = true;
     link->used = bulk->now;

@@ -52,6 +52,7 @@ void raft_bulk_queue_drop(struct raft_bulk *bulk, struct raft_bulk_link *link)
 static bool already_covers(const struct raft_bulk_queued *packet,
                            const struct raft_bulk_packet *other)
 {
+    /* Entries are compared by their range, because a new append may repeat only some of them. */
     if (other->append.term != 0) {
         return raft_bulk_contains(&packet->append, &other->append);
     }
@@ -197,6 +198,7 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     struct raft_bulk_queued *packet = link->queue;
     struct raft_fragment_out *out = &packet->out;
 
+    /* The window is a number of fragments. */
     uint32_t window = WINDOW_BYTES / out->part_bytes;
     window = MAX(window, WINDOW_MIN);
     window = MIN(window, WINDOW_MAX);

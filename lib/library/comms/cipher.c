@@ -51,6 +51,8 @@ void raft_cipher_init(struct raft_cipher *cipher, uint64_t cluster,
     init_sodium();
     *cipher = (struct raft_cipher){.key = {0}};
 
+    /* The cluster's id goes into the key, so that two clusters with the same key file get different
+     * keys. */
     int status =
         crypto_generichash(cipher->key, sizeof cipher->key, id, sizeof id, key, RAFT_KEY_BYTES);
     ASSERT(status == 0);

@@ -150,7 +150,8 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
     struct raft_delayed_item item = {.order = self->order, .to = packet->to};
     item.is_damaged = draw_chance(self, link->quality[RAFT_LINK_CORRUPT]);
 
-    /* To reorder a packet, it waits until the next one has overtaken it: one per link at a time. */
+    /* A reordered packet waits until the next one has overtaken it. Only one packet of a link waits
+     * in this way at a time. */
     item.waits_for_next =
         draw_chance(self, link->quality[RAFT_LINK_REORDER]) &&
         (self->store == NULL || !raft_delayed_is_waiting(&self->store->delayed, packet->to));
@@ -163,6 +164,8 @@ static void send_copy(struct fault_comms *self, const struct raft_packet *packet
     }
 
     item.due = *self->options.now + wait + (item.waits_for_next ? OVERTAKE_US_MAX : 0);
+
+    /* A packet can wait only in encoded form. Without a serializer it is sent at once. */
     if (self->options.serializer != NULL && item.due > *self->options.now) {
         bool is_stored = store_packet(self, packet, &item);
         if (!is_stored) {
@@ -312,6 +315,8 @@ static void receive_packet(void *context, const struct raft_packet *packet,
     if (packet->kind == RAFT_PACKET_HINT) { /* It is no datagram, so no drop is counted. */
         bool is_silent =
             self->is_silent != NULL && self->is_silent(self->options.context, packet->from);
+
+        /* No hint would come from a host that is off, or over a link that is cut. */
         if (!is_silent && !raft_faults_is_cut(self->options.faults, *self->options.now,
                                               packet->from, packet->to)) {
             self->receiver(self->receiver_context, packet, from);

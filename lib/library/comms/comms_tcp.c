@@ -144,6 +144,9 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
 
         /* Sending the heartbeat may have changed the queue. */
         waiting = raft_tcp_links_waiting(&self->links, packet->to);
+
+        /* A heartbeat has just been sent, and entries that are queued already are not queued
+         * again. */
         if (packet->message.append.count == 0 || raft_bulk_contains(&waiting, &entries)) {
             return;
         }
@@ -336,6 +339,7 @@ static bool is_header_acceptable(struct tcp_comms *self, const struct raft_tcp_i
 /* Returns whether more may have arrived. */
 static bool read_inbound(struct tcp_comms *self, struct raft_tcp_inbound *inbound, uint32_t *budget)
 {
+    /* New bytes are read only after read_buffered() has delivered the earlier datagrams. */
     if (inbound->has_buffered) {
         return false;
     }
@@ -386,6 +390,9 @@ static bool handle_event(struct tcp_comms *self, const struct epoll_event *event
     struct raft_tcp_inbound *inbound = tag == TAG_LISTENER
                                            ? raft_tcp_listener_accept(&self->listener)
                                            : &self->listener.list[tag - TAG_INBOUND];
+
+    /* The descriptor is checked each time, because an earlier event or the flush may have closed
+     * the connection. */
     if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & EPOLLOUT) != 0) {
         raft_tcp_listener_flush(&self->listener, inbound);
     }

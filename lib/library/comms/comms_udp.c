@@ -176,7 +176,8 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
     return is_queued;
 }
 
-/* True if the path has lately lost large datagrams. Asking mtu_loss changes its state. */
+/* Returns whether the path has lately lost large datagrams. It also notes the packet in mtu_loss,
+ * so a second call for the same packet counts as a repetition. */
 static bool needs_fragments(struct udp_comms *self, const struct raft_packet *packet)
 {
     return raft_bulk_is_narrow(self->bulk, packet->to) ||
@@ -190,6 +191,7 @@ static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
 
+    /* The path is asked only about a large datagram on a real network. */
     bool passes_any_path = bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES ||
                            raft_endpoint_is_loopback(&target->address);
     bool goes_whole = bytes > 0 && (passes_any_path || !needs_fragments(self, packet));
@@ -207,6 +209,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         return;
     }
 
+    /* An append must not overtake a queued one, because the follower would reject it. */
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
     bool has_queued_append = waiting.term != 0;
     bool must_wait = has_queued_append && raft_bulk_is_append(packet);
@@ -362,6 +365,7 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
         forget_node(&self->net.base, evicted);
     }
 
+    /* A refused datagram may need an answer too: the greeting that begins a pairing (seal.h). */
     size_t answer_bytes =
         raft_sealed_answer(self->net.peers.seal, &header, self->net.peers.incarnation,
                            &self->net.peers.verdict, self->outgoing);

@@ -127,6 +127,8 @@ bool raft_endpoint_is_name(const char *text)
         label--;
     }
 
+    /* The letter in the last label tells a name from a numeric address, also from a mistyped one
+     * such as "10.0.0.256". */
     bool last_label_has_letter = label + strcspn(text + label, letters) < end;
     bool fits = bytes < sizeof((struct raft_endpoint *)0)->host;
     return end > 0 && fits && text[0] != '-' && text[0] != '.' && strstr(text, "..") == NULL &&

@@ -149,6 +149,8 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
         return;
     }
 
+    /* The first answer only starts the clock. Its bytes were under way before, so they do not
+     * count. */
     if (flow->begin == 0) {
         flow->begin = now;
         flow->round = now;
@@ -157,6 +159,8 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
 
     flow->bytes += bytes;
     flow->pieces++;
+
+    /* The round trip is not over yet. */
     if (sent < flow->round) {
         return;
     }
@@ -164,6 +168,8 @@ void raft_flow_note(struct raft_flow *flow, uint32_t bytes, raft_time sent, raft
     flow->round = now;
     flow->rounds++;
     raft_time elapsed_us = now - flow->begin;
+
+    /* A sample needs enough pieces or enough round trips, and in any case a minimum of time. */
     if ((flow->pieces < SAMPLE_PIECES && flow->rounds < SAMPLE_ROUNDS) ||
         elapsed_us < SAMPLE_US_MIN) {
         return;

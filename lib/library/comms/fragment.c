@@ -143,6 +143,7 @@ static void mark_received(struct raft_fragment_out *out, struct raft_fragment_pa
         *sent = part->sent;
     }
 
+    /* A part that was marked as lost is no longer counted as in flight. */
     if (part->sent != 0) {
         out->in_flight--;
     }
@@ -215,6 +216,9 @@ bool raft_fragment_in_begin(struct raft_fragment_in *in, const struct raft_fragm
 bool raft_fragment_in_take(struct raft_fragment_in *in, const struct raft_fragment *fragment)
 {
     uint32_t index = fragment->index;
+
+    /* Ignores a fragment of a packet that was delivered, and a repeated one. Other sizes than those
+     * of the first fragment could write beyond the body. */
     if (in->missing == 0 || fragment->whole_bytes != in->whole_bytes ||
         fragment->part_bytes != in->part_bytes || has_bit(in->bits, index)) {
         return false;

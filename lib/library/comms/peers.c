@@ -50,7 +50,7 @@ bool raft_peers_is_removed(const struct raft_config *config, bool is_committed, 
     return is_committed && raft_config_flags(config, id) == 0;
 }
 
-/* Without a key there is no seal. */
+/* Makes the seal if the options have a key. Without a key, peers->seal stays NULL. */
 static enum raft_error init_seal(struct raft_peers *peers,
                                  const struct raft_comms_udp_options *options, char *message,
                                  size_t message_bytes)
@@ -147,6 +147,9 @@ enum raft_error raft_peers_introduce(struct raft_peers *peers, const struct raft
     const struct raft_node_address *self = raft_peers_find(peers, peers->self);
     const union raft_socket_address *own = self != NULL ? &self->address : &peers->nodes[0].address;
     struct raft_node_address known = {.id = endpoint->id};
+
+    /* The endpoint must be that of another node, numeric, and of a family that our socket can
+     * reach. */
     if (endpoint->id == 0 || endpoint->id == peers->self || endpoint->port == 0 ||
         raft_endpoint_parse(endpoint, &known.address) != RAFT_OK ||
         (known.address.any.sa_family != own->any.sa_family && !raft_family_is_both(own))) {
@@ -284,11 +287,16 @@ bool raft_peers_admits(const struct raft_peers *peers, raft_id from,
     }
 
     const struct raft_node_address *node = raft_peers_find(peers, from);
+
+    /* A node that was not introduced may be a new leader, so a node accepts it (peers.h). */
     if (node == NULL) {
         return peers->self != 0;
     }
 
     const struct raft_peers_home *home = &peers->homes[node - peers->nodes];
+
+    /* Any address is accepted with a key, which proves the sender, or while the node is searched
+     * for. Otherwise it must be the present address or the home. */
     if (peers->seal != NULL || peers->is_searching || home->is_sought ||
         is_same_source(peers, &node->address, source) ||
         is_same_source(peers, &home->address, source)) {
@@ -421,6 +429,8 @@ raft_id raft_peers_follow(struct raft_peers *peers, const struct raft_datagram_h
                           const union raft_socket_address *source)
 {
     raft_id from = header->from;
+
+    /* A delayed datagram may come from a former address. Only with a key is it known to be old. */
     if (from == 0 || (peers->seal != NULL && !peers->verdict.is_newest)) {
         return 0;
     }

@@ -265,6 +265,7 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
         raft_cipher_apply(&stream, datagram + RAFT_HEADER_BYTES, bytes - RAFT_HEADER_BYTES);
     }
 
+    /* The tag comes last, because it covers the encrypted body, the checksum and the nonce. */
     raft_datagram_set_checksum(datagram, bytes);
     raft_cipher_sign(&stream, (struct raft_span){datagram, bytes + RAFT_CIPHER_NONCE_BYTES}, at);
     return bytes + RAFT_SEAL_BYTES;

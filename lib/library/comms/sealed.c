@@ -55,6 +55,8 @@ size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *
         return bytes;
     }
 
+    /* Only a datagram to a node can wait for a pairing. An answer needs none, and neither does a
+     * reply to a client: both bring their tokens. */
     bool is_to_client = to->node == 0;
     bool is_answer = to->ours != 0; /* It names the tokens of the datagram that it answers. */
     /* raft_seal_keep() saves a copy to send again, and returns whether the node is paired. */

@@ -228,6 +228,8 @@ static bool queue_frame(struct raft_stream *stream, const struct iovec parts[2],
     size_t bytes = parts[0].iov_len + parts[1].iov_len;
     bool has_room = reserve(out, bytes, QUEUE_BYTES_MAX);
     if (!has_room && overflow == RAFT_STREAM_DROP_OLD) {
+        /* A frame that is partly sent must stay, or the receiver would lose the frame
+         * boundaries. */
         size_t partly_sent_bytes = stream->written > 0 ? measure_frame(out->data + out->first) : 0;
         drop_frames(stream, out->first + partly_sent_bytes);
         has_room = reserve(out, bytes, QUEUE_BYTES_MAX);

@@ -177,6 +177,8 @@ static void update_lane(struct raft_tcp_links *links, struct raft_tcp_link *link
 {
     ptrdiff_t tag = (link - links->list) * RAFT_TCP_LANES + (lane - link->lanes);
     update_connected(lane);
+
+    /* A hint needs evidence: a connection that has ended, or a port that has refused one. */
     if (!is_intact && (lane->is_connected || lane->stream.is_refused)) {
         link->hint = lane->stream.is_refused ? RAFT_HINT_REFUSED : RAFT_HINT_DISCONNECTED;
         link->has_hint = true;
@@ -266,11 +268,13 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
     }
 
     uint64_t lost_before = links->counts->lost;
-    /* A full queue drops its oldest urgent messages, or the newest entries. */
+    /* A full urgent lane drops the messages that it has queued. A full bulk lane drops the new
+     * one. */
     bool is_intact =
         raft_stream_send(&lane->stream, datagram,
                          which == RAFT_TCP_URGENT ? RAFT_STREAM_DROP_OLD : RAFT_STREAM_DROP_NEW);
 
+    /* Only entries that were not dropped count as queued. */
     if (which == RAFT_TCP_BULK && packet->kind == RAFT_PACKET_MESSAGE &&
         links->counts->lost == lost_before) {
         extend_waiting(&link->waiting, raft_bulk_entries(packet));

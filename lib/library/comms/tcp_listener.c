@@ -200,6 +200,8 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
     }
 
     memcpy(&client, address->data, sizeof client);
+
+    /* The connection may have ended since the request, and its slot may have another one. */
     if (client.serial == 0 || client.slot >= RAFT_TCP_INBOUND_MAX ||
         listener->list[client.slot].serial != client.serial) {
         return false;

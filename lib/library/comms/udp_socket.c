@@ -130,7 +130,8 @@ enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *
     return RAFT_OK;
 }
 
-/* A connected socket gets only the datagrams of its peer, which here is the socket itself. */
+/* To refuse datagrams, the socket is connected to itself. A connected socket gets only the
+ * datagrams of its peer. */
 bool raft_comms_socket_refuse(int fd, bool refuses)
 {
     union raft_socket_address peer = {.any.sa_family = AF_UNSPEC}; /* This one disconnects. */
