@@ -57,7 +57,8 @@ static bool decode_queue(struct raft_span bytes, struct raft_kv_result *result)
     return true;
 }
 
-/* A full account is no failure of the cluster. */
+/* Only a malformed command is an error. A credit that is refused at the balance's limit is no
+ * failure of the cluster. */
 static bool decode_bank(struct raft_span bytes, struct raft_kv_result *result)
 {
     bool is_bad = *(const uint8_t *)bytes.data == RAFT_BANK_BAD;

@@ -51,7 +51,8 @@ static raft_index highest_commit(const struct raft_view *view)
     return known;
 }
 
-/* Reads the table anew: the node may have started or ended since the view was read. */
+/* Returns whether a node is down or paused. It reads the table again: the node may have started or
+ * ended since the view was read. */
 static bool is_halted(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
@@ -62,7 +63,8 @@ static bool is_halted(const struct call *call, raft_id id)
             service.process == RAFT_SHM_PROCESS_PAUSED);
 }
 
-/* A follower would pass a write on to its dead leader, and never learn the outcome. */
+/* Returns whether a node is halted, or follows a leader that is. Such a follower would pass a write
+ * on to that leader, and never learn the outcome. */
 static bool is_dead_end(const void *context, raft_id id)
 {
     const struct call *call = context;
@@ -145,6 +147,8 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     if (options.heartbeat_ms != 0) {
         options.find_leader = find_leader;
     }
+
+    /* Nodes that cannot detect a repeated write get each write only once. */
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;
@@ -295,6 +299,7 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
         must(call_node(call, via, &asking->target.hint));
     }
 
+    /* Only a change needs a stored client id, by which the cluster applies it once. */
     if (changes) {
         client_id_take(call, &asking->id);
     }
@@ -482,6 +487,8 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
     }
     target.timeout_ms = call_timeout(call, TIMEOUT_MS);
 
+    /* The call is recorded before it is sent, and the response after it has arrived. So the request
+     * takes no longer than its two lines show. */
     history_begin(call, asking, command, &record);
     ask_send(asking->client, command, asking->kind, &target, answer);
     history_end(call, &record, answer);

@@ -94,6 +94,9 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
     atomic_fetch_add(&bench->sent, 1);
     uint64_t number = kind == BENCH_READ ? WORKLOAD_READ : ++worker->changes;
     workload_send(&worker->workload, number, worker->command, sizeof worker->command, &answer);
+
+    /* The latency counts from the time at which the request was due, so it includes any wait for a
+     * free client. */
     uint64_t us = workload_now_us() - due_us;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
 
@@ -123,6 +126,8 @@ static void run_worker(struct client_thread *thread)
     pthread_mutex_unlock(&worker->bench->lock);
 
     while (wait_until_due(worker->bench, &due_us)) {
+        /* A closed loop pauses after a failure. Otherwise it would repeat a refused request without
+         * a break. */
         if (!send_request(worker, due_us) && worker->bench->plan.rate == 0) {
             sleep_until(worker->bench, workload_now_us() + ERROR_PAUSE_US);
         }
@@ -183,6 +188,9 @@ static void make_first_changes(struct call *call, struct bench *bench)
     const char *refusal = NULL;
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
         const struct raft_client_answer *first = &bench->workers[i].first;
+
+        /* workload_check() marks an error of the app in this way: the node has responded, but the
+         * command was refused. */
         bool is_store_error =
             first->outcome == RAFT_CLIENT_REFUSED && first->status == RAFT_REPLY_OK;
         if (is_store_error && bench->plan.reads_percent == 100) { /* Reads need no value. */
@@ -254,6 +262,8 @@ uint64_t bench_stop(struct bench *bench)
     (void)eventfd_write(bench->stop, 1); /* The counter cannot overflow. */
     client_pool_join(&bench->pool);
 
+    /* The first request is due at the start, so the count is rounded up. A closed loop has rate
+     * 0. */
     uint64_t due = ((end_us - bench->begin_us) * bench->plan.rate + SECOND_US - 1) / SECOND_US;
     uint64_t sent = atomic_load(&bench->sent);
     return due > sent ? due - sent : 0;

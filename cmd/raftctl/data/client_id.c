@@ -105,6 +105,8 @@ void client_id_take(const struct call *call, struct client_id *id)
 
     unsigned number = id->fd >= 0 ? lock_slot(id->fd) : 0;
     bool has_slot = id->fd >= 0 && number < SLOTS;
+
+    /* A slot keeps its client if it is valid and has another block of numbers. */
     bool has_numbers_left = has_slot && read_slot(call, id->fd, path, number, &slot) &&
                             slot.seq <= INT64_MAX - SEQS_PER_COMMAND;
     if (has_slot && !has_numbers_left) { /* The slot gets a new client. */
@@ -112,6 +114,7 @@ void client_id_take(const struct call *call, struct client_id *id)
         memcpy(slot.client, id->client, sizeof slot.client);
     }
 
+    /* The numbers are on disk before they are used, so none is used twice after a power failure. */
     if (has_slot && advance_slot(id->fd, number, &slot)) {
         memcpy(id->client, slot.client, sizeof id->client);
         id->seq = slot.seq - SEQS_PER_COMMAND + 1;

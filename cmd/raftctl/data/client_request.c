@@ -9,7 +9,7 @@
 
 enum { WORD_BYTES = 32, COMMAND_BYTES = 1100 };
 
-/* The number 0 gives no digits. */
+/* Writes the prefix and the number. The number 0 gives no digits. */
 static struct raft_span write_word(char word[WORD_BYTES], const char *prefix, uint64_t number)
 {
     (void)snprintf(word, WORD_BYTES, "%s%.0" PRIu64, prefix, number);
@@ -54,7 +54,8 @@ void client_request_send(enum app_kind app, struct raft_client *client,
     }
 }
 
-/* Returns whether the value counts as an answer. */
+/* Stores the value of a get, and returns whether it counts as an answer. Test clients write only
+ * numbers, so with doubts_text any other text is taken for an error message. */
 static bool read_value(struct client_request *request, struct raft_span value)
 {
     raft_text_escape(value, request->result, sizeof request->result);

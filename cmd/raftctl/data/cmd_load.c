@@ -158,6 +158,9 @@ static void check_rate(const struct call *call, const struct load_tally *tally,
 {
     uint64_t wanted = options_number(&call->options, "rate", RATE_DEFAULT);
     uint64_t duration_us = workload_now_us() - tally->begun_us;
+
+    /* A period that was short, was ended by the user or had a failure says nothing about the rate
+     * that the cluster can reach. */
     if (sum->has_warned_of_rate || call->json || is_ended() || tally->failed > 0 ||
         duration_us < SECOND_US) {
         return;
@@ -239,6 +242,7 @@ static struct load_tally write_entries(const struct call *call, const struct ask
     if (tally.written + tally.failed > 0) {
         end_tally(call, &tally, &sum);
     }
+
     check_rate(call, &sum, &sum);
     sum.longest_stall_us = tally.longest_stall_us;
     return sum;

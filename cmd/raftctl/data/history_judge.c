@@ -76,6 +76,8 @@ static bool is_written(const struct history_part *part, uint64_t value, uint64_t
 /* Returns the value that this operation has found; 0 = none. */
 static uint64_t found_value(const struct raft_history_operation *facts)
 {
+    /* A cas that succeeds has found its expected value. One that fails reports the value in
+     * `result`. */
     bool is_done = facts->done != RAFT_HISTORY_NEVER && facts->status != RAFT_HISTORY_ABSENT;
     if (is_done && facts->action == RAFT_HISTORY_CAS) {
         return facts->status == RAFT_HISTORY_OK ? facts->expected : facts->result;
@@ -93,6 +95,9 @@ static void add_foreign(struct raft_history *history, struct history_part *part)
         uint64_t value = found_value(facts);
         bool is_queue = facts->action == RAFT_HISTORY_POP;
         bool is_read_again = value == last && !is_queue; /* Each pop needs its own message. */
+
+        /* A pop can return only a message whose push was called before the pop's answer. For a key,
+         * a write at any time counts. */
         uint64_t written_before = is_queue ? facts->done : RAFT_HISTORY_NEVER;
         if (value == 0 || is_read_again || is_written(part, value, written_before)) {
             continue;
@@ -235,6 +240,9 @@ static bool may_have_had_value(const struct history_part *part)
         }
 
         is_possible = value != 0 && may_start_with(*part, value);
+
+        /* After the first successful write has its answer, the value from before the record is
+         * gone. */
         if (facts->action != RAFT_HISTORY_GET && facts->status == RAFT_HISTORY_OK &&
             facts->done < replaced) {
             replaced = facts->done;
@@ -385,6 +393,8 @@ static int print_verdict(const struct call *call, struct totals totals)
     uint32_t illegal = totals.objects[RAFT_HISTORY_ILLEGAL];
     uint32_t undecided = totals.objects[RAFT_HISTORY_UNDECIDED];
     uint32_t all = totals.objects[RAFT_HISTORY_LINEARIZABLE] + illegal + undecided;
+
+    /* A history with only unknown outcomes proves nothing, so it does not count as linearizable. */
     bool is_unknown = undecided > 0 || totals.unknown == totals.operations;
     const char *verdict = "linearizable";
     if (illegal > 0) {
@@ -458,6 +468,9 @@ static struct totals judge_objects(const struct history *record)
         const struct history_operation *operation = &record->operations[i];
         if (!operation->is_dropped) {
             sorted[totals.operations++] = operation;
+
+            /* The answer to a put or a push is the same whatever the data was, so it observes
+             * nothing. */
             if (operation->facts.done != RAFT_HISTORY_NEVER &&
                 operation->facts.action != RAFT_HISTORY_PUT &&
                 operation->facts.action != RAFT_HISTORY_PUSH) {

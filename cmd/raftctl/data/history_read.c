@@ -32,10 +32,13 @@ static uint64_t hash_field(const struct raft_json *json, const char *field)
         return 0;
     }
 
+    /* Text is encoded first, so that both forms of the same bytes get the same hash. */
     char *encoded =
         base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
     uint64_t number = hash_text(base64 != NULL ? base64 : encoded);
     free(encoded);
+
+    /* The hash 0 is reserved for a missing field. */
     return number != 0 ? number : 1;
 }
 

@@ -72,7 +72,7 @@ static bool add_command(struct raft_json *json, struct raft_span command)
     return true;
 }
 
-/* One write for each line keeps the lines of several processes apart. */
+/* Appends a line. It uses one write(), which keeps the lines of several processes apart. */
 static bool write_line(const struct history_record *record, struct raft_json **json)
 {
     char *text = raft_json_text(*json);
@@ -122,6 +122,9 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     }
 
     record->fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+
+    /* A request that is missing in the record could make the cluster look wrong, so it is not
+     * sent. */
     if (record->fd < 0 || !write_line(record, &json)) {
         raft_json_free(&json);
         fatal(call, exit_of_errno(errno), "RAFTCTL_HISTORY: cannot write %s: %s; nothing was sent",
@@ -224,6 +227,9 @@ void history_end(const struct call *call, struct history_record *record,
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "answer", record->name);
     add_answer(call, json, record->command, answer);
+
+    /* The request has been made, so this is no error. A call without a response counts as
+     * unknown. */
     if (!write_line(record, &json)) {
         say(call, "RAFTCTL_HISTORY: the response is missing in the file: %s", strerror(errno));
     }

@@ -51,6 +51,9 @@ uint64_t latency_at(const struct latency *latency, uint32_t thousandths)
         seen += latency->buckets[i];
         if (seen >= wanted) {
             uint64_t us = find_value(i);
+
+            /* The end of a bucket may lie above the largest value, and the last bucket has no
+             * end. */
             return i < LATENCY_BUCKETS - 1 && us < latency->max_us ? us : latency->max_us;
         }
     }

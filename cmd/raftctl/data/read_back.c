@@ -12,6 +12,7 @@ void read_back_begin(struct read_back *round)
     round->settled_ms = round->begin_ms + (round->is_stale ? round->settle_ms : 0);
     round->progress_ms = round->settled_ms;
 
+    /* With stale reads, a write is lost only if every node misses it. */
     uint64_t all_nodes = UINT64_MAX >> (64 - round->nodes.count);
     raft_acked_begin(round->acked, round->is_stale ? all_nodes : 0);
 }
