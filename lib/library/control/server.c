@@ -326,6 +326,8 @@ static void start_request(struct raft_control_server *server, struct client *cli
 
 static void serve_client(struct raft_control_server *server, struct client *client)
 {
+    /* A client has one request at a time. More input is read only when no answer is being sent and
+     * no complete line waits. */
     if (client->out == NULL && !client->has_input_ended && find_line_end(client) == NULL) {
         receive(server, client);
     }
