@@ -96,6 +96,7 @@ enum raft_error raft_break_read_point(struct raft_break *breakpoint, const char 
     uint32_t point = 0;
     uint64_t value = 0;
 
+    /* The text is a point, maybe with a value: "before-send" or "role=leader". */
     scan_word(&at, "=<>! ", word);
     if (find_word(&point_words, word, &point, &why) != RAFT_OK) {
         return RAFT_INVALID;
@@ -127,6 +128,7 @@ enum raft_error raft_break_read_action(struct raft_break *breakpoint, const char
     uint32_t action = 0;
     struct raft_link link = {.quality = {0}};
 
+    /* The text is an action, and only a delay has a value: "drop" or "delay=20ms". */
     scan_word(&at, "= ", word);
     if (find_word(&action_words, word, &action, &why) != RAFT_OK) {
         return RAFT_INVALID;
@@ -153,6 +155,7 @@ enum raft_error raft_break_read_types(struct raft_break *breakpoint, const char 
     const char *at = text;
     uint64_t mask = 0;
 
+    /* The text is a list such as "append, vote". */
     do {
         char word[WORD_BYTES];
         uint32_t type = 0;
@@ -181,6 +184,7 @@ enum raft_error raft_break_read_terms(struct raft_break *breakpoint, const char 
     const char *at = text;
     uint32_t count = 0;
 
+    /* The text is a condition such as "term>3 & role=leader". */
     do {
         if (count == RAFT_BREAK_TERMS_MAX) {
             return REFUSE(&why, "a condition has at most %d parts", RAFT_BREAK_TERMS_MAX);

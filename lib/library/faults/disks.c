@@ -8,6 +8,7 @@
 
 void raft_fault_add_disks(struct raft_fault *fault, uint64_t slots)
 {
+    /* The matrix has no link from a node to itself, so that place stands for the node's disk. */
     for (uint32_t slot = 0; slot <= RAFT_FAULT_LATER; slot++) {
         fault->row[slot] |= slots & UINT64_C(1) << slot;
     }
@@ -54,6 +55,8 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
 
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
+
+        /* The fault must name this disk, and must not have ended. */
         if ((fault->row[slot] >> slot & 1) != 0 && (fault->until == 0 || now < fault->until)) {
             add_effect(sum, fault);
         }

@@ -2,6 +2,10 @@
  *
  * Makes a fault from its line (line.h). A fault's `target` is a text for display, and its `rule`
  * the command that makes it. Both name nodes by id, because "leader" changes its meaning.
+ *
+ * The "site" is the cluster or story in which the fault is made: it finds nodes and takes the error
+ * message. A "story" is a script of the simulator, which reads some words differently. A set of
+ * nodes is a mask of slots, in which RAFT_FAULT_LATER_BIT stands for nodes added later.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -109,6 +113,8 @@ static void note_inner_links(struct raft_fault_site *site, const struct raft_lin
                              uint64_t from, uint64_t to)
 {
     bool has_all = names_all(lists->from) || names_all(lists->to);
+
+    /* A story then includes the links among the named nodes, which a command would leave out. */
     if (is_story(site) && has_all && from != to && __builtin_popcountll(from & to) > 1) {
         site->inner = from & to;
     }
@@ -188,6 +194,7 @@ static bool cut_between(struct raft_fault_site *site, struct raft_partition_spec
         return true;
     }
 
+    /* A side that has all present nodes counts as "all", also without the nodes added later. */
     bool is_from_all = (from.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
     bool is_to_all = (to.slots | RAFT_FAULT_LATER_BIT) == find_all(site);
     if (is_from_all && is_to_all) {
@@ -271,6 +278,7 @@ static void name_groups(const struct raft_fault_site *site, const struct raft_pa
 static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_line *line,
                        struct raft_partition_spec *spec, struct raft_fault *fault)
 {
+    /* The name of the shape may be left out: "partition 1,2 3,4,5". */
     uint32_t first = strcmp(line->words[0], fault->kind) == 0 ? 1 : 0;
 
     if (line->count == first) {

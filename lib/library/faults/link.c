@@ -85,6 +85,8 @@ static bool read_number(const char **text, uint64_t *millionths)
     for (; is_digit(*at) && value < WHOLE_MAX; at++) {
         value = value * 10 + (uint64_t)(*at - '0');
     }
+
+    /* A digit that is left over means that the number is too large. */
     bool is_valid = at != *text && !is_digit(*at);
     value *= MILLION;
 
@@ -93,6 +95,8 @@ static bool read_number(const char **text, uint64_t *millionths)
         for (uint64_t unit = MILLION / 10; is_digit(*at) && unit > 0; at++, unit /= 10) {
             value += unit * (uint64_t)(*at - '0');
         }
+
+        /* The point needs a digit after it, and at most six. */
         is_valid = is_valid && at != point + 1 && !is_digit(*at);
     }
 

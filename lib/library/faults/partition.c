@@ -215,6 +215,7 @@ static enum raft_error shape_isolate(struct split_plan *plan)
         return refuse(plan, "name at least one node to isolate");
     }
 
+    /* The named nodes are also cut from each other. */
     cut_both_ways(plan, spec->groups[0], plan->all);
     return RAFT_OK;
 }
