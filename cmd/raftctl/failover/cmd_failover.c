@@ -129,7 +129,7 @@ static int refuse_report(const struct call *call, const char *path)
     return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
 }
 
-/* Finds a wrong path before the rounds have taken their minutes. It changes no file. */
+/* Finds a wrong path before the rounds, which may take minutes. It changes no file. */
 static void check_report(const struct call *call, const char *path)
 {
     bool is_new = access(path, F_OK) != 0;

@@ -19,7 +19,7 @@ static uint32_t find_taken_names(const struct failover_comparison *all)
     return taken;
 }
 
-/* It repeats, because a new name may be that of another result. */
+/* Numbers are added in a loop, because a new name may be that of another result. */
 void failover_make_names_differ(struct failover_comparison *all)
 {
     uint32_t taken = find_taken_names(all);
@@ -75,7 +75,8 @@ struct failover_difference failover_compare(const struct failover_comparison *al
     return failover_difference(&sample, &base, pair.tests);
 }
 
-/* Such a result does not tell where its roles came from, but raftctl's nodes report them. */
+/* A result of version 0.5 does not tell where its roles came from. It cannot be late if it ran
+ * built-in nodes, which report their roles. */
 bool failover_may_be_late(const struct failover_comparison *all, uint32_t i)
 {
     const struct failover_result *old = &all->results[i];
@@ -140,7 +141,8 @@ uint32_t failover_find_differing(const struct failover_comparison *all,
     return find_differing(all, UINT32_MAX, names);
 }
 
-/* A reader would otherwise attribute the difference to the one setting in the results' names. */
+/* Says so if several settings differ. A reader would otherwise attribute the difference to the one
+ * setting in the results' names. */
 static void add_causes(const struct failover_comparison *all, struct failover_pair pair,
                        char text[FAILOVER_TEXT])
 {
@@ -211,6 +213,7 @@ const char *failover_compare_text(const struct failover_comparison *all, struct 
         append(text, FAILOVER_TEXT, ")");
         break;
     case FAILOVER_SOONER:
+        /* A positive difference means "later", so the interval is mirrored here. */
         describe_seen(words[0], base, fabs(difference.ms),
                       (struct failover_interval){0 - interval.high, 0 - interval.low}, text);
         add_causes(all, pair, text);

@@ -12,8 +12,9 @@ void failover_election_begin(struct failover_election *election, const struct ra
                                  (struct raft_instant){.cluster_us = view->now});
 }
 
-/* The command comes a moment before its act. After `disk hold` the act is the handover, or the last
- * commit before it. */
+/* Takes the times of the election. The command's event comes a moment before the fault acts, so an
+ * exact failover gives the better start. After `disk hold` that is the handover, or the last commit
+ * before it. */
 static void take_failover(struct failover_election *election, const struct raft_failover *failover)
 {
     if (failover->timing == RAFT_FAILOVER_EXACT && failover->begin.ns > election->hit_at) {
@@ -44,6 +45,8 @@ void failover_election_event(struct failover_election *election, const struct ra
     bool is_election = raft_succession_event(succession, &election->reading, event, event->real);
     const struct raft_reading_node *node = raft_reading_find(&election->reading, event->node);
 
+    /* A new role or a timeout before the fault means that the fault has not caused this
+     * election. */
     if (event->seq < election->hit_seq) {
         election->is_spoiled |= node != NULL && raft_reading_has_new_role(node);
         election->is_spoiled |= is_timeout(election, event, node);

@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs the rounds of `bench failover`, and looks for lost writes at the end. */
+/* Runs the rounds of `bench failover`, and looks for lost writes at the end.
+ *
+ * To "hit" the leader is to apply the fault to it. A cluster has "settled" when all nodes follow
+ * one leader. A round is "over" if it has passed its time limit. It is "spoiled", and played again,
+ * if it cannot be timed, as when an election began before the fault. The "guard" is a process that
+ * repairs the cluster if this one is killed.
+ */
 #include "failover/experiment.h"
 
 #include <errno.h>
@@ -262,6 +268,8 @@ static bool settle(struct experiment *run)
         uint64_t timeout_ms = view->cluster.election_timeout / 1000;
         uint64_t now_ms = raft_clock_ms();
 
+        /* The time starts again with each new leader or term, and while a node does not follow. If
+         * a node lags or does not show that it follows, the wait is longer. */
         if (leader == 0 || leader != run->followed.leader || view->term != run->followed.term ||
             unsettled != NULL) {
             run->followed.leader = leader;
@@ -300,6 +308,8 @@ static bool begin_writes(struct experiment *run)
         if (failover_writer_count(writer) >= before + WRITES_BEFORE) {
             return true;
         }
+
+        /* Give up early if no write has ever succeeded: these nodes may only elect. */
         if (failover_writer_count(writer) == 0 && raft_clock_ms() > first_ms && writer->sent > 2) {
             break;
         }
@@ -311,6 +321,8 @@ static bool begin_writes(struct experiment *run)
     }
 
     snprintf(why, sizeof why, "writes fail before the fault: %s", writer->why);
+
+    /* Writes that have worked in an earlier round must work again. */
     if (before > 0) {
         return fail(run, EXIT_NOT_LIVE, why);
     }
@@ -327,7 +339,8 @@ static bool start_command(struct experiment *run, const char *cluster)
            fail(run, exit_of_errno(errno), strerror(errno));
 }
 
-/* A command with fixed addresses would show no outage of a scratch cluster. */
+/* Fails if the command succeeds for a cluster that does not exist. Such a command has fixed
+ * addresses, and would show no outage of a scratch cluster. */
 static void check_command(struct experiment *run)
 {
     uint64_t end_ms = raft_clock_ms() + MAX(run->plan.timeout_ms, FIRST_RUN_MS);
@@ -363,6 +376,8 @@ static bool begin_command(struct experiment *run)
         }
         bool fails = raft_clock_ms() > first_ms && repeater->count - repeater->successes > 2;
         bool hangs = raft_clock_ms() > first_run_ms && repeater->count == 0;
+
+        /* Only the first round gives up early. Later the command is known to work. */
         if (is_first && (fails || hangs)) {
             break;
         }
@@ -434,7 +449,8 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
     return NAN;
 }
 
-/* Raft does not survive a restart without a disk. */
+/* Chooses a pause in place of a fault that ends the process, if the nodes have stored nothing. Raft
+ * is not safe if a node restarts without its state. */
 static void choose_fault(struct experiment *run)
 {
     if (run->subject.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
@@ -743,9 +759,12 @@ static int take_turn(struct experiment *run)
 {
     uint32_t count = run->result->count;
     run->child->guard = &run->guard;
+
+    /* A spoiled round adds no result, so it is played again. */
     while (settle(run) && run->result->count == count) {
         play_round(run);
 
+        /* The cluster is repaired also after an error or a signal. */
         failover_writer_stop(&run->writer);
         failover_repeater_stop(&run->repeater);
         int code = undo_faults(run->call, run->child, &run->before);
@@ -815,6 +834,8 @@ int failover_run(const struct failover_plan *plan, const struct failover_subject
             runs[i].code = code; /* It limits the time for reading the keys back. */
         }
         finish(&runs[i]);
+
+        /* A lost write is reported in place of any other error. */
         if (code == EXIT_DONE || runs[i].code == EXIT_VIOLATED) {
             code = runs[i].code;
         }

@@ -60,6 +60,7 @@ static bool choose_axis(const struct failover_result *results, uint32_t count,
         }
     }
 
+    /* Times that differ by more than a factor of ten get a logarithmic axis. */
     if (most > LOGARITHMIC_RATIO * least) {
         axis->first = pow(10, floor(log10(fmax(least, 0.1))));
         axis->last = round_up(most);
@@ -98,6 +99,8 @@ static void write_grid(FILE *file, const struct time_axis *axis, enum failover_p
     }
 
     double ms = axis->first;
+
+    /* The factor allows for rounding errors in the sum of the steps. */
     while (ms < axis->last * 1.001) {
         fprintf(file, "<path d='M%.1f %dV%d' class='grid' stroke='#ddd'/>", x_of(axis, ms), TOP,
                 BOTTOM);
@@ -139,6 +142,8 @@ static void write_line(FILE *file, const struct time_axis *axis,
     for (uint32_t i = 0; i < count && isfinite(ms[i]); i++) {
         fprintf(file, "H%.1fV%.1f", x_of(axis, ms[i]), BOTTOM - (i + 1.0) / count * (BOTTOM - TOP));
     }
+
+    /* With rounds that were over, the line goes on flat to the time limit. */
     if (isinf(ms[count - 1])) {
         fprintf(file, "H%.1f", x_of(axis, fmin((double)result->timeout_ms, axis->last)));
     }

@@ -28,7 +28,8 @@ static void end_group(int signal_number)
     (void)kill(0, SIGKILL); /* It includes this process. */
 }
 
-/* The command inherits this. Its output goes to a file in memory. */
+/* Sets up the worker; the command inherits this. The worker leads a process group, which it kills
+ * when its parent ends. The output goes to a file in memory. */
 static bool prepare_worker(const char *cluster)
 {
     sigset_t none;
@@ -85,7 +86,8 @@ static struct failover_attempt run_once(const char *const *argv, const struct ra
     return run;
 }
 
-/* A report is smaller than PIPE_BUF, so it arrives whole. */
+/* Runs the command for ever, and reports each run. A report is smaller than PIPE_BUF, so it arrives
+ * whole. */
 static _Noreturn void repeat(const char *const *argv, const struct raft_shm *shm, int reports)
 {
     for (;;) {
@@ -160,6 +162,7 @@ struct failover_outage failover_find_outage(const struct failover_attempt *runs,
         }
     }
 
+    /* The time since the last success counts too: the outage may not be over. */
     outage.longest = MAX(outage.longest, MAX(now, since) - since);
     return outage;
 }

@@ -92,6 +92,8 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */
     int code = wipe(&scratch->call, child);
+
+    /* If data is left, the guard stays, and tries again when this process has ended. */
     if (access(scratch->call.paths.data, F_OK) != 0) {
         undo_guard_end(&scratch->guard);
     }
@@ -103,6 +105,9 @@ static int run_discard(struct call *call)
     struct script_child child = {.shown = NULL};
     struct pollfd reader = output_reader();
     const char *name = call->paths.name;
+
+    /* This command deletes data without asking, so it accepts only the name of a scratch
+     * cluster. */
     if (strncmp(name, PREFIX, strlen(PREFIX)) != 0 ||
         strspn(name + strlen(PREFIX), "0123456789abcdef") != NAME_DIGITS) {
         fatal(call, EXIT_USAGE, "raftctl bench failover runs this command itself");

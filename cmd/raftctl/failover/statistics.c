@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Computes the interval of a median, and compares two samples by their ranks. */
+/* Computes the interval of a median, and compares two samples by their ranks.
+ *
+ * A round that was "over" has passed its time limit. Its time is INFINITY: only a lower bound is
+ * known.
+ */
 #include "failover/statistics.h"
 
 #include <math.h>
@@ -83,6 +87,7 @@ static struct rank_test test_ranks(const struct failover_sample *sample,
     double later = 0;
     double ties = 0;
 
+    /* Go through both samples in ascending order, one group of equal times in each turn. */
     for (uint32_t i = 0, k = 0; i < sample->count || k < base->count;) {
         double ms = fmin(time_within(sample, i, limit_ms), time_within(base, k, limit_ms));
         uint32_t in_sample = count_equal(sample, i, ms, limit_ms);
@@ -109,6 +114,8 @@ static int64_t time_us(const struct failover_sample *sample, uint32_t i, int64_t
 static double least_difference(const struct failover_sample *a, const struct failover_sample *b,
                                uint64_t rank)
 {
+    /* The difference is least if a round of `a` that was over ended at its limit, and one of `b`
+     * never ended. */
     int64_t limit_us = llround(a->limit_ms * 1000);
     int64_t low = -NEVER_US;
     int64_t high = NEVER_US;
@@ -129,6 +136,7 @@ static double least_difference(const struct failover_sample *a, const struct fai
         }
     }
 
+    /* A value this low comes from a round that never ended, so there is no lower bound. */
     return low < -NEVER_US / 2 ? -INFINITY : (double)low / 1000;
 }
 

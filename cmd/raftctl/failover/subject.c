@@ -42,6 +42,8 @@ static int check_cluster(const struct failover_subject *subject)
                         "a failover needs %d voters, and cluster %s has %u (raftctl -c NAME up 3)",
                         FAILOVER_VOTERS_MIN, call->paths.name, view->voters);
     }
+
+    /* One voter is hit, and the others must still be a quorum. */
     if (view->voters_up <= view->quorum) {
         return complain(
             call, EXIT_REFUSED,
@@ -120,7 +122,8 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     raft_json_add_string(result->settings, "version", RAFTCTL_VERSION);
 }
 
-/* A reader would take the times for those of the server's default timeouts. */
+/* Adds the recipe's sentence about the timeouts that it changes. A reader would otherwise take the
+ * times for those of the server's defaults. */
 static void note_tuning(const struct raft_spec *spec, struct failover_result *result)
 {
     static struct raft_recipe recipe;
@@ -150,7 +153,7 @@ static size_t skip_exec(const char *const *words, size_t count)
     return 0;
 }
 
-/* Its arguments may be secrets, so only their digest is kept. */
+/* Notes the user's command. Its arguments may be secrets, so only their digest is kept. */
 static void note_command(const char *const *words, struct failover_result *result)
 {
     char text[RAFT_SUMMARY_TEXT];

@@ -221,6 +221,7 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
         code = failover_run(plan, subjects, variants->count, &child);
     }
 
+    /* All clusters are removed, also after an error. One that was never begun needs nothing. */
     for (uint32_t i = 0; i < variants->count; i++) {
         int removal = scratch_remove(&scratches[i], &child);
         if (code == EXIT_DONE) {

@@ -25,6 +25,8 @@ void failover_writer_open(struct call *call, struct failover_writer *writer)
     memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
     pthread_mutex_init(&writer->lock, NULL);
 
+    /* Nodes that detect repeated writes need only the first thread. writer.h explains the other
+     * two. */
     uint32_t threads = raft_view_can(call->view, RAFT_CAN_DEDUPLICATE) ? 1 : 3;
     client_pool_open(call, &writer->pool, threads, writer);
 }
@@ -63,6 +65,9 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
 
     pthread_mutex_lock(&writer->lock);
     span.ended = raft_shm_wall(writer->shm);
+
+    /* A write that the end of the round has aborted does not replace the reason of an earlier
+     * failure. */
     if (answer.outcome == RAFT_CLIENT_OK) {
         write.node = answer.node;
         write.ms = (span.ended - writer->opened) / MS_NS;
@@ -133,7 +138,8 @@ static uint32_t last_write_ms(struct failover_writer *writer)
     return (uint32_t)(ns / MS_NS);
 }
 
-/* Gives each write only the time that it needs to arrive. */
+/* Writes to the leader whose disk is held, until another node leads. A write may never be answered,
+ * so each gets only the time that it needs to arrive. */
 static void write_to_held_leader(const struct client_thread *thread)
 {
     struct failover_writer *writer = thread->pool->context;
@@ -187,6 +193,9 @@ uint64_t failover_writer_find(struct failover_writer *writer, struct failover_sp
 {
     uint64_t first = 0;
     pthread_mutex_lock(&writer->lock);
+
+    /* The writes are in the order of their ends. The search goes backwards, so the earliest match
+     * stays. */
     for (size_t i = writer->acked.count;
          i > 0 && writer->spans[i - 1].ended > MIN(after.begun, after.ended); i--) {
         const struct failover_span *span = &writer->spans[i - 1];
