@@ -71,7 +71,8 @@ static void read_absolute(struct raft_http_reader *reader, const char *authority
     }
 }
 
-/* RFC 9112, 3.2. */
+/* Reads the target of a request, such as "/kv/colour?redirected=1" or
+ * "http://localhost:8101/status" (RFC 9112, 3.2). */
 static void read_target(struct raft_http_reader *reader, const char *target)
 {
     static const char *const schemes[] = {"http://", "https://"};
@@ -87,6 +88,7 @@ static void read_target(struct raft_http_reader *reader, const char *target)
         }
     }
 
+    /* Besides a path, RFC 9112 allows "*", and a host with its port for CONNECT. */
     if (target[0] != '/' && strcmp(target, "*") != 0 && strcmp(reader->method, "CONNECT") != 0) {
         raft_http_reader_refuse(reader, 400, "the path does not begin with /");
         return;
@@ -151,7 +153,8 @@ static void read_content_length(struct raft_http_reader *reader, const char *val
     }
 }
 
-/* Reads a list of codings, which may continue in another header. "chunked" must be the last. */
+/* Reads a list of codings, such as "gzip, chunked", which may continue in another header. "chunked"
+ * must be the last. */
 static void read_transfer_encoding(struct raft_http_reader *reader, const char *value)
 {
     const char *at = value;
@@ -258,6 +261,8 @@ const char *raft_http_find_header(const struct raft_http_reader *reader, const c
 int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
 {
     const char *match = raft_http_find_header(reader, "If-Match", NULL);
+
+    /* No answer has an entity tag, so only "*" can match. */
     if (match != NULL && strcmp(match, "*") != 0) {
         return 412;
     }
@@ -266,8 +271,8 @@ int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
     return none_match != NULL && strcmp(none_match, "*") == 0 ? 304 : 200;
 }
 
-/* For any other method, other programs assume that there is no body. They would read it as the next
- * request. */
+/* Returns whether a request with this method may have a body. For other methods, a proxy may assume
+ * that there is none, and would read the body as the next request. */
 static bool may_have_body(const char *method)
 {
     static const char *const methods[] = {"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"};

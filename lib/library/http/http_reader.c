@@ -129,6 +129,8 @@ static bool trim_and_check_line(struct raft_http_reader *reader)
         reader->has_bare_lf = has_bare_lf; /* The first line sets the style for all. */
     }
 
+    /* Many small chunks must not exhaust the limit of the headers, so only long chunk lines
+     * count. */
     if (reader->part != RAFT_HTTP_CHUNK_SIZE && reader->part != RAFT_HTTP_CHUNK_END) {
         reader->head_bytes += size;
     } else if (size > CHUNK_LINE_BYTES) {
