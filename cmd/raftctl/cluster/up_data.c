@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes the files of a new cluster for `up`, or compares and prepares those of an existing one. */
+/* Makes the files of a new cluster for `up`, or compares and prepares those of an existing one.
+ *
+ * The "spec" is the content of cluster.json; spec->file is the digest of the cluster file that it
+ * was made from. A "recipe" says how to run and probe a server such as etcd.
+ */
 #include "cluster/up.h"
 
 #include <errno.h>

@@ -2,6 +2,9 @@
  *
  * export --update: checks a changed cluster file against the files that were exported before, and
  * takes over the cluster's ids and first members from them.
+ *
+ * The first members are the "founders". The setting `founding` says how many of them must take part
+ * to begin a new cluster: a majority, or all.
  */
 #include <string.h>
 #include <sys/param.h>
