@@ -39,6 +39,8 @@ static void add_value(struct raft_json *to, const char *key, json_t *value)
 static char *repair_utf8(const char *text, size_t count, size_t *repaired_bytes)
 {
     static const char replacement[] = "\xef\xbf\xbd";
+
+    /* In the worst case each byte becomes the three bytes of U+FFFD. */
     char *repaired = raft_malloc(count * 3 + 1);
     size_t end = 0;
 
@@ -234,7 +236,8 @@ enum raft_json_kind raft_json_kind(const struct raft_json *value)
     return value != NULL ? kinds[json_typeof(unwrap_value(value))] : RAFT_JSON_NONE;
 }
 
-/* Counts brackets outside strings; the parser recurses once for each. */
+/* Returns whether the text is nested too deeply for the parser, which recurses once for each level.
+ * It counts the brackets outside of strings. */
 static bool is_too_deep(const char *text, size_t bytes)
 {
     int depth = 0;
