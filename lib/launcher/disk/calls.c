@@ -197,7 +197,8 @@ static void set_range(struct raft_disk_effect *file, long from, unsigned long by
     file->end = file->from + (long)MIN(bytes, (unsigned long)(LONG_MAX - file->from));
 }
 
-/* If the parts cannot be read, the write may have any length. */
+/* Returns the total length of the buffers of a writev(). If they cannot be read, the write may have
+ * any length. */
 static unsigned long sum_parts(const struct raft_disk_call *call)
 {
     unsigned long bytes = 0;
@@ -253,6 +254,7 @@ static bool read_write(const struct call_reader *reader, int fd, struct raft_dis
         set_range(file, (long)file->about.stx_size, (unsigned long)(file->end - file->from));
     }
 
+    /* On Linux, O_SYNC includes the bit of O_DSYNC. */
     bool is_synced = (flags & O_DSYNC) != 0 || (more & (RWF_DSYNC | RWF_SYNC)) != 0;
     return is_read && report(reader, file, is_synced ? RAFT_DISK_WRITES_SYNCED : RAFT_DISK_WRITES);
 }
@@ -272,8 +274,8 @@ static bool read_resize(const struct call_reader *reader, struct raft_disk_effec
     return report(reader, file, RAFT_DISK_WRITES);
 }
 
-/* Answers yes if in doubt. One file system of btrfs or overlayfs has several device numbers, all
- * with the major number 0. */
+/* Is the file on the file system of the node's folder? Returns true if in doubt. One file system of
+ * btrfs or overlayfs has several device numbers, all with the major number 0. */
 static bool shares_file_system(const struct raft_disk *disk, const struct raft_disk_effect *file)
 {
     struct statx folder;
@@ -338,6 +340,8 @@ static bool sync_mapping(const struct call_reader *reader, const char *line)
     unsigned long first = MAX(start, (unsigned long)a[0]);
     end = MIN(end, (unsigned long)a[0] + (unsigned long)a[1]);
 
+    /* Only a shared mapping that overlaps the range is synced. `line` is at " rw-s" here, and the s
+     * means shared. */
     if (first >= end || line[sizeof "rw-"] != 's') {
         return true;
     }
@@ -440,6 +444,7 @@ static void open_parent(const struct call_reader *reader, struct named_file *nam
 
 static bool remove_name(const struct call_reader *reader, struct raft_disk_effect *file)
 {
+    /* The file is gone only when its last name is removed. */
     return file->about.stx_nlink != 1 || report(reader, file, RAFT_DISK_REMOVES);
 }
 
@@ -458,6 +463,7 @@ static bool give_name(const struct call_reader *reader, struct raft_disk_effect 
 
     bool is_done = keeps_target || remove_name(reader, &target.file);
 
+    /* The model has not seen the writes to a file that comes from outside the folder. */
     if (S_ISREG(file->about.stx_mode) && !file->is_inside) {
         open_parent(reader, &target);
         is_done = is_done && (!target.file.is_inside || report(reader, file, RAFT_DISK_IMPORTS));
