@@ -40,6 +40,7 @@ void raft_publish_status(struct raft_shm_node *record, const struct raft_node_st
     record->snapshot_term = core->snapshot.term;
     record->digest = status->digest;
 
+    /* Without a leader, the time of the last contact must not go back. */
     bool keeps_heard = core->leader == 0 && record->heard > core->heard;
     if (!keeps_heard) {
         record->heard = core->heard;

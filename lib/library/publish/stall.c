@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Times the waits of a leader, and finds which nodes cause a stall. */
+/* Times the waits of a leader, and finds which nodes cause a stall.
+ *
+ * An entry is "open" until it is committed. A "wait" begins with an open entry, or with a write
+ * that is refused for lack of space. A wait that passes a time limit is a "stall". A new leader is
+ * "ready" once it has committed an entry, or has none to commit. */
 #include "publish/stall.h"
 
 #include <inttypes.h>
@@ -93,6 +97,7 @@ static void add_reason(const struct raft_stall_sample *sample, struct raft_shm_e
         return;
     }
 
+    /* The most exact reason comes first: full disks, then disks that hang, then voters that lag. */
     if (sample->status->core.lacks_space) {
         (void)name_voters(sample, RAFT_SHM_STALL_FULL, event); /* The reason holds without names. */
     } else if (!name_voters(sample, RAFT_SHM_STALL_DISKS, event)) {
@@ -191,6 +196,7 @@ static bool find_end(const struct raft_stall *stall, const struct raft_node_stat
         return true;
     }
 
+    /* After a refusal, a stall lasts until the leader would accept a write again. */
     if (stall->is_stalled && stall->has_refused) {
         return false;
     }
@@ -244,6 +250,7 @@ bool raft_stall_next(struct raft_stall *stall, const struct raft_stall_sample *s
     bool leads = status->core.role == RAFT_ROLE_LEADER && (status->unknown & RAFT_KNOWN_ROLE) == 0;
     bool keeps_role = leads && stall->leads && status->core.term == stall->term;
 
+    /* A stall ends with its leadership. The caller's next call then begins with the new role. */
     if (!keeps_role && stall->is_stalled) {
         end_stall(stall, sample->now, RAFT_SHM_STALL_LEFT, event);
         return true;
