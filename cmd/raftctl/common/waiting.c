@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sleeps until a condition is true, a node dies or the time is over (waiting.h).
+ *
+ * The "bell" is a counter in the status table that wakes a sleeper when it changes. The "rings" in
+ * that table hold the newest events; the "record" is the archive of the run, which also has older
+ * ones.
  */
 #include "common/waiting.h"
 
