@@ -69,6 +69,7 @@ struct raft_duration_text raft_duration_text(uint64_t us)
     raft_text_append(time.text, sizeof time.text, "%" PRIu64 "%s", us / 1000,
                      us % 1000 != 0 ? "." : "");
 
+    /* Writes the digits of the fraction, without zeros at the end: 250 us is "0.25ms". */
     for (uint64_t left = us % 1000; left != 0; left = left % 100 * 10) {
         raft_text_append(time.text, sizeof time.text, "%" PRIu64, left / 100);
     }

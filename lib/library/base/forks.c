@@ -50,6 +50,7 @@ void raft_forks_watch(void)
 {
     lock_list();
     if (!is_watching) {
+        /* The list is locked during a fork(), so that the child gets it in a consistent state. */
         is_watching = pthread_atfork(lock_list, unlock_list, close_in_child) == 0;
     }
     unlock_list();

@@ -39,6 +39,7 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
         return false;
     }
 
+    /* The text is "4711 (raftnode) S 4700 ..". */
     const char *field = strrchr(text, ')'); /* The name before it may contain anything. */
     if (field == NULL || field[1] != ' ') {
         return false;
@@ -171,7 +172,7 @@ static void add_pid(struct pid_set *set, const char *text)
     }
 }
 
-/* Each thread lists the children that it has started. */
+/* Adds the children of a process. Each of its threads lists only those that it has started. */
 static void add_children(struct pid_set *set, pid_t parent)
 {
     char path[300];
@@ -211,8 +212,8 @@ static void add_candidates(struct pid_set *set, pid_t ancestor)
     }
 }
 
-/* A thread's schedstat begins with its times on a processor and on a run queue (sched-stats.rst).
- */
+/* Adds the times of all threads. A thread's schedstat, such as "81234 5678 12", begins with its
+ * nanoseconds on a processor and on a run queue (sched-stats.rst of the kernel). */
 static void add_times(struct raft_process_times *times, pid_t pid)
 {
     char path[300];
@@ -269,7 +270,8 @@ void raft_process_signal_below(pid_t pid, int signal)
         known = set.count;
         add_candidates(&set, pid);
 
-        /* Other signals wait, or the next search could hit a process that a handler starts. */
+        /* SIGSTOP and SIGKILL are sent at once. Other signals are sent after the last search, which
+         * could otherwise find a process that a signal handler has started. */
         if (signal == SIGSTOP || signal == SIGKILL) {
             signal_candidates(&set, signalled, pid, signal);
             signalled = set.count;

@@ -38,6 +38,8 @@ bool raft_words_split(const char *line, const struct raft_words_rules *rules,
     words->count = 0;
 
     for (;;) {
+        /* Skips blanks, and a backslash that continues the line. YAML has made a blank of the line
+         * end after it (is_folded). */
         while (is_blank(*splitting.at) || strncmp(splitting.at, "\\\n", 2) == 0 ||
                (rules->is_folded && strncmp(splitting.at, "\\ ", 2) == 0)) {
             splitting.at++;
