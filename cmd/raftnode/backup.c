@@ -198,6 +198,7 @@ static enum raft_error check_empty(struct copy *copy, const char *data)
     enum raft_error error = copy_open_folder(copy, data);
     copy_close(copy);
 
+    /* A damaged log, or that of another node or cluster, is data too, and must not be replaced. */
     bool has_data = error == RAFT_OK || error == RAFT_CORRUPT || error == RAFT_FOREIGN;
     if (has_data) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
@@ -311,6 +312,8 @@ static enum raft_error append_new_config(struct copy *copy)
                             copy->identity.node, config.members[0].id);
     }
 
+    /* This node becomes the only voter, so it can elect itself. Learners stay learners, and the
+     * other members join again. */
     for (uint32_t i = 0; i < config.count; i++) {
         if (config.members[i].flags != RAFT_MEMBER_LEARNER) {
             config.members[i].flags = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING;

@@ -282,6 +282,8 @@ static enum raft_error copy_entries(struct copy *copy)
         }
 
         next += write.count;
+
+        /* The commit index is stored only when the new log has the entries up to it. */
         bool has_reached_commit = next > state->commit;
         write.commit = has_reached_commit ? state->commit : 0;
         if (error == RAFT_OK) {
@@ -491,6 +493,7 @@ enum raft_error copy_save(struct copy *copy, const char *file, const char *store
         return error;
     }
 
+    /* The new name is durable only after a sync of its directory. */
     return raft_text_fail(copy->message, sizeof copy->message,
                           raft_directory_sync(dirname(target.part)),
                           "cannot sync the directory of %s", file);

@@ -29,6 +29,7 @@ static void handle_crash(int number, siginfo_t *info, void *context)
     bool is_fault = info->si_code > 0; /* raised by the kernel, and not by kill() or abort() */
     (void)context;
 
+    /* A signal that another process has sent says nothing about the data. */
     if (raft_table_is_in_use() && (is_fault || info->si_pid == getpid())) {
         report(STDERR_FILENO, "raftnode: ");
         report(*ready_fd, "error ");

@@ -206,7 +206,7 @@ static void warn_of_dump_options(const struct node_options *options)
     }
 }
 
-/* For --backup and --recover. */
+/* Checks the options of --backup and --recover. */
 static bool check_copy_options(const struct node_options *options, const char *job, char *message,
                                size_t bytes)
 {
@@ -221,7 +221,7 @@ static bool check_copy_options(const struct node_options *options, const char *j
     return true;
 }
 
-/* For `raftnode CONFIG INDEX`. */
+/* Checks the options of `raftnode CONFIG INDEX`. */
 static bool check_config_options(const struct node_options *options, char *message, size_t bytes)
 {
     const struct {
@@ -246,7 +246,7 @@ static bool check_config_options(const struct node_options *options, char *messa
     return true;
 }
 
-/* For a node of a cluster's file. */
+/* Checks the options for a node of a cluster's file. */
 static bool check_spec_options(const struct node_options *options, char *message, size_t bytes)
 {
     if (options->spec == NULL) {
@@ -276,7 +276,7 @@ static bool check_options(const struct node_options *options, char *message, siz
         return false;
     }
 
-    /* It needs no other option. */
+    /* --dump needs no other option. */
     if (job != NULL && strcmp(job, "--dump") == 0) {
         return true;
     }

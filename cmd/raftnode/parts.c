@@ -142,6 +142,9 @@ enum raft_error open_table(struct node_options *options, struct parts *parts)
         error = raft_start_read(options->start, options->id, &parts->start, parts->message,
                                 sizeof parts->message);
     }
+
+    /* A bad cluster file must give the exit code of a wrong configuration, and not that of damaged
+     * data. */
     if (error != RAFT_OK) {
         return error == RAFT_CORRUPT || error == RAFT_MALFORMED ? RAFT_INVALID : error;
     }
@@ -195,7 +198,8 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
 }
 
 /* Sets when snapshots are taken: from the options, else from the cluster's file. With the file's
- * value, an eighth of it is the default number of entries that stay before a snapshot. */
+ * value, an eighth of it is the default number of entries that stay before a snapshot, but at least
+ * 1 and at most SNAPSHOT_KEEP_DEFAULT. */
 static void choose_snapshots(const struct node_options *options, const struct raft_spec *spec,
                              struct raft_node_options *node)
 {
@@ -242,7 +246,7 @@ static bool is_founded_by_supervisor(const struct node_options *options,
     return options->table != NULL && spec->founded != 0;
 }
 
-/* For a node of `raftnode CONFIG INDEX`. */
+/* Sets the options of the founding for a node of `raftnode CONFIG INDEX`. */
 static void found_by_config(const struct node_options *options, const struct parts *parts,
                             struct raft_node_options *node)
 {
@@ -276,7 +280,7 @@ static void list_others(const struct node_options *options, const struct raft_sp
     }
 }
 
-/* For a node of a cluster's file. */
+/* Sets the options of the founding for a node of a cluster's file. */
 static void found_by_spec(const struct node_options *options, struct parts *parts,
                           struct raft_node_options *node)
 {

@@ -139,6 +139,8 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
     bool is_given = raft_start_is_given(start);
     struct raft_log_seed seed = {.written = false};
     void *entries = is_given ? make_seed(start, &seed) : NULL;
+
+    /* A log that has lost entries is repairable only if another node can send them again. */
     const struct raft_log_lmdb_options lmdb = {
         .directory = options->data,
         .identity = {.cluster = raft_spec_stores(&parts->spec), .node = options->id},

@@ -73,7 +73,7 @@ static _Noreturn void trace_node(struct raft_disk_tracer *tracer, pid_t thread, 
     _exit(0);
 }
 
-/* Returns 0 or an errno. */
+/* Forks the tracer of this thread, and then sets the filter. Returns 0 or an errno. */
 static int start_tracer(struct raft_disk_tracer *tracer)
 {
     pid_t thread = gettid();
@@ -90,6 +90,7 @@ static int start_tracer(struct raft_disk_tracer *tracer)
         trace_node(tracer, thread, result);
     }
 
+    /* The filter needs a tracer, so this waits until the tracer has attached. */
     if (read(result, &error, sizeof error) != sizeof error) {
         error = ECHILD;
     }
@@ -133,6 +134,8 @@ static void *run_thread(void *context)
 int serve_traceably(serve_node *serve, struct node_options *options, prepare_node prepare,
                     struct parts *parts)
 {
+    /* Only our own Raft with disk faults under a supervisor needs the second thread. A program or
+     * server is traced by its keeper. If the spec cannot be read, serve() reports that. */
     if (options->table == NULL || options->config != NULL || read_spec(options, parts) != RAFT_OK ||
         !parts->spec.disk_faults || raft_spec_is_foreign(&parts->spec)) {
         return serve(options, prepare);
@@ -141,6 +144,8 @@ int serve_traceably(serve_node *serve, struct node_options *options, prepare_nod
     struct node_thread node = {.serve = serve, .options = options, .prepare = prepare};
     pthread_t thread;
     sigset_t all;
+
+    /* The first thread only waits, and blocks all signals so that they reach the node's thread. */
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, &node.blocked);
     int error = pthread_create(&thread, NULL, run_thread, &node);
