@@ -191,6 +191,9 @@ void raft_facts_restart(struct raft_facts *facts, const struct raft_program_prom
 static void on_vote_request(struct raft_facts *facts, const struct raft_program_message *message)
 {
     const struct raft_message *meaning = &message->meaning;
+
+    /* A campaign in the present term is new only if the program does not lead it, has not voted in
+     * it, and knows no leader of it. */
     bool is_undecided = facts->role != RAFT_ROLE_LEADER && facts->vote == 0 && facts->leader == 0;
     bool is_new = meaning->term > facts->term || (meaning->term == facts->term && is_undecided);
 
@@ -233,6 +236,9 @@ static void become_leader(struct raft_facts *facts, raft_id vote, raft_id receiv
 
     facts->votes |= raft_facts_bit(facts, facts->options.self);
     uint32_t votes = (uint32_t)__builtin_popcountll(facts->votes);
+
+    /* Without a majority, the count is shown as unknown if some votes may be unread, or if the
+     * program's own vote was not seen. */
     bool is_count_unknown =
         votes <= facts->options.config.count / 2 &&
         (facts->rules.has_unread_votes || facts->rules.unread_term == facts->term || vote == 0);
@@ -320,6 +326,8 @@ static void on_vote_reply(struct raft_facts *facts, const struct raft_program_me
 
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
     raft_term term = request->term;
+
+    /* A reply of a higher term refuses, whatever its result says. */
     if (meaning->vote_reply.granted && meaning->term <= term) {
         if (!raft_rules_judge_vote(facts, message, request)) {
             return;
@@ -389,7 +397,8 @@ static void follow_lower_term(struct raft_facts *facts, const struct raft_progra
     raft_term term = request->term;
     bool may_be_printed_late = request->seq < facts->term_seq;
 
-    /* These cases are no return to a lower term, or one that must not be excused. */
+    /* A reply that was printed late is no return to a lower term. A real return is not excused with
+     * a known protocol, for a leader, or below a term that the program must keep. */
     if (may_be_printed_late || rules->is_exact || facts->role == RAFT_ROLE_LEADER ||
         term < MAX(rules->had.term, rules->restart_term)) {
         return;
@@ -620,6 +629,8 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     facts->present = message;
     raft_facts_measure_timing(facts, meaning);
     raft_facts_note_start(facts, message, request);
+
+    /* The rules get the message first, because they compare it with the facts so far. */
     raft_rules_sent(facts, message, request);
 
     if (meaning->type == RAFT_MESSAGE_VOTE) {
@@ -638,6 +649,8 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     raft_facts_report_leader(facts);
 
     struct raft_message shown = raft_program_shown(whole);
+
+    /* Without its request and without an index, a success does not tell which entries it means. */
     if (shown.type == RAFT_MESSAGE_APPEND_REPLY && shown.append_reply.ok && request == NULL &&
         shown.append_reply.index == 0) {
         shown.append_reply.hint_term = RAFT_UNREAD; /* means "result unknown" (raft/known.h) */

@@ -150,6 +150,9 @@ void raft_facts_note_carried(struct raft_facts *facts, const struct raft_append 
     }
 
     facts->carried.last = MAX(facts->carried.last, last);
+
+    /* An append leaves a gap if no message has brought its previous entry, and the log does not
+     * have it either. A previous term of 0 marks the start of the log. */
     bool has_gap = prev > facts->carried.gapless && prev > raft_program_log_last(&facts->log) &&
                    append->prev_term != 0;
     if (has_gap) { /* The program may keep these entries until the gap is filled. */
@@ -188,6 +191,9 @@ void raft_facts_note_start(struct raft_facts *facts, const struct raft_program_m
 bool raft_facts_never_got(const struct raft_facts *facts, struct raft_last entry)
 {
     const struct raft_program_rules *rules = &facts->rules;
+
+    /* The history is complete if the program began empty, has never been restarted, and all its
+     * messages were understood. That of etcd (is_exact) is not: its snapshots are not decoded. */
     bool has_seen_all = facts->began_empty && rules->process == 1 && rules->restart_term == 0 &&
                         !rules->is_exact && !rules->has_unread_replication &&
                         !rules->has_unread_commit;

@@ -131,6 +131,7 @@ static void receive_append_reply(struct raft_facts *facts,
     const struct raft_message *meaning = &message->meaning;
     const struct raft_append_reply *reply = &meaning->append_reply;
 
+    /* The reply counts only if its result was read, and it answers a known request of this term. */
     if (request == NULL || raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) ||
         request->term != facts->term) {
         return;

@@ -593,6 +593,7 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
         learn_word(names, lesson, "ignore=unelected_heartbeat");
     }
 
+    /* The names carry this lesson between nodes and processes. It is taken from them, or added. */
     if (raft_program_names_has(names, RAFT_PROGRAM_IGNORE, "refusedheartbeat")) {
         facts->refuses_heartbeats = true;
     } else if (facts->refuses_heartbeats) {

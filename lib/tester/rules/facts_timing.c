@@ -40,6 +40,8 @@ void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_messa
     raft_time gap = facts->now - timing->reset_at; /* since its election timer was last reset */
 
     if (message->type == RAFT_MESSAGE_APPEND && message->term >= facts->term) {
+        /* A new term, entry or commit index may make a leader send before its timer fires. So only
+         * an append without any of these measures the heartbeat. */
         bool is_idle = message->term == timing->term && message->append.count == 0 &&
                        message->append.commit == timing->commit;
         if (is_idle) {

@@ -375,7 +375,9 @@ static void note_campaign(struct raft_program_rules *rules, raft_term term,
     raft_index certain_last = claimed_last - (claimed_last > 0 && !still_has_entry ? 1 : 0);
     certain_last = MIN(certain_last, had->last.index);
 
-    /* After a pre-vote, a leader of an older term may still shorten the log. */
+    /* A campaign is new if its term is above that of the last one. If the program has given that
+     * up, any term above its present one is new. Within a campaign only a shorter log is taken:
+     * after a pre-vote, a leader of an older term may still shorten it. */
     if (meaning->term > rules->campaign || (rules->campaign > term && meaning->term > term) ||
         (meaning->term == rules->campaign && certain_last < rules->campaign_last)) {
         rules->campaign = meaning->term;
@@ -450,6 +452,7 @@ static bool keeps_refusing(struct raft_facts *facts, const struct raft_program_m
     const struct raft_program_had *had = &rules->had;
     raft_index last = had->last.index;
 
+    /* No later term may have begun, because its leader could have removed the entry. */
     bool is_same_term = had->term == request->term && rules->appends_term <= had->term &&
                         facts->term <= had->term && rules->asked_term <= had->term;
     bool follows_entry = last > 0 && request->prev.index == last &&
@@ -461,6 +464,8 @@ static bool keeps_refusing(struct raft_facts *facts, const struct raft_program_m
     bool has_no_more = (is_heartbeat && request->commit <= last) ||
                        (message->claimed > 0 && message->claimed <= last);
 
+    /* This rule is only for a restarted program. The refusal of a heartbeat proves nothing if the
+     * program refuses all of them. */
     if (had->process == rules->process || !is_same_term || !follows_entry || !has_no_more ||
         (is_heartbeat && facts->refuses_heartbeats)) {
         return false;

@@ -95,6 +95,9 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
     struct raft_program_rules *rules = &facts->rules;
     bool is_received = message->to == facts->options.self;
     enum raft_message_type request = raft_program_requests_type(requests, message->reply_to);
+
+    /* A message with a term, or an answer to an append, may carry or acknowledge entries, unless
+     * its name says that it is something else. */
     bool may_replicate = (message->has_term || request == RAFT_MESSAGE_APPEND) &&
                          !raft_program_matches("*[Vv]ote* *napshot* *error*", message->type);
 
@@ -251,6 +254,8 @@ void raft_rules_acknowledged(struct raft_facts *facts)
 {
     raft_index majority_index = find_majority_index(facts);
     raft_term term;
+
+    /* Raft paper, 5.4.2: a majority commits only an entry of the leader's own term. */
     if (majority_index > facts->rules.explained &&
         raft_program_log_term(&facts->log, majority_index, &term) && term == facts->term) {
         facts->rules.explained = majority_index;
@@ -277,9 +282,11 @@ static void judge_commit(struct raft_facts *facts, const struct raft_program_mes
         }
     }
 
+    /* Acknowledgements may be unread, or an earlier process of this term may have got them. */
     bool may_miss_acks =
         rules->has_unread_replication || !rules->has_acks || rules->resumed_term == facts->term;
-    /* An entry that all nodes have is safe, whatever its term (section 5.4.2). */
+    /* A commit is not judged if it is explained already, or if the term of its entry is not known.
+     * An entry that all nodes have is safe, whatever its term (section 5.4.2). */
     if (commit <= rules->explained || may_miss_acks || copies == facts->options.config.count ||
         !raft_program_log_term(&facts->log, commit, &term) || term == 0) {
         return;
@@ -365,6 +372,8 @@ static void judge_election(struct raft_facts *facts, const struct raft_program_m
     } else if (rules->asked_term < facts->term && !rules->has_unread_votes &&
                !rules->has_unread_commit &&
                (raft_facts_has_prev(message->missing) || rules->hides_prev)) {
+        /* It has not asked for votes in this term, and no unread message can have done that. The
+         * append has a previous entry, so it is no bare heartbeat, which followers may send too. */
         raft_rules_report(facts, VERDICT(MAJORITY, facts->term, {message->from, message->id}),
                           "n%u leads term %llu (its message %s), in which it has not asked for "
                           "votes",
