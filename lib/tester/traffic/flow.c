@@ -58,6 +58,8 @@ static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
         return raft_traffic_stop(flow, "it is encrypted with TLS");
     }
 
+    /* A server of HTTP/2 begins with a SETTINGS frame: 3 bytes of length, the type 4, no flags and
+     * the stream 0. A client begins with "PRI * HTTP/2.0". */
     bool is_settings = flow->side == RAFT_TRAFFIC_ACCEPTOR && memcmp(first, "\0\0", 2) == 0 &&
                        memcmp(first + 3, "\4\0\0\0\0", 5) == 0; /* RFC 9113, 3.4 */
     if (is_settings || memcmp(first, "PRI * HT", CHOICE_BYTES) == 0) {
@@ -127,6 +129,9 @@ void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_tra
 void raft_traffic_close(struct raft_traffic_connection **connection)
 {
     struct raft_traffic_flow *flow = &(*connection)->flows[RAFT_TRAFFIC_OPENER];
+
+    /* A short connection may end before its reader has given up. It is reported here if its bytes
+     * have shown neither a message nor a known format. */
     bool has_format =
         flow->read != NULL && (flow->read != raft_traffic_read_values || flow->scan.offset > 0);
     if (flow->count == 0 && flow->input.bytes > 0 && !has_format) {
@@ -194,6 +199,9 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
     flow->count++;
     value.side = flow->side;
     value.omits_zeros = flow->gob != NULL || flow->grpc != NULL;
+
+    /* net/rpc sends each message as two values: a header such as {"ServiceMethod": "Raft.Vote",
+     * "Seq": 7}, and then the body. Only the header of a reply has the key "Error". */
     if (flow->header != NULL) {
         const char *name = raft_json_string(flow->header, "ServiceMethod", "");
         bool is_return = raft_json_get(flow->header, "Error") != NULL;

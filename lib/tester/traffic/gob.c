@@ -55,6 +55,8 @@ static uint64_t read_uint(struct raft_reader *reader)
 static int64_t read_int(struct raft_reader *reader)
 {
     uint64_t bits = read_uint(reader);
+
+    /* The lowest bit is the sign: 0, 1, 2, 3 stand for 0, -1, 1, -2. */
     return (int64_t)(bits % 2 == 1 ? ~(bits >> 1) : bits >> 1);
 }
 
@@ -63,6 +65,9 @@ bool raft_traffic_is_gob(struct raft_span first)
     enum { FIRST_ID = 64 };
     struct raft_reader reader;
     raft_reader_init(&reader, first);
+
+    /* The stream must begin with the definition of a struct: a length, the negative id of a new
+     * type, the kind STRUCT, and its first field. */
     return read_uint(&reader) > 0 && read_int(&reader) <= -FIRST_ID &&
            read_uint(&reader) == STRUCT && read_uint(&reader) == 1;
 }
@@ -179,6 +184,8 @@ static void add_outer_value(struct raft_traffic_gob *gob, int64_t id, struct raf
                             const char *key, int depth)
 {
     const struct gob_type *type = find_type(gob, id);
+
+    /* gob writes a 0 before a value that is no struct. */
     if (type == NULL || type->kind != STRUCT) {
         raft_reader_require(&gob->reader, read_uint(&gob->reader) == 0);
     }
@@ -209,6 +216,8 @@ static void add_container(struct raft_traffic_gob *gob, const struct gob_type *t
 {
     struct raft_reader *reader = &gob->reader;
     struct raft_json *inner = NULL;
+
+    /* An element of a list has no key. It is only counted (flow.h), so it becomes null. */
     if (to != NULL && key == NULL) {
         raft_json_add_null(to, key);
     } else if (to != NULL && type->kind == STRUCT) {

@@ -161,6 +161,8 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
     raft_http_text_add(&all, bytes.data, bytes.bytes);
     raft_reader_init(&reader, (struct raft_span){all.data, all.bytes});
 
+    /* The head of a message has a flag for compression and 4 bytes of length. A message that is not
+     * whole yet stays in the buffer. */
     while (!flow->connection->is_stopped && reader.left >= MESSAGE_HEAD_BYTES &&
            reader.left - MESSAGE_HEAD_BYTES >= raft_bytes_get(reader.next + 1, 4)) {
         if (raft_reader_number(&reader, 1) != 0) {

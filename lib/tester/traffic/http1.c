@@ -100,6 +100,8 @@ static size_t read_status_line(struct raft_traffic_flow *flow, struct raft_span 
                      (int)MIN(strspn(code, "0123456789"), 3), code,
                      end[-1] == '\r' ? "\r\n" : "\n");
     (void)raft_http_reader_take(&flow->http, request, strlen(request));
+
+    /* The reader of requests demands a header Host, which a response does not have. */
     flow->http.has_host = true;
     return (size_t)(end - line) + 1;
 }
@@ -130,6 +132,7 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
         return used;
     }
 
+    /* A response without a length ends with its connection, but 204 and 304 never have a body. */
     bool is_open_ended = is_response && !http->has_length && !http->is_chunked &&
                          strcmp(http->target, "/204") != 0 && strcmp(http->target, "/304") != 0;
     if (is_open_ended) {

@@ -63,6 +63,8 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
         enum raft_program_field field = fields[i].field;
         const struct raft_program_key *key = raft_program_keys_find(keys, field);
         uint64_t further = find_keys(keys, fields[i].further);
+
+        /* A looser name is only a guess, so it is taken only if exactly one key has it. */
         if (key == NULL && __builtin_popcountll(further) == 1) {
             key = &keys->list[__builtin_ctzll(further)];
         }
@@ -71,8 +73,11 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
             continue;
         }
 
-        keys->list[key - keys->list].is_read =
-            false; /* One key may be the result of both replies. */
+        /* The key stays free, because one key may be the result of both kinds of reply. */
+        keys->list[key - keys->list].is_read = false;
+
+        /* dialect/ may take any list for the entries. Here its name must fit, unless the user has
+         * named the entries. */
         bool is_other_list = field == RAFT_PROGRAM_ENTRIES && keys->names->list[field][0] == 0 &&
                              !raft_program_matches("*entr* *log* suffix", key->simple);
         if (!is_other_list) {
@@ -123,6 +128,8 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
     add_type_values(labels, keys, layout->type_keys);
 
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
+        /* The key of the object that has the term may name the type, as in {"VoteRequest": {"term":
+         * 3}}. */
         bool has_term = HAS(TERM) && raft_json_get(key->object, key->name) ==
                                          keys->list[layout->places[RAFT_PROGRAM_TERM]].object;
         if (has_term && !raft_program_matches("params result data body payload", key->simple)) {
@@ -227,6 +234,8 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
     list_labels(&labels, layout, keys, value->path);
     memcpy(layout->name, labels.list[0], sizeof layout->name);
 
+    /* The surest way comes first: a known name of a type, then a guess by a label, and last a guess
+     * by the keys. */
     layout->type = RAFT_TRAFFIC_NO_TYPE;
     for (size_t i = 0; i < labels.count; i++) {
         const char *label = labels.list[i];

@@ -28,6 +28,7 @@ static uint64_t read_varint(struct raft_reader *reader)
 
 static uint64_t read_number(struct raft_reader *reader, uint64_t encoding)
 {
+    /* Fixed numbers have their lowest byte first, but the reader takes the highest one first. */
     if (encoding == FIXED64) {
         return __builtin_bswap64(raft_reader_number(reader, 8));
     }

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Derives the state of a server from its messages (state.h). Begin with raft_traffic_state_take().
+ *
+ * The "facts" (rules/facts.h) derive role, term, vote and leader. A "call" and its "return" are a
+ * request and a reply that the format itself pairs, as HTTP does. state->returns is something else:
+ * it counts how often the appends went back to an earlier leader or term. After many of those the
+ * messages are "mixed", and may be of several Raft groups. An append is "vague" if a follower may
+ * have sent it (meaning.h).
  */
 #include "traffic/state.h"
 
@@ -90,7 +96,8 @@ static void pass_trace(void *context, enum raft_trace_code code, raft_id peer, u
     NOTIFY(state, trace, code, peer, a, b);
 }
 
-/* The other rules need the order of the messages. */
+/* Keeps only a verdict on votes or terms. The other rules need the order of the messages, which the
+ * traffic of several connections does not show (witness.h). */
 static void keep_verdict(void *context, const struct raft_program_verdict *verdict,
                          const char *text)
 {
@@ -218,6 +225,8 @@ static struct open_request *find_request(struct raft_traffic_state *state,
         }
 
         if (value->part == RAFT_TRAFFIC_RETURN) {
+            /* A peer may reply on a connection that it has opened itself. Then the connection of
+             * the request cannot be the same, and only the number counts. */
             if (request->number == value->number &&
                 (is_same_connection || value->side == RAFT_TRAFFIC_OPENER)) {
                 return request;
@@ -267,11 +276,15 @@ static bool may_be_from_follower(const struct raft_traffic_state *state,
     }
 
     if (meaning->from == state->options.self) {
+        /* The node's own vague append counts only if it leads this term or has campaigned in it. If
+         * no request for votes was ever read, a term above 0 is enough. */
         bool leads = facts->role == RAFT_ROLE_LEADER && facts->term == meaning->term;
         return !leads && (state->has_votes || meaning->term == 0) &&
                !raft_traffic_has_campaigned(state, meaning->term);
     }
 
+    /* A received one does not count if this term has another leader, unless the node has voted for
+     * its sender since. */
     return meaning->term == facts->term && facts->leader != 0 && facts->leader != meaning->from &&
            state->chosen != meaning->from;
 }
@@ -512,6 +525,9 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
         note_own_term(state, message, request);
     } else {
         raft_facts_received(facts, &common, now);
+
+        /* A higher term, or an append of its own term, ends the election of a candidate. Only its
+         * next message can show that. */
         bool has_lost =
             common.meaning.term > facts->term ||
             (common.meaning.term == facts->term && common.meaning.type == RAFT_MESSAGE_APPEND);
@@ -617,6 +633,9 @@ static void pair_reply(struct raft_traffic_state *state, const struct raft_traff
 {
     const struct raft_message *asked = &request->message.meaning;
     bool is_vote = asked->type == RAFT_MESSAGE_VOTE;
+
+    /* A return names its call. Any other reply is certain only if no different request is open, and
+     * it does not name another term. */
     bool has_other_term = (reply->missing & BIT(TERM)) == 0 && reply->meaning.term != asked->term;
     reply->is_paired = reading->value->part == RAFT_TRAFFIC_RETURN ||
                        (is_only_request(state, request, reading, route) && !has_other_term);

@@ -3,6 +3,10 @@
  * Keeps the messages that a verdict may need, and words the findings (witness.h). Begin with
  * raft_traffic_witness_take() at the end.
  *
+ * The "record" is what this node shares with the others and with its later processes. A "claim" in
+ * it describes its first append of a term, and a "line" is a message as a finding quotes it
+ * (claims.h). "Marks" are the parts of a message that may name a Raft group (marks.h).
+ *
  * A program may count the end of its log one higher or lower, so indexes must differ by two.
  */
 #include "traffic/witness.h"
@@ -413,6 +417,8 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
                     campaign->last_term < source->commit.term;
     char of_term[32] = "";
 
+    /* The end of the log must be known from the campaign for this term, and the entry must have
+     * been committed in an earlier term. */
     if (campaign->term != term || !campaign->has_last || source->commit.term >= term ||
         (!is_shorter && !is_older)) {
         return;
@@ -492,6 +498,9 @@ static bool commits_own_entry(const struct raft_traffic_witness *witness)
     const struct raft_message *meaning = &witness->message->meaning;
     const struct own_campaign *campaign = &witness->campaign;
     bool has_prev = (witness->message->missing & (BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM))) == 0;
+
+    /* The commit index must lie beyond the log that it had as a candidate. Also the previous entry
+     * must have this term, and be committed. */
     return campaign->term == meaning->term && campaign->has_last &&
            meaning->append.commit > campaign->last + 1 && has_prev &&
            meaning->append.prev_term == meaning->term &&
@@ -575,6 +584,9 @@ static void judge_acceptance(struct raft_traffic_witness *witness)
     const struct raft_traffic_message *reply = witness->message;
     const struct raft_message *asked = &reply->request->meaning;
     const struct own_entries *entries = &witness->entries;
+
+    /* The reply must certainly accept the suspect append. That append must be of a later term, and
+     * name another term for an entry which no other append can have replaced. */
     if (!reply->is_yes || !reply->is_paired || !has_entries_and_place(reply->request) ||
         entries->suspect == 0 || entries->suspect != asked->append.prev_index ||
         entries->suspect > entries->last || asked->term <= entries->term ||
@@ -618,6 +630,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
         look_for_groups(witness);
     }
 
+    /* The verdict comes first, because it quotes the former promise. */
     report_verdict(witness);
     note_promise(witness);
 
