@@ -24,6 +24,8 @@ static uint64_t find_frozen_time(void)
     uint64_t now = raft_shm_now(adapter.shm) * NS_PER_US;
     uint64_t step = is_cluster_frozen && last_frozen_time != 0 ? now - last_frozen_time : 0;
 
+    /* A node that is frozen alone takes the cluster's time once, when its clock stops. After that
+     * it keeps its own. */
     bool keeps_own_time = is_alone && adapter_is_frozen() && adapter.time.shown != 0;
 
     last_frozen_time = is_cluster_frozen ? now : 0;

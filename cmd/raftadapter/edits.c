@@ -24,6 +24,7 @@ int adapter_check_folder(bool is_server)
     runs_server = is_server;
     (void)snprintf(path, sizeof path, "%s" RAFT_DISK_ENDED, adapter.common.folder);
 
+    /* Only a node that has ended in this run has promises in the table that an edit could break. */
     if (raft_shm_service_read(adapter.shm, adapter.slot, &service) && service.ended != 0 &&
         raft_shm_node_read(adapter.shm, adapter.slot, &record) &&
         raft_disk_is_edited(adapter.common.folder, is_server)) {

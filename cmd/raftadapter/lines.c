@@ -244,6 +244,7 @@ static size_t remove_sequences(struct lines *lines, char *text, size_t bytes)
  * time. */
 static void read_errors(struct lines *lines)
 {
+    /* Before the buffer could overflow, only its newest LINES_TAIL_BYTES are kept. */
     if (lines->tail_bytes + LINES_TAIL_BYTES >= sizeof lines->tail) {
         memcpy(lines->tail, lines->tail + lines->tail_bytes - LINES_TAIL_BYTES, LINES_TAIL_BYTES);
         lines->tail_bytes = LINES_TAIL_BYTES;
@@ -305,6 +306,8 @@ bool lines_read(struct lines *lines, struct raft_span *line)
         size_t left = lines->read_bytes - lines->read_from;
         const char *end = memchr(at, '\n', left);
         bool is_rest = lines->is_cut; /* of a line that was too long; it is skipped */
+
+        /* An incomplete line waits for its end, unless it is too long already. */
         if (end == NULL && left <= RAFT_PROGRAM_LINE_MAX) {
             break;
         }

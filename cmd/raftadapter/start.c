@@ -72,6 +72,8 @@ static bool take_answer(struct raft_span line, struct awaited *awaited)
                        message.type, (long long)message.reply_to, INIT_ID);
     }
 
+    /* The first wrong answer is kept for the error message. Other output is replaced by later
+     * output. */
     if (why[0] != 0 && !awaited->is_wrong) {
         memcpy(awaited->seen, why, sizeof why);
         awaited->is_wrong = is_reply || looks_like_answer(line);
@@ -157,6 +159,7 @@ static enum raft_error await_answer(const struct raft_spec *spec, char *why, siz
             return is_read && code != 0 ? RAFT_MALFORMED : RAFT_INVALID;
         }
 
+        /* Only the time in which the program sleeps counts, so a slow start is no failure. */
         if (is_read && raft_clock_ms() >= next_poll_ms) {
             next_poll_ms = raft_clock_ms() + POLL_MS;
             if (raft_family_sleeps((pid_t)raft_program_pid(lines->program), &work)) {
@@ -241,6 +244,7 @@ enum raft_error start_program(const struct node_options *options, struct parts *
         error = run_init(&parts->spec, 0, parts->message, sizeof parts->message);
     }
 
+    /* The error message stays that of the first try. */
     for (int without = 1; error == RAFT_MALFORMED && without < TRIES; without++) {
         char why[RAFT_SHM_DETAIL];
         (void)fprintf(stderr, "n%u: next try%s%s\n", adapter.common.id,
