@@ -208,6 +208,8 @@ static void decode_entries(struct raft_reader *reader, struct raft_message *mess
         if (i == 0 || !decode_similar(reader, head, &entries[i - 1], &entries[i])) {
             head = (struct raft_span){reader->next, reader->left};
             decode_entry(reader, &entries[i]);
+
+            /* What was read, less the payload, is the head that the next entry is compared with. */
             head.bytes -= reader->left + entries[i].bytes;
         }
 

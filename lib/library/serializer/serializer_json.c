@@ -6,6 +6,8 @@
  * It uses no JSON library: numbers reach 2^64 - 1, nothing may be allocated for received bytes, and
  * only four kinds of value occur: arrays, unsigned integers, booleans and bytes (as Base64
  * strings).
+ *
+ * Example: the record [7,2,2,"aGk="] is entry 7 of term 2, a command with the bytes "hi".
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,6 +76,8 @@ static void write_bytes(struct output *output, struct raft_span bytes)
 {
     size_t characters = raft_base64_bytes(bytes.bytes);
     put_text(output, "\"");
+
+    /* The extra byte first takes the NUL of the Base64 text, and then the closing quote. */
     uint8_t *at = reserve(output, characters + 1);
     if (at != NULL) {
         raft_base64_put(bytes, (char *)at);
@@ -178,6 +182,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
         return;
     }
 
+    /* With padding there are fewer bytes than were reserved. */
     output->used = header + 1 + 4 + bytes; /* type byte, length, data */
     (void)raft_bytes_put(output->data + header + 1, bytes, 4);
 }
