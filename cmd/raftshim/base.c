@@ -101,7 +101,7 @@ void *allocate(long bytes)
     return at.p;
 }
 
-/* splitmix64 */
+/* Returns the next number of the generator splitmix64. */
 uint64_t next_random(uint64_t *state)
 {
     uint64_t z = *state += 0x9e3779b97f4a7c15;

@@ -101,6 +101,7 @@ static long answer_sigaction(const union shim_word *a)
  * preemption, which is not needed here. Ruby and Java signal a thread only to end its wait. */
 static long send_signal(int tid, int signal)
 {
+    /* An invalid signal number, such as the 0 that only tests for a process, counts as ignored. */
     long handler = signal > 0 && signal <= SIGNALS ? (long)actions[signal].handler : (long)SIG_IGN;
     if (signal == SIGABRT || (handler == (long)SIG_DFL && signal != SIGURG)) {
         end_life(RAFT_VIRTUAL_SIGNALED, signal, "");
@@ -182,9 +183,7 @@ static long machine_call(long number, const union shim_word *a)
 /* Answers the calls that do nothing, fail, or end the life in virtual time. */
 static long refused_call(long number, const union shim_word *a)
 {
-    static const short without_effect[] = {
-
-        SYS_set_robust_list, SYS_sched_setaffinity};
+    static const short without_effect[] = {SYS_set_robust_list, SYS_sched_setaffinity};
     static const struct {
         short number;
         char name[20];

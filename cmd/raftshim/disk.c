@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Shows the system calls of a life to the model of its disk (disk/model.h), and stops before those
- * that change a file, so that the driver can crash it there. No sync reaches the kernel.
+ * that change a file, so that the driver can crash it there. A "life" is one process of a node
+ * (driver.c). Syncs are answered here without the kernel, except msync() and synchronous writes.
  */
 #include <fcntl.h>
 
@@ -155,6 +156,8 @@ long disk_call(long number, const union shim_word *a)
     }
 
     long result = answer_sync(number, a);
+
+    /* A sync that has failed makes nothing durable, so the model must not see it. */
     if (is_life && !channel->is_blind && (result == NOT_OURS || result == 0)) {
         /* A call that guarantees nothing counts too: the program relies on it. */
         channel->has_synced = channel->has_synced || (is_change && change.call == RAFT_FILE_SYNC) ||

@@ -53,6 +53,8 @@ long deny(int error, const char *what, bool is_optional)
 static void end_with_parent(long parent)
 {
     REAL(prctl, PR_SET_PDEATHSIG, SIGKILL);
+
+    /* If the parent has ended before prctl(), the signal would never come. */
     if (REAL(getppid, 0) != parent) {
         REAL(exit_group, 0);
     }

@@ -182,6 +182,8 @@ static int events_of(struct shim_file *f, long *until)
         return POLLIN | POLLOUT;
     }
 
+    /* A timer expires only here, when it is looked at. A periodic one counts all periods that have
+     * passed. */
     if (f->due <= now) {
         long times = f->interval > 0 ? (now - f->due) / f->interval + 1 : 1;
         f->count += times;
@@ -391,6 +393,8 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
             uint32_t wanted = w->event.events;
             uint32_t events = w->epoll == epoll ? (uint32_t)events_of(w->file, &until) : 0;
             events &= wanted != 0 ? wanted | POLLHUP : 0; /* 0: a one-shot watch has fired. */
+
+            /* An edge-triggered watch reports a file again only after it has changed. */
             if (events != 0 && ((wanted & EPOLLET) == 0 || w->seen != w->file->changes)) {
                 to[count++] = (struct epoll_event){events, w->event.data};
                 w->seen = w->file->changes;

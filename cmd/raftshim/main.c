@@ -63,6 +63,7 @@ static void load_elf(const char *path, struct shim_image *image)
         }
     }
 
+    /* A position-independent file can be loaded anywhere. Any other one has fixed addresses. */
     image->base = head.e_type == ET_DYN ? next_address(end) : 0;
     image->entry = image->base + (long)head.e_entry;
     image->headers_count = head.e_phnum;
@@ -176,7 +177,10 @@ void start(long *first)
         load_elf(program.interpreter, &linker);
     }
 
+    /* The program's arguments begin at ARGV0, after our own name and PATH. */
     long *stack = make_stack(first[0] - 2, argv + 2, &program, linker.base);
+
+    /* As after execve(), a dynamic program starts in its linker. */
     __asm__ volatile("mov %0, %%rsp; xor %%edx, %%edx; jmp *%1"
                      :
                      : "b"(stack), "a"(linker.entry != 0 ? linker.entry : program.entry)

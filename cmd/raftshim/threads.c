@@ -275,6 +275,8 @@ static long use_futex(const union shim_word *a)
         if (*current->futex != a[2].i) {
             return -EAGAIN;
         }
+
+        /* The timeout of FUTEX_WAIT_BITSET is absolute, and that of FUTEX_WAIT is relative. */
         return block(ON_FUTEX, deadline_of(a[3].p, has_bits, clock)) ? 0 : -ETIMEDOUT;
     default: return deny(ENOSYS, "this operation of futex()", false);
     }
@@ -306,7 +308,8 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
     case SYS_gettid: return current->tid;
     case SYS_set_tid_address: current->clear_tid = a[0].p; return current->tid;
     case SYS_sched_yield: return yield();
-    /* Nothing wakes a thread that SLEEPS, so block() returns false: the result is 0. */
+    /* Only interrupt_any() wakes a thread that SLEEPS, in the last turn. So block() returns false
+     * here, and the result is 0. */
     case SYS_pause:
     case SYS_rt_sigsuspend: return block(SLEEPS, NEVER);
     case SYS_rt_sigtimedwait: block(SLEEPS, deadline_of(a[2].p, false, 0)); return -EAGAIN;
@@ -329,6 +332,7 @@ static long origin_of(int clock)
 
 long deadline_of(const struct timespec *when, bool is_absolute, int clock)
 {
+    /* A time this far away would overflow in nanoseconds. */
     if (when == NULL || when->tv_sec > NEVER / SECOND / 2) {
         return NEVER;
     }
