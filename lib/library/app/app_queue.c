@@ -27,6 +27,8 @@ struct queue {
 /* Freezes a topic's messages if the snapshot needs them. Call this before the topic changes. */
 static void freeze_if_needed(const struct queue *queue, struct raft_queue_topic *topic)
 {
+    /* The snapshot needs a topic that existed at its beginning and is not written yet. The first
+     * freeze counts, because it has the messages of that moment. */
     if (topic->number >= queue->next_topic && topic->number < queue->topics_end &&
         topic->messages.frozen == NULL) {
         raft_fifo_freeze(&topic->messages);
@@ -187,6 +189,8 @@ static void read_topic(struct queue *queue, struct raft_reader *reader)
 
     raft_reader_require(reader, name_bytes >= 1 && name_bytes <= RAFT_QUEUE_TOPIC_BYTES_MAX);
     raft_reader_require(reader, taken <= TAKEN_MAX);
+
+    /* A topic must not appear twice. */
     raft_reader_require(reader,
                         !reader->bad && raft_queue_topics_find(&queue->topics, name) == NULL);
 

@@ -38,6 +38,7 @@ static struct raft_span read_message(const struct raft_fifo_block *block, uint32
 
 size_t raft_fifo_shrink(struct raft_fifo *fifo)
 {
+    /* The kept blocks go first, because only the reader still points to them. */
     if (fifo->frozen != NULL && fifo->frozen->kept > 0) {
         return free_reader_block(fifo->frozen);
     }

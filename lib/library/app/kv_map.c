@@ -104,6 +104,8 @@ void raft_kv_map_put(struct raft_kv_map *map, struct raft_span key, struct raft_
     }
 
     struct raft_kv_pair **bucket = find_bucket(map, find_bucket_number(map, hash));
+
+    /* The snapshot must skip this pair if it has still to visit its bucket. */
     pair->is_new = is_unvisited(map, hash);
     pair->next = *bucket;
     *bucket = pair;
@@ -223,6 +225,8 @@ static struct raft_kv_pair **find_link(const struct raft_kv_map *map, uint64_t h
                                        struct raft_span key)
 {
     struct raft_kv_pair **link = find_bucket(map, find_bucket_number(map, hash));
+
+    /* A removed pair that only the snapshot still needs does not match. */
     while (*link != NULL &&
            ((*link)->hash != hash || (*link)->is_gone || (*link)->key_bytes != key.bytes ||
             memcmp((*link)->data, key.data, key.bytes) != 0)) {

@@ -191,6 +191,8 @@ static bool put_topic(struct page *page, const struct raft_queue_topic *topic, b
 static bool put_record(struct page *page, uint8_t kind, struct raft_span bytes)
 {
     bool is_first = page->at == page->begin;
+
+    /* After a large first record, `at` may be beyond `end`. */
     if (!is_first && (page->at >= page->end ||
                       RECORD_HEAD_BYTES + bytes.bytes > (size_t)(page->end - page->at))) {
         return false;

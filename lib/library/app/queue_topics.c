@@ -77,6 +77,8 @@ void raft_queue_topics_put(struct raft_queue_topics *topics, struct raft_queue_t
     raft_fifo_put(&topic->messages, message);
     topics->messages++;
     topics->bytes += message.bytes;
+
+    /* The hash includes the message's number, so the sum depends on the order of the messages. */
     topic->sum += hash_message(topic->messages.taken + topic->messages.count, message);
     update_share(topics, topic);
 }
