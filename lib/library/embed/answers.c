@@ -80,6 +80,8 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
     }
 
     raft_unlock(&answers->lock);
+
+    /* The callback runs without the lock, because it may call the library again. */
     if (!is_queued) {
         request->done(request->context, error, result.data, result.bytes);
     }

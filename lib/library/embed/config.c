@@ -131,6 +131,8 @@ bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *
 {
     const char *problem = NULL;
     memset(config, 0, sizeof *config);
+
+    /* The fields before `context` are the least that a program must have. */
     const size_t size_min = offsetof(struct raftctl_config, context);
     if (given == NULL || given->size < size_min) {
         problem = "size: expected sizeof(struct raftctl_config)";

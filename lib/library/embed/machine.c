@@ -204,6 +204,7 @@ static bool restore(struct raft_app *app, struct raft_span image)
 {
     struct machine *machine = (struct machine *)app;
     const uint8_t *data = image.data;
+
     if (image.bytes < DIGEST_BYTES || machine->is_malformed ||
         machine->config.restore(machine->config.context, data + DIGEST_BYTES,
                                 image.bytes - DIGEST_BYTES) != 0) {

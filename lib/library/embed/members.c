@@ -184,6 +184,8 @@ static bool poll_address(struct change *change, const struct raft_node *node,
     uint32_t count = raft_node_peers(node, peers);
     for (uint32_t i = 0; i < count; i++) {
         if (peers[i].id == owner) {
+            /* The member is alive if it has replied since the step before. The first step only
+             * notes the time. */
             is_alive = change->has_heard && peers[i].heard > change->heard;
             change->heard = peers[i].heard;
             change->has_heard = true;
@@ -259,6 +261,7 @@ static void request_change(struct change *change, struct raft_node *node,
 static bool is_committed(const struct change *change, const struct raft_node *node,
                          const struct raft_status *status)
 {
+    /* In any term, a committed configuration that contains the change proves it too. */
     return (change->index != 0 && status->term == change->term &&
             status->commit >= change->index) ||
            (status->config_committed && is_in_config(node, status, &change->member));

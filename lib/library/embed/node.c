@@ -81,6 +81,8 @@ static enum raftctl_error call_with_retries(struct raft_server *server, raft_emb
         *bytes = outcome == RAFTCTL_OK ? reply.result.bytes : 0;
 
         uint64_t now = raft_clock_ms();
+
+        /* Only "no leader" is repeated: that command has not run. After a timeout it may have. */
         if (error != RAFT_OK || reply.status != RAFT_REPLY_NO_LEADER || now >= end) {
             return outcome;
         }

@@ -188,6 +188,7 @@ struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why
     node->answers = (struct raft_embed_answers){
         .lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node->answers.first};
 
+    /* The child of a fork() must not keep the node's lock and ports (base/forks.h). */
     raft_forks_watch();
     bool is_open = raft_embed_take(config, &node->config, why, why_bytes) &&
                    read_members(&node->config, member_list, why, why_bytes) &&
