@@ -245,7 +245,7 @@ void raft_shm_close(struct raft_shm **shm)
 
     int failed = munmap((*shm)->table, sizeof *(*shm)->table);
     ASSERT(failed == 0);
-    raft_file_close(&(*shm)->fd); /* nothing in it must be durable */
+    raft_file_close(&(*shm)->fd); /* the table need not be durable */
     free((*shm)->latest);
     free(*shm);
     *shm = NULL;
