@@ -373,7 +373,7 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
     const struct raft_spec *spec = &reading->file->spec;
 
     check_settings(fields, root);
-    for (uint32_t i = 0; !fields->failed && reading->nodes[i] != NULL && i < spec->nodes_count;
+    for (uint32_t i = 0; !fields->failed && i < spec->nodes_count && reading->nodes[i] != NULL;
          i++) {
         set_default_http_port(reading->file, i);
         check_addresses(fields, i);
