@@ -62,7 +62,7 @@ teardown() { cluster_down; }
   cluster_up 3
   run -0 raftctl kill n1,n2
   run -6 raftctl load --for 100ms
-  assert_output --regexp 'nothing was written|no write was acknowledged'
+  assert_output --partial 'no write was acknowledged'
 }
 
 @test "load does not say that nothing was written if a write has no answer" {

@@ -280,5 +280,8 @@ static int run_load(struct call *call)
                         "no write was acknowledged; %" PRIu64 " may have been applied",
                         sum.unknown);
     }
-    return sum.written > 0 ? EXIT_DONE : complain(call, EXIT_NO_LEADER, "nothing was written");
+
+    /* A write that was under way at the end is not counted, and may have been applied. */
+    return sum.written > 0 ? EXIT_DONE
+                           : complain(call, EXIT_NO_LEADER, "no write was acknowledged");
 }
