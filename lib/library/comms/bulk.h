@@ -34,7 +34,7 @@ enum {
 
 /* The entries of an append: (prev_index, last]. */
 struct raft_bulk_append {
-    raft_term term; /* 0 = the packet is no append, or has no entries */
+    raft_term term; /* 0 = the packet is no append */
     raft_index prev_index;
     raft_term prev_term;
     raft_index last;
