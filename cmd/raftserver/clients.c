@@ -114,6 +114,8 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
         request.argv = argv;
         request.folder = server_folder();
 
+        /* A request of a client has a key, and a step of `setup` is a write. Both get more time
+         * than a probe. */
         bool is_client = words.key.bytes > 0 || request.is_write;
         uint32_t limit_ms = PROBE_MS;
         if (is_command) {
@@ -306,6 +308,7 @@ static const char *find_lasting_failure(long status)
         return "raftctl follows no redirect: ";
     }
 
+    /* The statuses 401, 403, 404 and 405 say that the request itself is denied or wrong. */
     return status == 401 || (status >= 403 && status <= 405) ? "no rule of get matches: " : NULL;
 }
 
@@ -544,6 +547,7 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
         return;
     }
 
+    /* An open request must keep its place. The ring has more places than OPEN_MAX, so this ends. */
     while (requests[next_request % REQUESTS_MAX].is_open) {
         next_request++;
     }

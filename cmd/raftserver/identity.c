@@ -135,6 +135,8 @@ static const char *compare_with_others(void)
         }
     }
 
+    /* The first value needs a majority that shows it. A changed value needs a majority that
+     * confirms it, because other servers may have taken over the addresses. */
     if (shown.cluster == pinned.cluster ||
         (is_first_pin ? equal : confirming) > spec->nodes_count / 2) {
         if (pinned.cluster != 0 && shown.cluster != pinned.cluster) {
@@ -145,6 +147,8 @@ static const char *compare_with_others(void)
         return NULL;
     }
 
+    /* The result stays open while some node has not been asked yet, or while the others may still
+     * show the same change. */
     bool may_get_majority = is_first_pin
                                 ? asked < spec->nodes_count
                                 : is_self_unchanged() && raft_clock_ms() < shown_ms + CHANGE_MS;
@@ -365,6 +369,9 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
 const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;
+
+    /* The role is tested only for a watched server with the rule `cluster`, and only if its recipe
+     * reads the role or the leader. */
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX ||
         (raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
          raft_probe_find(&probes.reading, RAFT_RECIPE_LEADER) == RAFT_RECIPE_STEPS_MAX)) {

@@ -79,6 +79,8 @@ static void check_redirects(void)
         const char *address = raft_json_string(raft_json_get(note, "http"), name, "");
         struct raft_endpoint http = {.port = 0};
         struct raft_shm_node other;
+
+        /* The note of a member that does not answer may be old, so it does not count. */
         if (raft_shm_node_read(adapter.shm, slot, &other) &&
             (other.unknown & RAFT_SHM_SILENT) == 0 &&
             raft_endpoint_read_name(address, &http) == RAFT_OK &&
@@ -218,6 +220,7 @@ raft_id members_find_other_founding(void)
         }
     }
 
+    /* Another founding is ignored if a majority has ours, and none of the other nodes leads. */
     return same > nodes / 2 && !has_other_leader ? 0 : other;
 }
 

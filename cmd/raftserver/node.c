@@ -126,6 +126,8 @@ bool server_read_output(char *why, size_t why_bytes)
 {
     int code = 0;
     int signal = 0;
+
+    /* The end is checked before the output is read, so that the last lines are not missed. */
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
 
@@ -176,6 +178,8 @@ static bool await_others_if_leader(const struct raft_node *node)
     raft_node_status(node, &status);
     bool leads = adapter.lines.program != NULL && status.core.role == RAFT_ROLE_LEADER;
 
+    /* The wait ends NOTICE_MS after another node was last seen stopping, or when that has taken
+     * RAFT_HANDOVER_MS. */
     while (leads && raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
         if (is_other_stopping()) {
             seen = raft_clock_ms();

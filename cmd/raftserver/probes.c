@@ -82,6 +82,7 @@ void probes_status(struct raft_node_status *status)
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
 
+    /* Until `setup` has succeeded, the role counts as unknown (probes.h). */
     if (!probes.is_set_up) {
         status->core.role = RAFT_ROLE_FOLLOWER;
         status->core.leader = 0;
@@ -89,6 +90,8 @@ void probes_status(struct raft_node_status *status)
     }
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+        /* A server that raftctl has just started needs some time until its first answer. Until then
+         * a failed probe does not make it silent. */
         bool is_starting = reading->sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
                            adapter.lines.program != NULL;
         if (reading->sources[i].has_failed && !is_starting) {
@@ -656,6 +659,9 @@ enum raft_error probes_open(struct parts *parts)
     }
 
     (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
+
+    /* There is nothing to set up without steps, for a server that runs elsewhere, or after an
+     * earlier success. */
     probes.is_set_up =
         probes.recipe.setup.count == 0 || parts->spec.program[0] == 0 || access(path, F_OK) == 0;
 

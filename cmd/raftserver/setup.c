@@ -234,6 +234,8 @@ static bool are_all_up(const struct raft_spec *spec)
 void setup_poll(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
+
+    /* `setup` runs once for the whole cluster, so only the process of the first node sends it. */
     if (!probes.is_set_up && server.parts->self == spec->nodes && are_all_up(spec)) {
         send_step(&setup);
     }

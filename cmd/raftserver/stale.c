@@ -62,6 +62,8 @@ void stale_check(const struct raft_node_status *told)
         since_ms = raft_clock_ms();
     }
 
+    /* Good news is written at once. Bad news must last for PATIENCE_MS, because the followers may
+     * not have been probed yet. */
     if (since_ms != 0 &&
         (change == RAFT_SHM_CHANGE_FOLLOWED || raft_clock_ms() >= since_ms + PATIENCE_MS)) {
         written = change;

@@ -166,6 +166,9 @@ static void drop_etcd_settings(void)
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
         const char *value = getenv(settings[i].name);
         char text[128];
+
+        /* A relative path without ".." stays in the working directory. The value may be a list,
+         * such as "stderr,/var/log/etcd.log". */
         if (value != NULL && (!settings[i].is_path || value[0] == '/' ||
                               strstr(value, ",/") != NULL || strstr(value, "..") != NULL)) {
             (void)unsetenv(settings[i].name); /* The name is valid. */

@@ -122,6 +122,9 @@ static void take_message(struct tap *tap, const struct raft_traffic_reading *rea
     }
 
     tap->has_messages = true;
+
+    /* Two leaders of one group also make messages alternate. Once that is proved, no second group
+     * is suspected. */
     if (raft_traffic_is_mixed(traffic.state) && traffic_note_has_verdict()) {
         raft_traffic_assume_one_group(traffic.state);
     } else if (raft_traffic_is_mixed(traffic.state)) {
@@ -148,6 +151,8 @@ static void take_value(void *context, const struct raft_traffic_value *value)
         return;
     }
 
+    /* A message that is none of Raft and comes before them is the "greeting" of the connection. It
+     * may name a Raft group. */
     if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
         tap->greeting == NULL) {
         tap->greeting = raft_calloc(1, sizeof *tap->greeting);
@@ -195,6 +200,8 @@ static struct tap *create_tap(uint64_t id, raft_id peer, uint16_t port, bool is_
 static void *open_tap(struct raft_relay_connection *connection, raft_id peer, uint16_t port,
                       bool is_opener)
 {
+    /* A program that dials across a cut may campaign, and send its request only after a greeting
+     * that cannot come. So its role may change unseen (traffic/state.h). */
     if (is_opener && traffic.state != NULL && raft_relay_is_blocked(connection)) {
         raft_traffic_expect_message(traffic.state, raft_shm_now(adapter.shm));
     }

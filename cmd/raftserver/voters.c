@@ -109,6 +109,8 @@ const char *voters_find_doubt(void)
                    has_outside_voters(source) ? "have a name that matches no node"
                                               : "lack itself, although it leads");
     bool is_wrong = has_outside_voters(source) || leads_without_vote(source, status.core.role);
+
+    /* No doubt is shown without a list, or while a name may still turn out to be a node. */
     return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : NULL;
 }
 

@@ -118,6 +118,7 @@ static void stop_rules(const char *why)
         return;
     }
 
+    /* With O_EXCL only one node creates the marker, so the user is told once. */
     int fd = open(marker_path(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
