@@ -119,6 +119,7 @@ static struct raft_relay *open_relay(const struct call *call, uint32_t slot, int
                                          .shm = call->shm,
                                          .report = report_missed};
 
+    /* Built-in nodes claim no ports. The relay finds their HTTP ports in another way. */
     bool has_claims = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
     for (uint32_t i = 0; has_claims && i < view->nodes_count; i++) {
         options.slots_count = MAX(options.slots_count, view->nodes[i].slot + 1);

@@ -37,6 +37,8 @@ static void write_command(const struct raft_fault *fault, char *text, size_t byt
     text[0] = '\0';
     while (*rule != '\0') {
         int length = (int)strcspn(rule, " ");
+
+        /* A shell would take >, * and ! for its own, so a word with one of them gets quotes. */
         const char *quote = (int)strcspn(rule, ">*!") < length ? "'" : "";
         append(text, bytes, "%s%s%.*s%s", text[0] != '\0' ? " " : "", quote, length, rule, quote);
         rule += length + (rule[length] == ' ' ? 1 : 0);

@@ -257,6 +257,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
 
     if (line->kind == RAFT_FAULT_PARTITION) {
+        /* A client of `exec --drop` applies a cut itself. This command waits for that. */
         raft_shm_faults_await_subscribers(call->shm);
         warn_of_clients_apart(call, &fault);
     }
@@ -269,6 +270,8 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         print_matrix(call->view, &fault, keeps_cuts);
     }
 
+    /* The wait adds the successor to the answer, so with --json it comes before the printing.
+     * Otherwise the user sees the fault first. */
     int code = waits && call->json ? successor_wait(call, NULL) : EXIT_DONE;
     print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
                  fault.kind, text);

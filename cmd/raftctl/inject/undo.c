@@ -98,6 +98,8 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     char line[LINE_BYTES] = "heal";
     bool has_new_faults = false;
     call_refresh(call);
+
+    /* A cluster that is down or goes down must not get its nodes started again. */
     if (!view_runs(call->view) || call->view->cluster.going_down != 0) {
         return EXIT_DONE;
     }
