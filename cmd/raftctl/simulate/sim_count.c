@@ -85,6 +85,8 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
 
     count_unchecked(search, run);
     add_skipped(search, run);
+
+    /* The last text in the alphabet stays, so that the order of the runs does not matter. */
     if (strcmp(run->unchecked_files, search->unchecked_files) > 0) {
         memcpy(search->unchecked_files, run->unchecked_files, sizeof search->unchecked_files);
     }

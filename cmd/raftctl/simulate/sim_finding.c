@@ -33,7 +33,7 @@ static bool is_same_rule(const struct sim_run *one, const struct sim_run *other)
            strcmp(one->checker, other->checker) == 0;
 }
 
-/* Stops the run as Ctrl-C does, but with another value. */
+/* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
 static void note_alarm(int number)
 {
     if (raft_guest_is_interrupted == 0) {
@@ -46,6 +46,8 @@ static void play_within(struct sim_search *search, const char *story, double sec
                         struct sim_run *run)
 {
     const struct sigaction action = {.sa_handler = note_alarm, .sa_flags = SA_RESTART};
+
+    /* Adds 1 us, because a time of 0 would turn the timer off. */
     long us = 1 + (long)(seconds * 1e6);
     sigaction(SIGALRM, &action, NULL);
     setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
@@ -109,6 +111,8 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
     FILE *trace = call->json ? stderr : stdout;
     search->is_examined = true;
     sim_play(search, finding->story, is_traced ? trace : NULL, &again);
+
+    /* An interrupt has cut the replay, so it cannot show that the finding does not repeat. */
     return raft_guest_is_interrupted ||
            (is_same_rule(&again, &search->worst) && again.counts.hash == search->worst.counts.hash);
 }
@@ -242,7 +246,7 @@ static bool can_shrink(const struct sim_search *search)
     return search->guest != NULL || search->worst.verdict != SIM_CRASHED;
 }
 
-/* Then the search passes, and its summary names the runs that were cut short. */
+/* If most runs have held, the search passes, and its summary names those that were cut short. */
 static bool have_most_held(const struct sim_search *search)
 {
     return !search->lacks_first_seed && search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT];

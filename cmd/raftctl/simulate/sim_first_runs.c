@@ -108,6 +108,8 @@ static void note_files(struct sim_search *search)
 {
     search->has_file = raft_guest_has_file(search->guest);
     search->plan.has_files = search->has_file && !options_given(&search->call->options, "lab");
+
+    /* By default the power is cut only for a program that was seen to sync its files. */
     search->plan.cuts_power |= search->may_cut_power && raft_guest_has_synced(search->guest);
 }
 

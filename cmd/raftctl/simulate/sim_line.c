@@ -353,6 +353,8 @@ static int run_rate(struct sim_line *line, char **words)
     char *end = NULL;
     double rate = words[1] != NULL ? strtod(words[1], &end) : line->rate;
     bool is_malformed = end != NULL && (end == words[1] || *end != '\0');
+
+    /* The range is tested in this form so that "nan" fails too. */
     if (is_malformed || !(rate >= 0.0001 && rate <= 100)) {
         return fail(line, EXIT_USAGE, "a rate is 0.0001 to 100: 0.01 is a hundredth of real time");
     }

@@ -249,7 +249,7 @@ static void print_no_verdict(const struct sim_search *search)
     const struct sim_run *worst = &search->worst;
     (void)sim_refuse(search, worst->verdict, worst->text);
 
-    /* These two are not about one seed. */
+    /* Neither the run without faults nor a lack of elections belongs to one seed. */
     if (search->failed_without_faults || worst->verdict == SIM_UNSEEN) {
         return;
     }

@@ -196,6 +196,9 @@ static bool is_over(const struct sim_search *search, double seconds)
     /* Without any result there would be no verdict, so the first seed gets more time. */
     double limit = search->counts.runs > 0 ? seconds : seconds + find_grace(search);
     bool is_late = sim_report_clock() - search->begin >= limit;
+
+    /* A program that cannot run ends each search. Only a search with a time limit also ends at its
+     * first finding. */
     return raft_guest_is_interrupted ||
            search->verdicts[SIM_REFUSED] + search->verdicts[SIM_FAILED] > 0 ||
            (seconds > 0 && (is_late || sim_is_finding(search->worst.verdict)));

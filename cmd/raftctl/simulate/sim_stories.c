@@ -118,6 +118,8 @@ static void read_title(const char *path, char *title, size_t bytes)
     FILE *file = fopen(path, "re");
     memset(title, 0, bytes);
 
+    /* A story begins with lines such as "# Two nodes campaign at once. ..". They are joined until
+     * one has a full stop. */
     while (file != NULL && fgets(line, sizeof line, file) != NULL && line[0] == '#' &&
            strchr(title, '.') == NULL && used < bytes) {
         line[strcspn(line, "\n")] = '\0';

@@ -46,6 +46,8 @@ void sim_name_program(struct sim_search *search)
         const char *base = slash != NULL ? slash + 1 : options->argv[i];
         add_word(search, i == 0 ? " --" : "", options->argv[i]);
 
+        /* Only the program or an existing file gives the name, up to its first unusual character. A
+         * name that begins with "-" would look like an option. */
         if ((i == 0 || access(options->argv[i], F_OK) == 0) && strspn(base, plain) > 0 &&
             *base != '-') {
             (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain),
