@@ -250,11 +250,17 @@ static bool print_page(const char *topic)
         return false;
     }
 
-    const char *prefix = strncmp(topic, "raft", strlen("raft")) == 0 ? "" : "raftctl-";
-    FILE *file = NULL;
-
     /* A topic with a slash is no page: it could name a file outside the manual. */
-    for (int section = 1; section <= 8 && file == NULL && strchr(topic, '/') == NULL; section++) {
+    if (strchr(topic, '/') != NULL) {
+        return false;
+    }
+
+    /* The topic may name the section, since raftctl.1 and raftctl.3 differ only in that. */
+    const char *prefix = strncmp(topic, "raft", strlen("raft")) == 0 ? "" : "raftctl-";
+    snprintf(path, sizeof path, "%s/%s%s.md", folder, prefix, topic);
+    FILE *file = fopen(path, "re");
+
+    for (int section = 1; section <= 8 && file == NULL; section++) {
         snprintf(path, sizeof path, "%s/%s%s.%d.md", folder, prefix, topic, section);
         file = fopen(path, "re");
     }

@@ -29,6 +29,8 @@ load cli.bash
   assert_equal "$(raftctl help guide)" "$(cat "$BATS_TEST_DIRNAME/../../man/raftctl-guide.7.md")"
   run -0 raftctl help raftctl-faults
   assert_line --index 0 "# raftctl-faults(7)"
+  run -0 raftctl help raftctl.3
+  assert_line --index 0 "# raftctl(3)"
 }
 
 @test "help COMMAND explains it" {

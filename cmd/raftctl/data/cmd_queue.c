@@ -20,7 +20,8 @@ const struct command command_queue = {
     .usage = "topics|create TOPIC|put TOPIC MESSAGE|get TOPIC|view",
     .details = "get prints the oldest message of a topic and removes it; view prints all\n"
                "messages and removes none. The message - is read from stdin. Needs a cluster\n"
-               "with --app queue.",
+               "with --app queue. If get exits with 7, the message may be lost: help rest shows\n"
+               "a consumer that loses nothing.",
     .options = ask_value_options,
     .completes = "topics|create|put|get|view",
     .app = "queue",
