@@ -127,6 +127,13 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run -0 raftctl queue view
   refute_output --regexp '\bone\b'
 
+  # The consumer of another topic must not get that message.
+  raftctl queue create other
+  raftctl queue put other four
+  python3 consumer.py "$nodes" other > other 3>&- &
+  until [[ -s other ]]; do poll_pause; done
+  assert_equal "$(cat other)" four
+
   raftctl kill leader
   python3 consumer.py "$nodes" inbox > taken 3>&- &
   until grep -q three taken; do poll_pause; done
