@@ -10,7 +10,7 @@
  *
  * The role that an event shows comes from view/reading.h. Its change takes one of two ways:
  *   - The node's votes are seen. Then its "traces", the events that say why it acts, make most
- *     steps. record_role() adds those that no trace makes.
+ *     steps, with the roles of view/reading_acts.h. record_role() adds those that no trace makes.
  *   - Only its state is seen, as for a server that is probed. Then record_bare_role() makes a step
  *     of each change.
  */
@@ -23,6 +23,7 @@
 #include "recorder/timeline.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "view/reading_acts.h"
 
 static void record_state(struct raft_recording *recording, const struct raft_shm_event *event);
 static void record_process(struct raft_recording *recording, const struct raft_shm_event *event);
@@ -161,20 +162,58 @@ static void set_role(struct raft_recording *recording, raft_id id, enum raft_sce
     }
 }
 
+/* Returns a node of the scene as view/reading_acts.h takes it. */
+static struct raft_reading_state state_of(const struct raft_scene_node *node)
+{
+    static const enum raft_reading_role roles[] = {[RAFT_SCENE_DOWN] = RAFT_READING_UNKNOWN,
+                                                   [RAFT_SCENE_PAUSED] = RAFT_READING_UNKNOWN,
+                                                   [RAFT_SCENE_FOLLOWER] = RAFT_READING_FOLLOWER,
+                                                   [RAFT_SCENE_CANDIDATE] = RAFT_READING_CANDIDATE,
+                                                   [RAFT_SCENE_LEADER] = RAFT_READING_LEADER};
+    return (struct raft_reading_state){.role =
+                                           node->is_pre ? RAFT_READING_PRE_VOTE : roles[node->role],
+                                       .term = node->term,
+                                       .vote = node->vote,
+                                       .vote_term = node->term};
+}
+
+/* The scene has only the vote of the present term. */
+static void show_state(struct raft_recording *recording, raft_id id,
+                       const struct raft_reading_state *state)
+{
+    raft_id vote = state->vote_term == state->term ? state->vote : 0;
+    raft_recording_set_node(recording, id, raft_recording_role_of(state->role), state->term, vote);
+}
+
+void raft_recording_show_act(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    struct raft_reading_state state = state_of(raft_scene_find(&recording->present, event->node));
+    if (raft_reading_apply_act(&state, event)) {
+        show_state(recording, event->node, &state);
+    }
+}
+
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    struct raft_reading_state state = state_of(node);
+    if (!raft_reading_apply_term(&state, term)) {
+        return;
+    }
+
+    if (node->role != RAFT_SCENE_LEADER) {
+        raft_facts_end_step_of(recording, id);
+        show_state(recording, id, &state);
+        return;
+    }
+
     const struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
                                     .node = id,
                                     .term = node->term,
                                     .step_down = 1 + RAFT_STEP_DOWN_TERM}; /* 0 = not known */
-    if (term > node->term && node->role == RAFT_SCENE_LEADER) {
-        raft_facts_add(recording, &leave);
-        raft_recording_set_node(recording, id, RAFT_SCENE_FOLLOWER, term, 0);
-        raft_facts_mark_end(recording);
-    } else if (term > node->term) {
-        set_role(recording, id, RAFT_SCENE_FOLLOWER, term);
-    }
+    raft_facts_add(recording, &leave);
+    show_state(recording, id, &state);
+    raft_facts_mark_end(recording);
 }
 
 /* -- roles --------------------------------------------------------------------------------------*/
@@ -270,11 +309,9 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
         return;
     }
 
-    /* Only etcd shows a new candidate without a timeout and in the same term. It then asks for
-     * pre-votes. */
-    bool is_new_candidate = role == RAFT_SCENE_CANDIDATE && node->role == RAFT_SCENE_FOLLOWER;
-    if (is_new_candidate && recording->is_of_servers && term == node->term) {
-        info->is_pre_voting = true;
+    if (role == RAFT_SCENE_CANDIDATE && recording->is_of_servers) {
+        const struct raft_reading_state before = state_of(node);
+        info->is_pre_voting |= raft_reading_begins_pre_vote(&before, term);
     }
 
     set_role(recording, event->node, role, term);
@@ -396,10 +433,10 @@ static void record_state(struct raft_recording *recording, const struct raft_shm
 
     raft_recording_set_term(recording, event->node, term);
     if (leader != 0 && raft_scene_runs(node) && node->role != RAFT_SCENE_LEADER) {
-        /* A user's program may go back to a lower term (rules/rules.h). */
-        if (term != 0 && term < node->term && !raft_scene_is_own(node)) {
+        struct raft_reading_state state = state_of(node);
+        if (!raft_scene_is_own(node) && raft_reading_apply_lower_term(&state, term)) {
             raft_facts_end_step_of(recording, node->id);
-            raft_recording_set_node(recording, node->id, RAFT_SCENE_FOLLOWER, term, 0);
+            show_state(recording, node->id, &state);
         }
         set_role(recording, node->id, raft_recording_role_of(read_state(recording, event)->role),
                  term);

@@ -241,7 +241,9 @@ void raft_recording_set_node(struct raft_recording *recording, raft_id id,
                              enum raft_scene_role role, raft_term term, raft_id vote);
 /* Returns the role of a node that runs. The scene has no role "unknown": it shows a follower. */
 enum raft_scene_role raft_recording_role_of(enum raft_reading_role role);
-/* A node that learns of a higher term becomes a follower. */
+/* Shows the state that follows from a trace of a request, a vote or a win. */
+void raft_recording_show_act(struct raft_recording *recording, const struct raft_shm_event *event);
+/* Shows the state of a node that has seen this term. A leader that steps down gets a step. */
 void raft_recording_set_term(struct raft_recording *recording, raft_id id, raft_term term);
 /* Records the end of the nodes that have died while no supervisor runs. */
 void raft_recording_vanished(struct raft_recording *recording, const struct raft_view *view,

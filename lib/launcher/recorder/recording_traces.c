@@ -58,8 +58,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
     }
 
     raft_facts_add(recording, &fact);
-    raft_recording_set_node(recording, event->node, RAFT_SCENE_CANDIDATE,
-                            is_pre ? node->term : fact.term, is_pre ? node->vote : event->node);
+    raft_recording_show_act(recording, event);
     raft_facts_mark_end(recording);
 }
 
@@ -216,20 +215,6 @@ static bool repeats(const struct raft_fact *answer, const struct raft_fact *earl
     return is_same_answer(earlier, answer);
 }
 
-static void show_vote(struct raft_recording *recording, const struct raft_scene_node *voter,
-                      const struct raft_fact *vote)
-{
-    /* A user's program may send its vote when it is in a later term already. */
-    if (vote->term < voter->term) {
-        return;
-    }
-
-    /* A vote in its own term does not end the voter's request for pre-votes. */
-    bool still_asks = voter->is_pre && vote->term == voter->term;
-    enum raft_scene_role role = still_asks ? voter->role : RAFT_SCENE_FOLLOWER;
-    raft_recording_set_node(recording, voter->id, role, vote->term, vote->peer);
-}
-
 /* Handles a voter's yes or no. A candidate may ask again and again, and get the same answers. So an
  * answer that equals the voter's previous one is "held back": stored, but not recorded. It is
  * recorded after all if an equal answer of another voter is, so that the sentence names both. */
@@ -263,9 +248,7 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     }
 
     record_equal_answers(recording, &answer);
-    if (is_vote(&answer)) {
-        show_vote(recording, voter, &answer);
-    }
+    raft_recording_show_act(recording, event);
     raft_facts_mark_end(recording);
 }
 
@@ -337,7 +320,7 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
     raft_facts_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
     raft_recording_info(recording, event->node)->was_stopped = false;
-    raft_recording_set_node(recording, event->node, RAFT_SCENE_LEADER, fact.term, event->node);
+    raft_recording_show_act(recording, event);
     raft_recording_use_config_of(recording, event->node);
     raft_facts_mark_end(recording);
 }

@@ -12,6 +12,7 @@
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "shm/event_fields.h"
+#include "view/reading_acts.h"
 
 enum raft_reading_role raft_reading_role_of(uint64_t role, uint64_t substate)
 {
@@ -362,9 +363,11 @@ static void take_trace(struct raft_reading_node *node, const struct raft_shm_eve
     struct raft_reading_state *state = &node->state;
     uint64_t code = event->trace.code;
     if (code == RAFT_TRACE_ELECTION_STARTED && raft_reading_is_candidate(state)) {
-        set_role(node, RAFT_READING_CANDIDATE, event->trace.term);
-        state->vote = node->id;
-        state->vote_term = event->trace.term;
+        struct raft_reading_state after = *state;
+        (void)raft_reading_apply_act(&after, event); /* This trace is always an act. */
+        set_role(node, after.role, after.term);
+        state->vote = after.vote;
+        state->vote_term = after.vote_term;
     } else if (code == RAFT_TRACE_TERM_SEEN) {
         state->traced_term = event->trace.term;
     } else if (code == RAFT_TRACE_VOTE_GRANTED && !event->trace.is_pre) {

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MIT */
+/* The role, term and vote of a node after one of its acts. */
+#include "view/reading_acts.h"
+
+#include "raft/effect.h"
+
+static void set_vote(struct raft_reading_state *state, raft_id candidate, raft_term term)
+{
+    state->term = term;
+    state->vote = candidate;
+    state->vote_term = term;
+}
+
+static bool apply_vote(struct raft_reading_state *state, const struct raft_shm_event *event)
+{
+    /* A pre-vote does not bind the voter. */
+    if (event->trace.is_pre) {
+        return false;
+    }
+
+    /* A user's program may send its vote when it is in a later term already. */
+    if (event->trace.term < state->term) {
+        return false;
+    }
+
+    /* A vote in its own term does not end the voter's request for pre-votes. */
+    if (state->role != RAFT_READING_PRE_VOTE || event->trace.term != state->term) {
+        state->role = RAFT_READING_FOLLOWER;
+    }
+
+    set_vote(state, (raft_id)event->trace.peer, event->trace.term);
+    return true;
+}
+
+bool raft_reading_apply_act(struct raft_reading_state *state, const struct raft_shm_event *event)
+{
+    switch (event->trace.code) {
+    case RAFT_TRACE_PRE_VOTE_STARTED:
+        state->role = RAFT_READING_PRE_VOTE;
+        return true;
+    case RAFT_TRACE_ELECTION_STARTED:
+        state->role = RAFT_READING_CANDIDATE;
+        set_vote(state, event->node, event->trace.term);
+        return true;
+    case RAFT_TRACE_VOTE_GRANTED:
+        return apply_vote(state, event);
+    case RAFT_TRACE_WON:
+        state->role = RAFT_READING_LEADER;
+        set_vote(state, event->node, state->term);
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void follow_in(struct raft_reading_state *state, raft_term term)
+{
+    state->role = RAFT_READING_FOLLOWER;
+    state->term = term;
+}
+
+bool raft_reading_apply_term(struct raft_reading_state *state, raft_term term)
+{
+    if (term <= state->term) {
+        return false;
+    }
+
+    follow_in(state, term);
+    return true;
+}
+
+bool raft_reading_apply_lower_term(struct raft_reading_state *state, raft_term term)
+{
+    if (term == 0 || term >= state->term) {
+        return false;
+    }
+
+    follow_in(state, term);
+    return true;
+}
+
+/* Only etcd shows a new candidate without a timeout and in the same term. */
+bool raft_reading_begins_pre_vote(const struct raft_reading_state *state, raft_term term)
+{
+    return state->role == RAFT_READING_FOLLOWER && term == state->term;
+}
