@@ -256,7 +256,7 @@ END
 run: python3 node.py {id} {port}
 election_timeout_ms: 100
 probe: {http: 'GET {port}/', role: '(\w+)'}
-put: {http: 'GET {port}/{key}/{value}', ok: leader}
+put: {http: 'GET {port}/{key}/{value}', ok: leader, refused: follower}
 END
   raftctl up -d -f recipe.yaml
   run -0 raftctl bench failover --times 1 --by partition --timeout 8 # Its last quarter needs a write.

@@ -85,8 +85,13 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
 
 static void write_steadily(const struct client_thread *thread)
 {
-    const struct failover_writer *writer = thread->pool->context;
-    for (raft_id hint = writer->leader; !thread->pool->is_over; hint = 0) {
+    struct failover_writer *writer = thread->pool->context;
+    size_t before = failover_writer_count(writer);
+    while (!thread->pool->is_over) {
+        /* If the leader responds late, the client may go on to a server that neither accepts writes
+         * nor names the leader, and stay there. So each write begins at the leader until one works.
+         */
+        raft_id hint = failover_writer_count(writer) == before ? writer->leader : 0;
         write_once(thread, (struct raft_client_target){.hint = hint, .timeout_ms = ANSWER_MS});
     }
 }
