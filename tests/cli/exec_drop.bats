@@ -122,16 +122,16 @@ while len(os.listdir(f"/proc/{relay}/fd")) > 50:
 END
 }
 
-@test "exec waits for the delayed request of a client that has ended, and says so" {
+@test "exec waits for the delayed request of a client that has ended" {
   cluster_up 1
   raftctl exec app -- true
   raftctl link app delay=2500ms
   run -0 client <<< 'put(connect(), "k")'
-  assert_output 'app has ended; waiting up to 4.5 s until its delayed bytes have arrived'
+  refute_output --partial 'are lost'
   until raftctl get k; do poll_pause; done
 }
 
-@test "SIGINT and SIGTERM end the wait for delayed bytes, and a cut has no such wait" {
+@test "exec says that it waits for delayed bytes, SIGINT and SIGTERM end the wait, and a cut has none" {
   cluster_up 1
   raftctl exec app -- true
   raftctl link app delay=60s
@@ -142,6 +142,7 @@ END
     code=0
     wait $! || code=$?
     assert_equal "$code" 7
+    assert grep -qx 'app has ended; waiting up to 62 s until its delayed bytes have arrived' "$signal"
     assert grep -q 'warning: the last bytes of app have not arrived, and are lost' "$signal"
   done
   run -0 client <<< 'line = connect(); raftctl("partition isolate app"); put(line, "k")'

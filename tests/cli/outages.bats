@@ -16,10 +16,20 @@ o = (t["outages"] or [None])[-1]
 assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
 }
 
-@test "writes that wait for the followers' disks are an outage, which the leader survives" {
+# disks_up TIMING: three nodes with disk faults. Until `break rm all`, no stall of a process changes the leader.
+# calm_up is of no use here, because the limits for a waiting write and a hung disk grow with the election timeout.
+disks_up() {
   [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
-  cluster_up 3 --disk-faults --timing wan
-  wait_for converged
+  cluster_home
+  printf '%s\n' 'nodes: 3' 'disk_faults: true' 'check_quorum: false' "timing: $1" > "$RAFTCTL_HOME/disks.yaml"
+  cluster_up -f "$RAFTCTL_HOME/disks.yaml"
+  freeze_converged
+  raftctl break add before-send --type vote --if substate=pre_vote --then drop
+  raftctl thaw
+}
+
+@test "writes that wait for the followers' disks are an outage, which the leader survives" {
+  disks_up wan
   old=$(leader)
   seq=$(seq_of disk followers hold)
   raftctl put a 1 -t 60 3>&- &
@@ -39,11 +49,14 @@ assert eval(sys.argv[1]), (t["outages"], t["failovers"])' "$1"
 }
 
 @test "a leader with a hung disk that commits until it hands over causes no outage" {
-  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
-  cluster_up 3 --disk-faults --timing 500
-  wait_for converged
-  seq=$(seq_of disk leader hold)
-  raftctl put a 1
+  disks_up 500
+  old=$(leader)
+  keep_leader # A write that waits for a second of the cluster's time would be an outage.
+  seq=$(seq_of disk "$old" hold)
+  raftctl put a 1 -t 60
+  raftctl rate 1
+  wait_for not "leader=$old"
+  raftctl break rm all # If the handover fails, an election must follow.
   wait_for 'event cluster commits as the new leader' --after "$seq"
 
   # Both count from the handover, and not from the write that hangs.

@@ -80,7 +80,7 @@ consume() {
   cluster_up 3 --app queue --disk-faults
   raftctl queue create t
   raftctl wait converged
-  full=$(raftctl status followers -o name | head -n 1)
+  until full=$(raftctl status followers -o name | head -n 1) && [[ $full ]]; do poll_pause; done
   raftctl disk "$full" full
   for _ in {1..30}; do put_message -t 60; done
   raftctl wait "substate $full=disk_full"
@@ -101,6 +101,7 @@ consume() {
   raftctl stop n1
   prlimit --pid "$(supervisor_pid)" --as=$((255 << 20)):
   raftctl start n1
-  for ((count = 0; count < 1000; count++)); do put_key --at n1 || break; done
+  raftctl wait leader # With --at, any refusal is final.
+  for ((count = 0; count < 1000; count++)); do put_key --at n1 -t 60 || break; done
   raftctl wait event "no space left in the 32 MiB that it can map" --after 0
 }

@@ -3,14 +3,19 @@
 # The conditions of wait and assert after a fault. Time stands still, so the old leader keeps its role.
 # bats file_tags=cmd
 load cli.bash
+load calm.bash
 
 setup() { cluster_up 3; }
 teardown() { cluster_down; }
 
+# An election may begin just before the freeze.
 freeze_with_leader() {
-  keep_leader
-  raftctl wait stable --hold 10ms
-  raftctl freeze
+  while true; do
+    raftctl wait stable --hold 10ms
+    freeze_converged
+    raftctl assert stable --hold 10ms && break
+    raftctl thaw
+  done
   old=$(leader)
 }
 
@@ -25,7 +30,6 @@ freeze_with_leader() {
   run -1 raftctl assert stable --hold 10ms
   assert_output --partial 'it reaches no majority'
 
-  raftctl rate 1
   raftctl thaw
   raftctl wait stable --hold 10ms
   raftctl wait "leader!=$old"
