@@ -283,6 +283,52 @@ static void a_short_trial_gives_healed_nodes_more_time(void **state)
     assert_int_equal(result.verdict, RAFT_SIM_OK);
 }
 
+/* Returns the shortest trial without faults, in the first world with at least this timeout. */
+static struct raft_sim_play *create_short_play(raft_time election_timeout)
+{
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        const struct raft_sim_trial trial = {
+            .seed = seed, .nodes = 3, .time = RAFT_SIM_TRIAL_US_MIN};
+        struct raft_sim_play *play = raft_sim_play_create(&trial);
+        if (raft_sim_play_swarm(play)->options.election_timeout >= election_timeout) {
+            return play;
+        }
+        raft_sim_play_destroy(&play);
+    }
+
+    fail_msg("no world has such an election timeout");
+    return NULL;
+}
+
+/* The trial itself leaves the quorum a sixth of its time, which is about four of these timeouts. */
+static void healed_nodes_get_sixteen_election_timeouts_to_settle(void **state)
+{
+    struct raft_sim_play *play = create_short_play(400 * 1000);
+    struct raft_sim *sim = raft_sim_play_world(play);
+    raft_time timeout = sim->options.election_timeout;
+    struct raft_sim_result result = {.verdict = RAFT_SIM_OK};
+    (void)state;
+
+    while (!sim->healed) {
+        assert_true(raft_sim_play_step(play, UINT64_MAX));
+    }
+
+    /* Each quorum has a paused node, so it never settles. */
+    raft_time healed_at = raft_sim_now(sim);
+    for (raft_id id = 1; id <= 3; id++) {
+        if (id != raft_sim_leader(sim)) {
+            raft_sim_pause(sim, id, false);
+        }
+    }
+    while (raft_sim_play_step(play, UINT64_MAX)) {
+    }
+
+    raft_sim_trial_judge(sim, &result);
+    assert_int_equal(result.verdict, RAFT_SIM_NOT_LIVE);
+    assert_in_range(raft_sim_now(sim) - healed_at, 16 * timeout, 17 * timeout);
+    raft_sim_play_destroy(&play);
+}
+
 static void note_and_command_have_each_field_of_a_trial(void **state)
 {
     static const char note[] = "nodes=16 time=12000ms churn=1 faults=loss,copy without=thrift";
@@ -350,6 +396,7 @@ int main(void)
         cmocka_unit_test(the_minimiser_stops_after_its_number_of_runs),
         cmocka_unit_test(a_trial_heals_a_quorum_and_then_all_nodes),
         cmocka_unit_test(a_short_trial_gives_healed_nodes_more_time),
+        cmocka_unit_test(healed_nodes_get_sixteen_election_timeouts_to_settle),
         cmocka_unit_test(note_and_command_have_each_field_of_a_trial),
         cmocka_unit_test(only_the_checkers_of_a_healed_cluster_give_not_live),
         cmocka_unit_test(a_learner_of_the_old_version_is_upgraded_after_the_healing),
