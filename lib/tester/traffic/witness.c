@@ -424,18 +424,19 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
         return;
     }
 
+    /* The commit index is only the claim of a node: the voters may never have had the entry. */
     struct raft_traffic_finding finding = {
         .rule = RULE(COMPLETE_LEADER),
         .term = term,
         .lines = {source->commit.line, campaign->line, quote(witness)},
-        .cause = "a voter has granted its vote to a shorter log than the one that it had "
-                 "acknowledged",
+        .cause = "the entry was committed without a majority, or a voter has granted its vote to "
+                 "a shorter log than its own",
         .doubt = source->group_doubt[0] != 0 ? source->group_doubt : NULL};
 
     if (!is_shorter) {
         raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
-        finding.cause = "a voter has granted its vote to a log whose last entry has an older term "
-                        "than the one that it had acknowledged";
+        finding.cause = "the entry was committed without a majority, or a voter has granted its "
+                        "vote to a log with an older last term";
     } else if (witness->record->had > campaign->last + 1) {
         finding.cause = "the node had these entries itself: it does not store its log, or "
                         "reports a wrong end of it";

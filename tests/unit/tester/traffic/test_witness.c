@@ -231,13 +231,18 @@ static void a_leader_lacks_committed_entries(void **state)
     static const struct row rows[] = {
         {COMMITS WINS(3, 2, 6, 2),
          "n3 leads term 6 with a log that ended at 2, but n1 had committed entry 4 in term 5 (n1 "
-         "to n2,n3 to n2,n3 to n2,) a voter"},
+         "to n2,n3 to n2,n3 to n2,) the entry was committed without a majority, or a voter"},
+        /* No follower has got the entries, so the voter is right. */
+        {WINS(1, 2, 5, 0) "1-2" LOG(5, 4, 5, "", 4, "") WINS(3, 2, 6, 0),
+         "n3 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 "
+         "to n2,n3 to n2,n3 to n2,) the entry was committed without a majority"},
         {COMMITS "1 restarts;" WINS(1, 2, 6, 0),
          "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 "
          "to n2,n1 to n2,n1 to n2,) the node had"},
         {COMMITS WINS_WITH(4),
          "n3 leads term 6 with a log that ended at 9 in term 4, but n1 had committed entry 4 in "
-         "term 5 (n1 to n2,n3 to n2,n3 to n2,) a voter has granted its vote to a log whose last"},
+         "term 5 (n1 to n2,n3 to n2,n3 to n2,) the entry was committed without a majority, or a "
+         "voter has granted its vote to a log with an older last term"},
         {COMMITS WINS_WITH(5), ""},
         /* The committed entries are of an older term, or may be. */
         {WINS(1, 2, 5, 4) "1>2" LOG(5, 5, 5, "", 4, "") WINS_WITH(4), ""},
