@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Each list has its most specific causes first, each with the facts that it needs. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Chooses the likely causes of a wrong answer or a lost write. Each list has its most specific
+ * causes first, each with the facts that it needs. The "signs" are what the requests in conflict
+ * show (clients/linearizable.h).
+ */
 #include "chaos/causes.h"
 
 #include "chaos/random/disks.h"
@@ -36,6 +40,9 @@ void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
                              char text[CHAOS_CAUSES_BYTES])
 {
     bool is_server = chaos->recipe != NULL;
+
+    /* is_refusal means that the value of a refused write was seen. The causes that lose data or
+     * need several nodes are left out then. */
     bool is_refusal = (signs & CHAOS_SIGN_REFUSED_WRITE) != 0;
     bool is_spread = (signs & CHAOS_SIGN_SEVERAL_NODES) != 0 && !is_refusal;
     bool may_be_stale = is_spread && (signs & CHAOS_SIGN_READ) != 0;

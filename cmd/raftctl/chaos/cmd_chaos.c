@@ -6,6 +6,10 @@
  * run_chaos() prepares the run and plays the planned situations (planned/table.h), run_faults()
  * makes the faults of the plan (random/draw.h), and finish() undoes them and runs the last tests
  * (final/liveness.h). run.h has struct chaos.
+ *
+ * The "last tests" check the healed cluster after the random faults. The "guard" is a process that
+ * undoes the faults if this one dies. has_digests is true for built-in nodes, and `recipe` is set
+ * for a server. A user's program has neither.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -155,6 +159,8 @@ static int test_stored_data(struct chaos *chaos)
         return code;
     }
 
+    /* A power cut replaces the crash if one is allowed, because it also takes what was not
+     * synced. */
     enum raft_fault_kind cut =
         (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? RAFT_FAULT_POWER : RAFT_FAULT_TORN;
     chaos->next =
@@ -182,6 +188,7 @@ static int test_with_clients(struct chaos *chaos)
         code = test_stored_data(chaos);
     }
 
+    /* The second check is needed only if test_stored_data() has made a fault. */
     if (code == EXIT_DONE && chaos_count_faults(chaos) > faults) {
         code = chaos_await_progress(chaos);
     }
@@ -314,6 +321,7 @@ static int finish(struct chaos *chaos, int code)
         }
     }
 
+    /* If a fault may be left, the guard stays, and undoes it after this process has ended. */
     if (ending.is_restored) {
         undo_guard_end(&chaos->guard);
     }
@@ -353,7 +361,8 @@ static bool has_died_before(const struct raft_view_node *node)
            node->service.exit_code == RAFT_SHM_EXIT_PROGRAM;
 }
 
-/* A node takes part if it runs, or if it has died. It is then started first. */
+/* A node takes part if it runs, or if it has died. The run starts a dead one before its first
+ * fault. */
 static void consider_node(struct chaos *chaos, const struct raft_view_node *node)
 {
     struct raft_target *nodes = &chaos->before.nodes;
@@ -425,6 +434,8 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
     const char *excess =
         raft_fault_list_excess(list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS});
     chaos->faults = list->chosen.kinds & CHAOS_ALL;
+
+    /* A fault that chaos cannot draw is an error, but only a warning in a list with "all". */
     if (is_list && excess != NULL && list->has_all) {
         call_warn(call, "--faults: %s is left out: chaos draws only " CHAOS_NAMES, excess);
     } else if (!is_list || excess != NULL) {
@@ -484,7 +495,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
         chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
     }
 
-    chaos->begin_ms = raft_clock_ms(); /* The clients have waited for a disk. */
+    chaos->begin_ms = raft_clock_ms(); /* Reserving the keys has waited for a disk sync. */
     return code;
 }
 
@@ -497,6 +508,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
         return run_faults(chaos, for_ms);
     }
 
+    /* With --for, the situations get the first half of the time. */
     bool has_limit = options_given(&chaos->call->options, "for");
     int code = chaos_situations_play(chaos, has_limit ? for_ms / 2 : UINT64_MAX);
     if (code != EXIT_DONE) {
@@ -555,6 +567,8 @@ static int run_chaos(struct call *call)
     chaos.failed_before = check_count_failed(&chaos.checks);
 
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
+
+    /* A program or server may have a special first fault. Otherwise the first one is drawn. */
     if (chaos.has_digests ||
         !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Events show the power cuts, and the snapshots of our own nodes. The adapter of a program keeps
- * its counts in a note. Snapshots and votes of a server are not counted.
+ * Reads the events of a run, and counts how often it has met rare cases such as a snapshot. These
+ * counts are its "coverage"; their enum raft_situation does not list the planned situations. Events
+ * show the power cuts, and the snapshots of built-in nodes. The adapter of a program keeps its
+ * counts in a note, a JSON text in the status table. Snapshots and votes of a server are not
+ * counted.
  */
 #include "chaos/events.h"
 

@@ -52,7 +52,7 @@ static void report_fact(const struct chaos *chaos, struct raft_json *json, const
     }
 }
 
-/* The same for a fact that is printed only with -v. */
+/* Works as report_fact(), but prints only with -v. */
 static void report_detail(const struct chaos *chaos, struct raft_json *json, const char *title,
                           const char *key, const char *text)
 {
@@ -63,7 +63,8 @@ static void report_detail(const struct chaos *chaos, struct raft_json *json, con
     }
 }
 
-/* Reports up to so many counts in the same two ways. A count whose key is NULL is left out. */
+/* Adds `count` counts to json. Without --json it also prints "TITLE: 3 get, 2 put". A count whose
+ * key is NULL is left out. */
 static void report_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
                           const char *const *keys, const uint64_t *counts, size_t count)
 {
@@ -319,6 +320,7 @@ static void report_only_situations(const struct chaos *chaos, int code, struct r
 
 void chaos_report(struct chaos *chaos, int code)
 {
+    /* Each bad link is counted as RAFT_FAULT_LINK, whatever its qualities are. */
     const uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
     const struct call *call = chaos->call;
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
@@ -352,6 +354,7 @@ void chaos_report(struct chaos *chaos, int code)
 
     report_faults(chaos, raft_json_add_object(json, "tried"), "faults tried", kinds);
     if (chaos->plan.disks != 0) {
+        /* A full disk is listed only if the run could draw it. */
         uint64_t disks = (CHAOS_DISKS & ~RAFT_FAULT_BIT(FULL)) | chaos->plan.disks;
         report_faults(chaos, raft_json_get(json, "tried"), "disk faults tried", disks);
         chaos_disks_report(chaos, json);

@@ -1,6 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. Also
- * runs the commands that make the faults, and computes the time limits. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Watches the cluster during `chaos`: safety checks, answers of clients, deaths and freezes. Also
+ * runs the commands that make the faults, and computes the time limits.
+ *
+ * The "guard" is a process that undoes the faults if this one dies. A node's `service` is the
+ * supervisor's record of its process; chaos->services has these records from before the run.
+ */
 #include "chaos/run.h"
 
 #include <inttypes.h>
@@ -86,6 +91,7 @@ void chaos_print_step(const struct chaos *chaos, const char *text)
 
 int chaos_run_step(struct chaos *chaos, const char *text)
 {
+    /* With child.guard set, the guard undoes nothing before this command has ended. */
     chaos->child.guard = &chaos->guard;
     int code = undo_run_command(chaos->call, &chaos->child, text);
     chaos->child.guard = NULL;
@@ -154,6 +160,7 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
         return true;
     }
 
+    /* A node that was asked to stop has not died by itself. */
     if (node->process != RAFT_SHM_PROCESS_DOWN || node->service.exit_asked != 0) {
         return false;
     }
@@ -216,6 +223,8 @@ int chaos_look_for_deaths(const struct chaos *chaos)
 static void forget_removed(struct chaos *chaos)
 {
     struct raft_target *nodes = &chaos->before.nodes;
+
+    /* The loop goes backwards, because a removal moves the later nodes. One node always stays. */
     for (uint32_t i = nodes->count; i-- > 0 && nodes->count > 1;) {
         const struct raft_view_node *node = raft_view_find(chaos->call->view, nodes->ids[i]);
         if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
@@ -346,6 +355,7 @@ int chaos_watch(struct chaos *chaos)
         return call_stopped(chaos->call);
     }
 
+    /* A failed check is reported rather than a death or a freeze. */
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
         forget_removed(chaos);
         int code = chaos_look_for_deaths(chaos);

@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Leaves out the faults of `chaos` that cannot be made, or that correct nodes need not survive. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Leaves out the faults of `chaos` that cannot be made, or that correct nodes need not survive.
+ *
+ * A "recipe" says how to run and ask a server such as etcd (spec/recipe.h). Built-in nodes and a
+ * user's program have none.
+ */
 #include "chaos/setup.h"
 
 #include <fts.h>
@@ -46,6 +51,8 @@ void chaos_choose(struct chaos *chaos)
     chaos->faults &= ~excluded;
 
     const uint64_t network_faults = RAFT_FAULT_BIT(PARTITION) | CHAOS_LINKS;
+
+    /* If links cannot be cut, that is an error with --faults. The default goes on without them. */
     if ((chaos->faults & network_faults) != 0 && !fault_test_links(call, message, sizeof message)) {
         if (given != NULL) {
             fatal(call, EXIT_REFUSED, "%s (--faults crash,pause needs no links)", message);
@@ -90,6 +97,7 @@ static bool has_written_file(const struct call *call, const struct raft_recipe *
     const struct raft_recipe_words words = {recipe, &spec, raft_spec_find(&spec, id),
                                             .folder = folder};
 
+    /* Empty files, and those of raftctl or of the recipe, do not show that the node stores data. */
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
     for (FTSENT *entry = NULL; walk != NULL && !is_found && (entry = fts_read(walk)) != NULL;) {
         is_found = entry->fts_info == FTS_F && entry->fts_statp->st_size > 0 &&

@@ -24,7 +24,8 @@ static uint64_t measure_delay_ms(const struct chaos *chaos, struct chaos_stopwat
             continue;
         }
 
-        /* The sums fall when a thread ends. */
+        /* The times are sums over the threads, and fall when one ends. MIN() keeps the differences
+         * from going below 0. */
         struct raft_process_times *before = &watch->times[node->slot];
         const struct raft_process_times now = raft_process_read_times((pid_t)node->service.pid);
         uint64_t ran_ms = (now.ran_ns - MIN(now.ran_ns, before->ran_ns)) / 1000000;

@@ -1,5 +1,8 @@
-/* SPDX-License-Identifier: MIT */
-/* The view shows the faults of the user at the start and the end of a test, events those between.
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the faults that this run has not made. The view shows them at the start and at the end of a
+ * test, and the events show those in between. A fault is "severe" if it can explain a standstill of
+ * a correct cluster, and otherwise "mild".
  */
 #include "chaos/user_faults.h"
 
@@ -78,6 +81,8 @@ static bool find_link(const struct chaos *chaos, enum chaos_fault_filter filter,
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_target *nodes = &chaos->before.nodes;
+
+    /* The fault of the present situation is removed from a copy, so that it does not count. */
     struct raft_faults faults = view->faults;
     if (chaos->own_fault != 0) {
         (void)raft_faults_heal(&faults, chaos->own_fault, 0); /* It may have ended already. */
@@ -136,6 +141,7 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
         }
     }
 
+    /* A mark or a duplicate holds nothing back. A delay has the same limit as in is_severe(). */
     return action == RAFT_BREAK_MARK || action == RAFT_BREAK_DUPLICATE ||
            (is_known && delay <= view->cluster.election_timeout / 4);
 }

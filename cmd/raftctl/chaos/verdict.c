@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Decides and words the verdict of a run of `chaos`. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides and words the verdict of a run of `chaos`.
+ *
+ * The "checks" are those of Raft's safety rules (view/checks.h). A "row" is the result of a planned
+ * situation. The "last tests" check the healed cluster after the random faults.
+ */
 #include "chaos/verdict.h"
 
 #include <inttypes.h>
@@ -73,6 +78,7 @@ int chaos_judge_run(struct chaos *chaos, int code, int signal)
         return EXIT_INCONCLUSIVE;
     }
 
+    /* With --situations, a pass needs at least one situation that is ok. */
     if (chaos->plays_only_situations) {
         return chaos_rows_count(chaos, CHAOS_OK) > 0 ? EXIT_DONE : EXIT_INCONCLUSIVE;
     }

@@ -33,6 +33,7 @@ void chaos_bank_end(struct chaos_bank *bank, bool is_credit, uint64_t least,
         return;
     }
 
+    /* The first answer gives the balance from which the credits are counted. */
     uint64_t balance = (uint64_t)result.balance;
     uint64_t added = is_credit && result.status == RAFT_BANK_OK;
     if (!bank->is_known) {

@@ -164,6 +164,7 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
         key->value = value;
     }
 
+    /* A request meets a demand only if it began after the demand. */
     if (operation->action == RAFT_HISTORY_GET && key->reread_after != 0 &&
         operation->call > key->reread_after) {
         key->reread_after = 0;
@@ -188,6 +189,7 @@ static void note_success(struct chaos_answers *answers, struct chaos_key *key,
 static bool had_expected_value(const struct chaos_answers *answers, const struct chaos_key *key,
                                const struct raft_history_operation *cas)
 {
+    /* The loop covers the recorded requests of the key, and then the open one of each client. */
     bool is_confirmed = false;
     for (uint32_t i = 0; i < key->count + CHAOS_CLIENTS_MAX; i++) {
         const struct client_request *request =
@@ -271,6 +273,7 @@ bool chaos_answers_end(struct chaos_answers *answers, uint32_t client,
     request.end_ms = ms;
     bool is_done = read_outcome(answers, &request, answer);
 
+    /* Only the first wrong balance is reported, so wrong_ms must stay at its time. */
     if (answers->app == APP_BANK && answers->bank.wrong[0] == 0) {
         chaos_bank_end(&answers->bank, operation->argument != 0, request.least_balance, answer);
         answers->wrong_ms = ms;
@@ -434,6 +437,7 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
     }
 
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
+        /* The answers of a bank are checked by counting (bank.h), and not key by key. */
         if (wrong != NULL || !key->is_changed || answers->app == APP_BANK) {
             continue;
         }

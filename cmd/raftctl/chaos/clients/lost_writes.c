@@ -1,5 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Runs the threads that write keys only once, and then those that read them. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs the threads that write keys only once, and then those that read them.
+ *
+ * The "span" is the time over which the writes are spread. A write is "calm" if it begins more than
+ * AFTER_FAULT_MS after the last fault. A "round" reads all acknowledged keys back
+ * (data/read_back.h).
+ */
 #include "chaos/clients/lost_writes.h"
 
 #include <inttypes.h>
@@ -87,6 +93,8 @@ static bool may_write(const struct chaos_writes *writes, bool is_calm)
     const struct write_span *span = &writes->span;
     uint64_t keys_max =
         READING_MS_PLANNED / MAX(chaos_clients_read_ms(writes->clients), READ_MS_MIN);
+
+    /* The number of allowed keys grows evenly, and reaches keys_max at the end of the span. */
     uint64_t allowed = keys_max * MIN(raft_clock_ms() - span->begin_ms, span->ms) / span->ms;
 
     /* Half of the keys are kept for the moments after faults. */
@@ -168,6 +176,8 @@ static void read_topic(struct client_thread *self)
         is_certain &= send_request(self, &request) || request.is_refused;
         is_empty = request.facts.status == RAFT_HISTORY_ABSENT;
 
+        /* A message confirms the write with its value. An empty topic can decide all that are
+         * left. */
         for (size_t i = 0; i < writes->acked.count; i++) {
             struct raft_acked_write *write = &writes->acked.writes[i];
             if (write->state == RAFT_ACKED_UNREAD &&
@@ -307,6 +317,8 @@ int chaos_writes_check(struct chaos *chaos)
     client_pool_stop(&chaos->writes->pool);
 
     chaos->acked = read_back_count(&chaos->writes->acked);
+
+    /* A lost write replaces any other result, except that of a check that has failed already. */
     return code != EXIT_VIOLATED && chaos->acked.lost > 0 ? accuse(chaos) : code;
 }
 

@@ -70,7 +70,7 @@ static struct step_result send_step(struct raft_client *client,
     return result;
 }
 
-/* Any error will do: a recipe need not recognize its cause. */
+/* Judges a step that must fail. Any error passes, because a recipe need not recognize its cause. */
 static enum trial_outcome judge_failing_step(struct chaos *chaos, struct step_result *result)
 {
     const struct raft_history_operation *seen = &result->request.facts;
@@ -170,6 +170,8 @@ static bool try_node(struct trial *trial, raft_id node)
     for (size_t i = 0; i < STEPS; i++) {
         struct raft_history_operation step = steps[i];
         step.object += first_key;
+
+        /* The steps from the first cas on only test the cas. */
         if (step.action == RAFT_HISTORY_CAS && chaos->recipe->cas.source == RAFT_RECIPE_NONE) {
             break;
         }

@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Runs the client threads of `chaos`: each sends one request, records its outcome, and pauses. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs the client threads of `chaos`: each sends one request, records its outcome, and pauses.
+ *
+ * A client's "writer" is the node that has executed its last write. The cluster is "healed" after
+ * the run has undone its random faults.
+ */
 #include "chaos/clients/threads.h"
 
 #include <poll.h>
@@ -33,6 +38,7 @@ static uint32_t choose_node(struct chaos_clients *clients, raft_id writer)
 
 int chaos_clients_pause_ms(const struct chaos_clients *clients, uint64_t took_ms)
 {
+    /* If each request starts a program, the pause grows to a quarter of the request's time. */
     bool is_costly = clients->runs_programs && took_ms / 4 > PAUSE_MS;
     return is_costly ? (int)MIN(took_ms / 4, PAUSE_MS_MAX) : PAUSE_MS;
 }
@@ -117,6 +123,8 @@ static void record_outcome(struct chaos_clients *clients, struct client_turn *tu
                                       raft_clock_ms() - clients->begin_ms);
     record_texts(clients, turn);
 
+    /* A client forgets its writer when a request fails there. A cas that must fail (CHAOS_NO_VALUE)
+     * does not count for that. */
     raft_id *writer = &clients->writers[turn->client];
     if (turn->is_done && turn->request.action == RAFT_HISTORY_GET) {
         note_read_time(clients, turn->took_ms);

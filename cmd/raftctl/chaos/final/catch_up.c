@@ -1,5 +1,12 @@
-/* SPDX-License-Identifier: MIT */
-/* Follows the progress of each node, and decides whether a standstill proves a mistake. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Follows the progress of each node, and decides whether a standstill proves a mistake.
+ *
+ * The "position" of a node is its applied or its commit index; the "measure" says which, and where
+ * it is read. The "goal" is the first known position of the leader, and a node has "arrived" when
+ * it has reached that. counted_ms is the part of real_ms in which the nodes could run
+ * (stopwatch.h).
+ */
 #include "chaos/final/catch_up.h"
 
 #include <inttypes.h>
@@ -84,6 +91,7 @@ static bool note_repair(const struct raft_view *view, const struct chaos_catch_u
         return false;
     }
 
+    /* Only a next index below all earlier ones of this leader is progress. */
     if (next >= progress->next) {
         return false;
     }
@@ -127,6 +135,7 @@ static void update_node(const struct chaos *chaos, struct chaos_catch_up *check,
     progress->refuses = refuses_appends(node);
     progress->has_arrived = has_reached_goal(check, progress);
 
+    /* The time of a standstill runs only while the node is seen to be behind and nothing moves. */
     bool is_repaired = note_repair(chaos->call->view, check, node->id, progress);
     if (is_repaired || progress->position != former || !is_seen_behind(progress)) {
         progress->moved_real_ms = check->watch.real_ms;
@@ -141,6 +150,8 @@ static bool must_wait(const struct chaos *chaos, struct chaos_catch_up *check,
     const struct chaos_progress *progress = &check->nodes[node->slot];
     const struct chaos_stopwatch *watch = &check->watch;
     uint64_t patience_ms = chaos_patience_ms(chaos);
+
+    /* A node that shows nothing cannot be called stuck. It gets unknown_ms to show its position. */
     if (!is_seen_behind(progress)) {
         return watch->real_ms < check->unknown_ms;
     }
@@ -314,6 +325,8 @@ int chaos_await_progress(struct chaos *chaos)
         return EXIT_DONE;
     }
 
+    /* No node is proven yet. That stays so if a fault of the user can explain a standstill, or if
+     * the roles are not shown. */
     chaos->unproven = UINT64_MAX;
     if (chaos->is_excused || !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
         return EXIT_DONE;

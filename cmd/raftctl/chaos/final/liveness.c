@@ -118,6 +118,8 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     int code = EXIT_DONE;
     while (can_continue(chaos, code) && fewest_missing > 0) {
         code = chaos_watch(chaos);
+
+        /* A standstill counts only after some request to the healed cluster has ended. */
         if (chaos->missing < fewest_missing) {
             fewest_missing = chaos->missing;
             progress_ms = chaos_now_ms(chaos);
@@ -135,7 +137,8 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     return code;
 }
 
-/* Only for servers, whose roles come from probes and may be old. */
+/* Returns whether several servers show the role leader. Their roles come from probes, and may be
+ * old. For other nodes it returns false. */
 static bool has_several_leaders(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
@@ -308,6 +311,8 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
 
     undo_write_nodes(&chaos->before, nodes, names, sizeof names);
     struct raft_fault_line line = {kind, .adds = true};
+
+    /* The partition will get the next id, so `undo` can heal just this fault. */
     if (kind == RAFT_FAULT_PARTITION) {
         call_refresh(chaos->call);
         (void)snprintf(undo, TEXT_BYTES, "heal f%" PRIu64, chaos->call->view->faults.next_id);
@@ -357,6 +362,8 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
         return code;
     }
 
+    /* `behind` returns only after the leader is out, or the leader would send it the missed
+     * write. */
     (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
     code = take_out_nodes(chaos, absent, undo);
     if (code == EXIT_DONE) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
+ * Makes two nodes campaign in one term:
  * 1. All nodes are paused until their election timers have run out.
  * 2. The links among some followers, the "rivals", are delayed, and the rivals are resumed. Each
  *    campaigns before it hears of the others.
@@ -88,7 +89,8 @@ static bool is_race_decided(struct chaos_stage *stage, void *context)
     return view->leader != 0 && view->leader != stage->leader;
 }
 
-/* lag_ms: the longest of the earlier attempts. */
+/* lag_ms is the longest time in which an earlier attempt resumed the other nodes too late; 0 = none
+ * did. The delay is made longer than that, within its limit. */
 static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct attempt *attempt,
                                 uint64_t lag_ms)
 {

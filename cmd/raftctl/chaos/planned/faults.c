@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Runs the commands that make and end the faults of a planned situation. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs the commands that make and end the faults of a planned situation.
+ *
+ * The "stage" is the state that the steps of a situation share (steps.h). A node is "halted" while
+ * the run has killed or paused it. A set of nodes is a mask of their slots.
+ */
 #include "chaos/planned/faults.h"
 
 #include <inttypes.h>
@@ -40,6 +45,8 @@ static bool end_command(struct chaos_stage *stage)
 static bool make_fault(struct chaos_stage *stage, const struct raft_fault_line *line)
 {
     struct chaos *chaos = stage->chaos;
+
+    /* The fault will get the next id. That id tells it from the faults of the user. */
     if (raft_fault_row(line->kind)->scope == RAFT_FAULT_OF_LINKS) {
         call_refresh(chaos->call);
         chaos->own_fault = chaos->call->view->faults.next_id;
@@ -53,7 +60,8 @@ static bool make_fault(struct chaos_stage *stage, const struct raft_fault_line *
     return end_command(stage);
 }
 
-/* until_ms is that of chaos->nodes. */
+/* Notes the state of these nodes. until_ms is UINT64_MAX if they stay halted until the situation
+ * revives them, and 0 if they run. */
 static void note_halt(struct chaos_stage *stage, uint64_t nodes, uint64_t until_ms, bool is_killed)
 {
     struct chaos *chaos = stage->chaos;
@@ -109,6 +117,7 @@ static bool heal_links(struct chaos_stage *stage, uint64_t fault)
 
 bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id)
 {
+    /* The new cut comes first, so there is no moment in which all nodes are connected. */
     uint64_t old = stage->chaos->own_fault;
     return chaos_stage_hit(stage, RAFT_FAULT_PARTITION, id) && heal_links(stage, old);
 }
@@ -172,8 +181,9 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
     int pidfd = chaos->recipe != NULL ? raft_process_open(pid) : -1;
     enum chaos_wait wait = CHAOS_MISSED;
 
-    /* A pause also stops raftserver, which passes the requests on. So it runs alone for a moment.
-     */
+    /* A pause also stops raftserver, which passes the requests on. So raftserver is resumed first,
+     * and the server below it a moment later. The wait of 1 ms lasts until the stopwatch has taken
+     * a sample. */
     if (pidfd >= 0) {
         stage->is_resuming = true;
         (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */

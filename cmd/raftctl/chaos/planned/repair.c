@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Judges whether the nodes follow a leader and catch up after a repair. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Judges whether the nodes follow a leader and catch up after a repair.
+ *
+ * A "repair" ends the faults of a situation. The "team" is the leader with the nodes that are seen
+ * to follow it. Roles are "loose" if they are read from a log file.
+ */
 #include "chaos/planned/repair.h"
 
 #include <sys/param.h>
@@ -18,7 +23,8 @@
 /* Returns the nodes that should follow the leader since the repair, and do not. */
 static uint64_t find_missing(const struct chaos_stage *stage, raft_time repaired)
 {
-    /* If all followers were seen, the former leader must be seen as one too. */
+    /* If all members were seen to follow before the fault, all must be seen now, also the former
+     * leader. Otherwise only the followers that were seen then are demanded. */
     uint64_t wanted = chaos_stage_members(stage);
     if (!stage->shows_all) {
         wanted &= stage->followers & ~chaos_stage_node(stage, stage->leader);
@@ -184,6 +190,7 @@ bool chaos_stage_repair(struct chaos_stage *stage)
         return false;
     }
 
+    /* The steps write to stage->row, so it points to the row of all repairs for this time. */
     struct chaos_row *own = stage->row;
     enum chaos_result before = stage->rejoin->result;
     stage->row = stage->rejoin;

@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* Writes the keys of a planned situation, and reads them back. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes the keys of a planned situation, and reads them back.
+ *
+ * The "caller" is the main thread, which sends one request at a time. The "waiting" requests go to
+ * the old leader in threads of their own. The "row" is the result of the situation.
+ */
 #include "chaos/planned/requests.h"
 
 #include <inttypes.h>
@@ -71,6 +76,8 @@ static bool ask_node(struct situation_clients *clients, struct client_request *r
 
     char said[CLIENT_SAID_BYTES];
     bool is_done = send_request(&clients->pool.threads[CHAOS_WAITING], request, (uint32_t)ms, said);
+
+    /* The stopwatch would otherwise take this wait for a machine that stands still. */
     clients->stage->chaos->blocked_ms += MIN(request->end_ms - request->begin_ms, ms);
     if (is_done) {
         clients->trying_ms = raft_clock_ms();
@@ -278,6 +285,7 @@ static bool judge_unread_keys(const struct key_reader *reader,
         return chaos_stage_doubt(stage, doubt.advice, "%s", doubt.seen);
     }
 
+    /* If the nodes could run for less than half of the time, the load explains missing answers. */
     if (2 * reader->watch.counted_ms < reader->watch.real_ms) {
         return chaos_stage_skip(stage, "the machine was too busy to read the writes back (try "
                                        "again with less load)");

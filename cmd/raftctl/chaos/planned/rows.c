@@ -1,5 +1,9 @@
-/* SPDX-License-Identifier: MIT */
-/* Prints the rows of the planned situations, and the commands that play one by hand. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Prints the rows of the planned situations, and the commands that play one by hand.
+ *
+ * A "row" is the result of one situation. It has a "finding" if it failed or is inconclusive.
+ */
 #include "chaos/planned/rows.h"
 
 #include <stdlib.h>
@@ -95,6 +99,7 @@ static struct raft_json *list_commands(const struct chaos *chaos, const struct c
         raft_json_add_string(list, NULL, line);
     }
 
+    /* Each command ends with a newline, so strchr() always finds one. */
     for (const char *at = row->commands; *at != 0; at = strchr(at, '\n') + 1) {
         if (is_command_useful(chaos, row, at)) {
             raft_json_add_bytes(list, NULL, at, strcspn(at, "\n"));

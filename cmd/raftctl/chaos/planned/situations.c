@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * Plays the situations of planned/table.c.
+ *
+ * The "stage" is the state that the steps share, and its "row" gets the result (steps.h).
+ * stage->leader and stage->term are those from before the fault, until chaos_stage_cut_successor()
+ * replaces them. A step returns false if the situation ends; chaos_stage_skip() marks the row as
+ * not tried and returns false.
  */
 #include "chaos/planned/situations.h"
 
@@ -27,6 +32,9 @@ bool chaos_play_replace_leader(struct chaos_stage *stage, enum raft_fault_kind k
     }
 
     bool is_replaced = chaos_stage_await_successor(stage);
+
+    /* Later situations with requests that need a new leader after this fault are left out
+     * (table.c). */
     if (stage->row->result == CHAOS_FAILED) {
         stage->failed_failovers |= UINT64_C(1) << kind;
     }
@@ -115,6 +123,7 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
     }
 
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
+
     /* A probe that answers would show a leader. */
     bool is_seen = raft_view_knows(node, RAFT_KNOWN_ROLE) ||
                    (raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_SILENT) == 0);
@@ -139,6 +148,7 @@ static bool judge_term(struct chaos_stage *stage)
         return true;
     }
 
+    /* Only a lower term proves that the nodes have forgotten theirs. */
     if (term >= stage->term) {
         append(stage->row->text, sizeof stage->row->text, "term %" PRIu64 ", then %" PRIu64,
                stage->term, term);
@@ -186,7 +196,7 @@ static bool crash_all(struct situation_clients *clients, enum raft_fault_kind ki
     return true;
 }
 
-/* Call it after the repair. */
+/* Checks that the acknowledged writes are still there. Call it after the repair. */
 static bool judge_writes(struct situation_clients *clients)
 {
     struct chaos_stage *stage = clients->stage;
@@ -310,6 +320,9 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
 
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
         const struct client_request *get = &clients->waiting[i];
+
+        /* The second write was acknowledged before these reads began, so the first value is too
+         * old. So is a missing key. */
         bool is_old =
             get->facts.result == puts[0].facts.argument || get->facts.status == RAFT_HISTORY_ABSENT;
         if (clients->is_executed[i] && is_old) {

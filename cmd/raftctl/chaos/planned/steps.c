@@ -1,5 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Sets the results of the planned situations, and waits for what must happen in them. */
+/* SPDX-License-Identifier: MIT
+ *
+ * Sets the results of the planned situations, and waits for what must happen in them.
+ *
+ * The "stage" is the state that the steps of a situation share, and a "row" is the result of one.
+ * The last row, `rejoin`, collects the results of all repairs. A "look" is a short wait followed by
+ * all checks of the run. A node is "halted" while the run has killed or paused it.
+ */
 #include "chaos/planned/steps.h"
 
 #include <inttypes.h>
@@ -40,6 +46,8 @@ uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
 raft_term chaos_stage_term(const struct chaos_stage *stage, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
+
+    /* The bit RAFT_SHM_LOOSE_TERM must be clear too: such a term may be an earlier one. */
     bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
     return is_known ? node->node.term : 0;
 }
@@ -246,6 +254,8 @@ static bool is_fault_changed(const struct chaos_stage *stage)
             return true;
         }
 
+        /* A halted node that runs was started by someone else, unless the situation is just
+         * resuming it. */
         bool is_halted = chaos->nodes[i].until_ms != 0;
         if (is_halted && raft_view_is_up(node) && !stage->is_resuming) {
             return true;
@@ -394,6 +404,8 @@ static bool is_steady(struct chaos_stage *stage, void *context)
     const struct raft_view *view = stage->chaos->call->view;
     raft_term term = chaos_stage_term(stage, view->leader);
     (void)context;
+
+    /* The time of a steady leader begins anew with each change of the leader or its term. */
     if (view->leader == 0 || view->leader != stage->leader || term != stage->term) {
         stage->leader = view->leader;
         stage->term = term;
@@ -459,7 +471,7 @@ bool chaos_stage_settle(struct chaos_stage *stage, uint64_t limit_ms)
 void chaos_stage_linger(struct chaos_stage *stage)
 {
     stage->leader = 0;
-    (void)chaos_stage_await(stage, LINGER_MS, is_steady, NULL); /* The row has a failure. */
+    (void)chaos_stage_await(stage, LINGER_MS, is_steady, NULL); /* A row gets any failure. */
 }
 
 static bool has_successor(const struct chaos_stage *stage)

@@ -1,5 +1,10 @@
-/* SPDX-License-Identifier: MIT */
-/* The table of the planned situations, what each needs, and the loop that plays them. */
+/* SPDX-License-Identifier: MIT
+ *
+ * The table of the planned situations, what each needs, and the loop that plays them.
+ *
+ * A "situation" is a fixed series of faults and requests, and its "row" is its result. A function
+ * that tests a need returns false after chaos_stage_skip() has written the reason into the row.
+ */
 #include "chaos/planned/table.h"
 
 #include "chaos/planned/candidates.h"
@@ -241,7 +246,7 @@ static void play_situation(struct chaos_stage *stage, const struct planned_situa
         stage->row->result = CHAOS_OK;
     }
 
-    /* The rows have the result of the repair. */
+    /* The repair writes its result into the rows, so its return value is not needed. */
     if (chaos_stage_has_fault(stage)) {
         (void)chaos_stage_repair(stage);
     }
@@ -296,7 +301,8 @@ int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
             play_situation(&stage, &situations[i], limit_ms);
         }
 
-        /* The first rows wait until it is certain that there is a table. */
+        /* Rows are printed only after one has made a fault, or has another result than "not tried".
+         * If none does, one line replaces the table. */
         bool has_table = stage.played != NULL || chaos_rows_count(chaos, CHAOS_NOT_TRIED) <= i;
         while (has_table && printed <= i) {
             chaos_rows_print(chaos, &chaos->rows[printed++]);

@@ -55,6 +55,7 @@ int chaos_start_together(struct chaos *chaos)
     return code;
 }
 
+/* A "cut" in this file is a power cut, with or without torn writes, and not a cut link. */
 static bool is_cut(const struct chaos_fault *fault)
 {
     return (CHAOS_CUTS >> fault->kind & 1) != 0;
@@ -90,7 +91,10 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
 int chaos_make_next(struct chaos *chaos)
 {
     struct chaos_fault *fault = &chaos->next;
-    if (is_cut(fault) && chaos->lacks_files) { /* as for crashes */
+
+    /* Raft does not survive a restart without stored data. So a power cut is left out, like a
+     * crash, until a node has written a file. */
+    if (is_cut(fault) && chaos->lacks_files) {
         return EXIT_DONE;
     }
 
@@ -108,6 +112,7 @@ int chaos_make_next(struct chaos *chaos)
         (void)snprintf(fault->words, sizeof fault->words, "isolate n%u", chaos->call->view->leader);
     }
 
+    /* The line is only written as a command, so one word can hold all its arguments. */
     const struct raft_fault_line line = {fault->kind, .duration = fault->for_ms * 1000,
                                          .adds = true, .count = 1, .words = {fault->words}};
     return chaos_make(chaos, &line);

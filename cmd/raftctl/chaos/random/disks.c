@@ -38,6 +38,8 @@ static void refuse_broken_disks(const struct chaos *chaos)
 
 void chaos_disks_choose(struct chaos *chaos, const struct raft_fault_list *list)
 {
+    /* A disk fault that the list names must be possible. "all" includes disk faults only if they
+     * are. */
     if ((list->named.kinds & CHAOS_DISKS) != 0) {
         disk_faults_require(chaos->call);
     }

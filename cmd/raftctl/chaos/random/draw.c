@@ -175,7 +175,9 @@ static bool draw_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fa
     return (faults >> fault->kind & 1) != 0;
 }
 
-/* Half of them are power cuts, and a third of those hit all nodes. False: it is not allowed. */
+/* Draws a fault of disks; returns false if it is not allowed. Of the 12 sides of the dice, 0 to 5
+ * cut the power (0 and 1 of all nodes), 6 to 8 hold the disk, and 9 to 11 delay it. If torn writes
+ * are allowed, they take 0, 2 and 4. If a full disk is, it takes 6 and 9. */
 static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
 {
     *fault = (struct chaos_fault){.at_ms = plan->at_ms,
@@ -208,6 +210,7 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
 
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
+    /* A single node has no links. */
     faults &= plan->count > 1 ? CHAOS_ALL : RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
     plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
 
