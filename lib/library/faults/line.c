@@ -2,6 +2,11 @@
  *
  * Reads the words of a fault (line.h), and separates its effect from its nodes or links.
  * line_make.c then looks up those, and line_write.c writes a line.
+ *
+ * The "site" is the cluster for which a line is read, real or simulated; it also gets the text of
+ * an error. A "story" is a text of commands for a simulated cluster. A "quality" is one number that
+ * makes a link worse, such as its loss or its delay (link.h); messages call it an impairment. A
+ * link is "shaped" if one of its qualities is not 0.
  */
 #include "faults/line.h"
 
@@ -31,6 +36,7 @@ static bool is_story(const struct raft_fault_site *site)
     return (site->place & RAFT_FAULT_IN_SIM) != 0;
 }
 
+/* Splits a word: "twice=20%" has the name "dup" and the value "20%". "n1:n2" has no value. */
 static struct effect decode_effect(const char *word)
 {
     struct effect effect = {.value = NULL};

@@ -1,5 +1,14 @@
-/* SPDX-License-Identifier: MIT */
-/* Finds the nodes of a target such as "1-3,!leader". */
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds the nodes of a target such as "1-3,!leader".
+ *
+ * An "item" is one part of a target between its commas: "1-3" or "!leader". A "word" is an item
+ * that selects nodes by their role or state (targets.h). The "roster" is the caller's list of the
+ * nodes to choose from, with functions that look up names and words. Bit i of a set of nodes stands
+ * for roster->ids[i].
+ *
+ * A "story" is a text of commands for a simulated cluster. Its targets may have some more forms.
+ */
 #include "faults/targets.h"
 
 #include <stdio.h>
@@ -13,6 +22,7 @@ static const char *const words[] = {
 #undef X
 };
 
+/* Reads "n2", "2" or, with may_be_name, the name of a node. */
 static bool read_id(const struct raft_roster *roster, const char *text, bool may_be_name,
                     raft_id *id)
 {
@@ -27,17 +37,21 @@ static bool read_id(const struct raft_roster *roster, const char *text, bool may
     return *id != 0;
 }
 
-/* Parses item->text. */
+/* Parses item->text, which has no "!". Returns false if its syntax is wrong. "leader" sets only
+ * item->word. "1-3" and "n1-n3" give RAFT_TARGET_IDS with first 1 and last 3. "n2", or the name of
+ * that node, is the range from 2 to 2. */
 static bool read_item(const struct raft_roster *roster, struct raft_target_item *item)
 {
     const char *text = roster->is_story && strcmp(item->text, "*") == 0 ? "all" : item->text;
 
+    /* Without find_word the nodes have no state yet, so "all" is the only valid word. */
     for (item->word = 0; item->word < RAFT_TARGET_IDS; item->word++) {
         if (strcmp(words[item->word], text) == 0) {
             return item->word == RAFT_TARGET_ALL || roster->find_word != NULL;
         }
     }
 
+    /* Only a story allows names as the ends of a range. */
     char first[sizeof item->text] = "";
     const char *dash = strchr(text, '-');
     bool may_be_name = dash == NULL || roster->is_story;
@@ -55,7 +69,8 @@ static void note_problem(struct raft_target_set *set, enum raft_target_problem p
     }
 }
 
-/* Names and too large numbers are shown as they were typed. */
+/* Notes that no node has the id item.first. An unknown name or a too large number has no id, so its
+ * text is shown; a bare number gets an "n" before it. */
 static void note_missing(struct raft_target_set *set, struct raft_target_item item)
 {
     struct raft_target_item missing = item;
@@ -177,7 +192,7 @@ static void apply_nodes(const struct raft_roster *roster, const struct raft_targ
 
     set->nodes = removes ? set->nodes & ~nodes : set->nodes | nodes;
 
-    /* Only "all" includes nodes that are added later. */
+    /* Of the items, only "all" changes whether nodes that are added later belong to the set. */
     if (item->word == RAFT_TARGET_ALL) {
         set->later = !removes;
     }
@@ -196,6 +211,7 @@ static bool apply_item(const struct raft_roster *roster, const char *text, size_
     }
     memcpy(item.text, text, MIN(bytes, sizeof item.text - 1));
 
+    /* The name of a client is looked up first. It selects no node. */
     uint64_t client =
         roster->find_client != NULL ? roster->find_client(roster->context, item.text) : 0;
     if (client != 0) {
@@ -246,6 +262,8 @@ bool raft_target_join(int argc, const char *const *argv, char *text, size_t byte
 
     for (int i = 0; i < argc && used < bytes; i++) {
         size_t length = strlen(argv[i]);
+
+        /* The arguments "n3," and "n4" give "n3,n4". The last argument keeps its comma. */
         bool has_comma = i + 1 < argc && length > 1 && argv[i][length - 1] == ',';
         size_t kept = has_comma ? length - 1 : length;
         int n = snprintf(text + used, bytes - used, "%s%.*s", i == 0 ? "" : ",",
