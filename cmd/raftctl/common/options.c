@@ -216,7 +216,8 @@ static uint8_t find_version_of_word(const struct options *options, const char *w
     return oldest;
 }
 
-/* Makes the tables for the next word, without the options that are newer than that word.
+/* Makes the tables for the next word. They lack the options that are newer than the one that this
+ * word names or abbreviates.
  *
  * The first character of `letters` sets getopt's mode. With "-" it returns each argument in order,
  * as option 1. With "+" it stops at the first argument. After ":" it returns ':' for a missing

@@ -123,6 +123,9 @@ static double least_difference(const struct failover_sample *a, const struct fai
     while (low < high) {
         int64_t middle = low + (high - low) / 2;
         uint64_t at_most_middle = 0;
+
+        /* Counts the pairs whose difference is at most `middle`: for each i, those from k on. Both
+         * samples ascend, so k never has to go back. */
         for (uint32_t i = 0, k = 0; i < a->count; i++) {
             while (k < b->count && time_us(a, i, limit_us) - time_us(b, k, NEVER_US) > middle) {
                 k++;
@@ -163,6 +166,8 @@ struct failover_difference failover_difference(const struct failover_sample *sam
         difference.finding = FAILOVER_NOT_SEEN;
     }
 
+    /* The interval leaves out the `critical` lowest and highest differences. The greatest value of
+     * sample - base is minus the least one of base - sample. "0 -" gives no negative zero. */
     difference.interval.low = least_difference(sample, base, (uint64_t)test.critical);
     difference.interval.high = 0 - least_difference(base, sample, (uint64_t)test.critical);
 

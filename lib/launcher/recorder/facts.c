@@ -13,6 +13,9 @@
  * are told singly. After that, a write opens one BUSY step that absorbs all routine facts. So does
  * a fact that a busy node has reported late, because its order among the others is not known.
  *
+ * A "scene" is the state of the cluster at one moment. `present` is the newest one, and `past` the
+ * one after the told changes. facts_begin and facts_last are times, but facts_end is a place.
+ *
  * recording_internal.h describes the public functions.
  */
 #include <ctype.h>
@@ -398,6 +401,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     /* A step without changes gets the time of its first fact. */
     time = MAX(time, recording->facts_begin);
 
+    /* entry_type is 1 + the type of the entry, because 0 means that it is not known. */
     struct raft_recording_say say = {
         .fact = fact->kind,
         .term = fact->is_pre ? 0 : fact->term,

@@ -43,7 +43,8 @@ static enum raft_health judge_health(const struct raft_view *view);
 static void read_causes(const struct raft_shm *shm, struct raft_view *view);
 static void expect_change_at(struct raft_view *view, raft_time at);
 
-/* Whether the traffic has ever shown a leader. The notes keep that across restarts. */
+/* Returns whether the traffic has ever shown a leader. A note is a JSON text in the status table
+ * that outlasts a restart. Its key "claims" has the terms in which the node has sent an append. */
 static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view *view)
 {
     bool has_shown = false;
@@ -108,6 +109,7 @@ static void forget_printed_terms(struct raft_view *view)
             continue;
         }
 
+        /* This node is such a proof, so nothing has to be forgotten. */
         if ((node->node.unknown & RAFT_SHM_SKIPS_TERMS) == 0) {
             return;
         }
@@ -295,8 +297,9 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
 }
 
 /* Sets view->patience, how long a leader may be silent: usually one election timeout. A program
- * does not publish its timeout, so its adapter estimates it from the heartbeats. The leader's
- * estimate is used, else the shortest one, because a pause makes some too long. */
+ * does not publish its timeout, so its adapter estimates it from the heartbeats. An estimate
+ * replaces view->cluster.election_timeout. That of the leader is used, else the shortest one,
+ * because a pause makes some too long. */
 static void find_timing(struct raft_view *view, const struct raft_view_node *leader)
 {
     bool is_estimated = leader != NULL && !raft_view_knows(leader, RAFT_KNOWN_TIMER);
@@ -487,7 +490,7 @@ static void judge_nodes(struct raft_view *view)
         node->lag = find_lag(view, node);
         judge_heartbeat(view, node);
 
-        /* The next heartbeat carries the commit index there. */
+        /* The next heartbeat may bring this node the commit index, so the view may change then. */
         bool is_behind = node->lag != 0 || node->node.applied != node->node.commit;
         if (view->leader != 0 && raft_view_is_up(node) && is_behind) {
             expect_change_at(view, view->now + view->cluster.heartbeat_interval);

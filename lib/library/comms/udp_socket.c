@@ -71,7 +71,6 @@ enum raft_error raft_comms_socket_bind(const union raft_socket_address *address,
     return translate_errno(error_number);
 }
 
-/* Like raft_comms_socket_bind(), for an endpoint with a numeric host. */
 enum raft_error raft_comms_socket_hold(const struct raft_endpoint *endpoint, int *fd, char *message,
                                        size_t message_bytes)
 {
@@ -134,7 +133,7 @@ enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *
  * datagrams of its peer. */
 bool raft_comms_socket_refuse(int fd, bool refuses)
 {
-    union raft_socket_address peer = {.any.sa_family = AF_UNSPEC}; /* This one disconnects. */
+    union raft_socket_address peer = {.any.sa_family = AF_UNSPEC}; /* AF_UNSPEC disconnects. */
     socklen_t bytes = sizeof peer;
     if (refuses && getsockname(fd, &peer.any, &bytes) != 0) {
         return false;

@@ -3,6 +3,10 @@
  * Observes the node: checks its state changes and applied entries against the breakpoints. A hit
  * closes the gate. A change of state cannot wait, but an entry can: may_apply() then queues an
  * item, and raft_gate_pass_apply() later lets the node go on.
+ *
+ * The "gate" passes all inputs and outputs of a node, and holds them while it is closed (gate.h).
+ * An "item" is one thing that waits there. Entries after apply_last must wait, and the entry
+ * apply_checked is not compared with the before-apply breakpoints.
  */
 
 #include "base/assert.h"
@@ -16,6 +20,7 @@ void raft_gate_pass_apply(struct raft_gate *gate, const struct raft_gate_item *i
     gate->apply_checked = skips_breakpoints ? item->entry : 0;
     gate->apply_last = gate->is_closed ? item->entry : RAFT_INDEX_MAX; /* later ones wait */
 
+    /* The node applies entries within this call, so the limit can end right after it. */
     raft_node_resume(gate->node);
     gate->apply_last = RAFT_INDEX_MAX;
 }
@@ -71,6 +76,7 @@ static bool may_apply(void *context, const struct raft_entry *entry)
         return true;
     }
 
+    /* OUTGOING stands for all work that an earlier input has left to do, not only for messages. */
     struct raft_gate_item *item = raft_malloc(sizeof *item);
     *item = (struct raft_gate_item){.input = {.kind = RAFT_GATE_OUTGOING, .is_checked = is_hit},
                                     .entry = entry->index};

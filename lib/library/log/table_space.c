@@ -3,6 +3,13 @@
  * The disk space of a table. Each page that a commit may write has its blocks before that commit
  * begins, so a full disk cannot interrupt one. For that reason the file never gets holes: space
  * goes back to the file system only when a compact copy replaces the whole file.
+ *
+ * A "table" is the LMDB file of a log (table.h). Its pages end at end_bytes. used_bytes of them
+ * hold records, and the others are free. The disk space that is allocated for the file (`space`)
+ * may reach beyond that end. new_bytes is what the open transaction needs at most.
+ *
+ * A "bounded" table uses only the space that its file already has. A "run" is a series of
+ * consecutive free pages that is long enough for a large record.
  */
 #include <errno.h>
 #include <fcntl.h>

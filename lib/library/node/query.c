@@ -69,11 +69,13 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
  * was elected again in a term that it had forgotten. */
 static bool is_contradicted(const struct raft_native *node, raft_index index)
 {
+    /* reads.commit is the commit index that this node had when the request began. */
     bool checks_losses = raft_node_uses_folders(node) && !node->verdicts.are_ignored;
     return checks_losses && index < node->reads.commit;
 }
 
-/* Handles the core's answer to the open read request. */
+/* Handles the core's answer to the open read request. The four cases are: the index is too low to
+ * be right, the reads get their index, they wait for a leader, or they are refused. */
 void raft_node_read_got_index(struct raft_native *node, const struct raft_effect *effect)
 {
     raft_id leader = effect->read.leader;

@@ -198,7 +198,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
 
     *cause = (struct raft_shm_cause){.kind = RAFT_SHM_CAUSE_NONE};
 
-    /* Only the first cause that applies is shown. */
+    /* The first cause that applies is shown, unless diagnose_disk() finds that the disk hangs. */
     if ((record->unknown & RAFT_SHM_SILENT) != 0) {
         cause->kind = RAFT_SHM_CAUSE_SILENT;
         write_text(cause->text, "its probe has no usable answer, so its values are old");

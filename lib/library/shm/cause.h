@@ -2,9 +2,10 @@
  *
  * Finds out why a node makes no progress, from what it measures of its disk and network.
  *
- * raft_shm_cause() alone decides this, and writes the sentence. Events, `status`, the dashboard,
- * /health and the messages of commands show it, so all say the same. The time of a write is stored
- * before the write begins: a reader sees that a disk hangs even if the whole node waits for it.
+ * raft_shm_cause() decides this, and writes the sentence; lib/launcher/view adds two more causes.
+ * Events, `status`, the dashboard, /health and the messages of commands show it, so all say the
+ * same. The time of a write is stored before the write begins: a reader sees that a disk hangs even
+ * if the whole node waits for it.
  */
 #ifndef RAFT_SHM_CAUSE_H
 #define RAFT_SHM_CAUSE_H

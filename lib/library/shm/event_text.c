@@ -60,6 +60,7 @@ void raft_shm_event_set_text(struct raft_shm_event *event, const char *text)
  * no further link between nodes? */
 static bool is_on_node_alone(const struct raft_fault *fault, uint64_t nodes, uint32_t slot)
 {
+    /* Bit d of fault->row[s] stands for the link from slot s to slot d. */
     uint64_t own = UINT64_C(1) << slot;
     uint64_t others = nodes & ~own;
     uint64_t peers = fault->row[slot];

@@ -40,7 +40,6 @@ static struct raft_shm_header make_header(uint64_t cluster)
     return header;
 }
 
-/* Checks the header and the size of a table. */
 static enum raft_error check_file(int fd, const char *path, char *message, size_t bytes)
 {
     struct stat status;
@@ -72,6 +71,7 @@ static enum raft_error check_file(int fd, const char *path, char *message, size_
                               header.abi);
     }
 
+    /* An access to a mapped page beyond the end of the file would raise SIGBUS. */
     if ((uint64_t)status.st_size < sizeof(struct raft_shm_table)) {
         return raft_text_fail(message, bytes, RAFT_CORRUPT,
                               "the status table %s is cut short: %llu of %zu bytes", path,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Passes etcd's messages to rules/facts.h. It derives the state of one node (its "facts") from
- * its messages, and checks the rules of Raft. It was made for a user's program, and etcd differs:
+ * Passes etcd's messages to rules/facts.h. That module derives the state of one node (its "facts")
+ * from its messages, and checks the rules of Raft. It expects a user's program, and etcd differs:
  * - A reply does not name its request, so raft_etcd_find_request() searches for it.
  * - Pre-votes are no real votes, and snapshots are not decoded. handle_special() keeps such
  *   messages from rules/facts.h, and updates the facts itself.
@@ -106,7 +106,7 @@ static void adopt_role_and_term(struct raft_facts *facts, enum raft_role role, r
 
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure)
 {
-    /* The other source is older than the messages. */
+    /* The source of this role and term, such as a probe, is older than the messages. */
     if (term < facts->term) {
         return true;
     }
@@ -117,6 +117,7 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
         return true;
     }
 
+    /* The source contradicts the messages. It wins only if the caller is sure of it. */
     if (is_known && !is_sure) {
         return false;
     }
@@ -177,6 +178,8 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
         return meaning->vote.pre;
     }
 
+    /* Of the other types, such as snapshots, only a vote reply whose request was found is passed
+     * on. */
     if (meaning->type != RAFT_MESSAGE_APPEND_REPLY) {
         bool is_vote_with_request = meaning->type == RAFT_MESSAGE_VOTE_REPLY && !lacks_request;
         return !is_vote_with_request;
@@ -212,6 +215,7 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     facts->now = now;
     facts->rules.is_exact = true; /* The protocol is known, so the rules can be stricter. */
 
+    /* The observers also see a message that is not judged, or that is kept from the rules. */
     if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {

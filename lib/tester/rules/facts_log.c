@@ -8,6 +8,9 @@
  *   had sent before a restart is such a claim too: it may not have stored those entries.
  * - assumed_last: the end that a restarted program had promised; 0 once it has shown its real end.
  * - is_commit_doubted: facts->commit is contradicted or may have risen, so it is shown as unknown.
+ *
+ * facts->commit is the commit index of the present process. facts->committed is the highest one of
+ * all processes of this node, so a restart does not lower it.
  */
 #include <sys/param.h>
 
@@ -138,6 +141,11 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
     facts->assumed_last = 0;
 }
 
+/* Updates facts->carried, which limits how long the program's log can be. `last` is the highest
+ * index in any append, and `gapless` the highest one that the program can have reached without a
+ * gap. `gap_end` is the lowest previous index of the appends beyond that; 0 = there are none. For
+ * example, appends of 1-3 and 7-8 give gapless 3, gap_end 6 and last 8. An append of 4-6 then
+ * closes the gap, and gapless becomes 8. */
 void raft_facts_note_carried(struct raft_facts *facts, const struct raft_append *append,
                              bool is_snapshot)
 {
@@ -242,6 +250,9 @@ void raft_facts_take_commit(struct raft_facts *facts, raft_index commit)
     }
 
     NOTIFY(facts, trace, RAFT_TRACE_COMMITTED, 0, commit, 0);
+
+    /* Entries up to `committed` were reported before, and those up to the base are not in the
+     * copy. */
     raft_index done = facts->committed > facts->log.base ? facts->committed : facts->log.base;
     if (commit > facts->committed) {
         NOTIFY(facts, committed, facts->committed, commit);

@@ -4,13 +4,14 @@
  *
  * An old copy of a data folder (copies.c) has an old configuration. That lacks the "later" nodes:
  * those that joined after the copy was made. They may have committed entries that the copy lacks.
- * So before an election by copies, a node makes sure that no such node is ahead of it:
+ * So before a unanimous election (copies.c), a node makes sure that no such node is ahead of it:
  * 1. options.others lists more nodes to ask than the configuration has. The flag RAFT_MEMBER_VOTER
  *    there marks a founder, one of the first members, which cannot have joined later.
  * 2. Each node reports two numbers in its state packets: its own commit index, and the highest one
  *    of the non-members that it knows (commit_of_others).
  * 3. This node's log may be the newest only if each node that may have joined later answers, and no
- *    non-member has committed beyond this log, as far as this node or any member knows.
+ *    non-member has committed beyond this log, as far as this node or any member knows. Nor may
+ *    a learner have reported such a commit index to this node.
  *
  * folders.h says what the public functions return.
  */
@@ -79,7 +80,8 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
     return 0;
 }
 
-/* Step 3 at the top: true if nothing suggests that a node outside the configuration is ahead. */
+/* This is step 3 at the top. Returns true if nothing suggests that a learner or a node outside the
+ * configuration is ahead. */
 bool raft_node_later_may_be_newest(const struct raft_native *node)
 {
     struct raft_config_at newest;
@@ -131,8 +133,9 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
     return false;
 }
 
-/* The last defence: an append of a non-member in the term that this node leads shows that old data
- * has elected a second leader. This node then fails. */
+/* This is the last check. An append of a non-member in the term that this node leads shows that old
+ * data has elected a second leader. This node then fails. The append counts only if the founding of
+ * its sender is committed (is_settled). */
 void raft_node_later_check_leader(struct raft_native *node, const struct raft_peer_info *peer_info,
                                   const struct raft_packet *packet)
 {

@@ -36,11 +36,13 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     }
     ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
 
-    /* For a repeated request, the result is that of the command that first ran with its
-     * X-Raft-Seq. */
+    /* For a repeated request, the result is that of the command that first ran with its X-Raft-Seq.
+     * call->ran has that command, or is empty; call->context has the one of this request. */
     struct raft_bank_command ran;
     raft_bank_text(raft_bank_decode(call->ran, &ran) ? &ran : call->context, &result, text);
-    /* These two sentences name the operation, which may not be that of this request. */
+
+    /* With is_ran_unknown, the result is that of an earlier command that is not known. For these
+     * two results raft_bank_text() names the operation, which may be wrong then. */
     if (call->is_ran_unknown && result.status == RAFT_BANK_OK) {
         (void)snprintf(text, sizeof text, "An earlier request with this X-Raft-Seq succeeded");
     } else if (call->is_ran_unknown && result.status == RAFT_BANK_NOT_POSITIVE) {
