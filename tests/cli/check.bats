@@ -216,8 +216,8 @@ write_history() {
 "verb":"push","key":"a";"status":"ok"|line 1: this verb needs a value
 "verb":"cas","key":"a","value":"1";"status":"ok"|line 1: this verb needs "expected"
 "verb":"debit";"status":"ok"|line 1: this verb needs an amount
-"verb":"get","key":"a";"status":"ok"|line 2: this answer needs a value
-"verb":"query";"status":"ok"|line 2: an answer of the bank needs the balance
+"verb":"get","key":"a";"status":"ok"|line 2: this response needs a value
+"verb":"query";"status":"ok"|line 2: a response of the bank needs the balance
 END
   echo '{"answer":"1","status":"ok"}' > "$RAFTCTL_HOME/history"
   run -2 raftctl check --history "$RAFTCTL_HOME/history"
