@@ -182,7 +182,7 @@
       - log n1 2..2
       - 'expect ~" put x 2$"'
       - events --type cluster,freeze,substate
-      - 'expect ~"cluster created([[:space:]].* substate .*)*[[:space:]].*- +freeze +frozen(([[:space:]].*( freeze | substate +[^p ]|[-0-9] +cluster +[^s ]).*)*[[:space:]].*- +freeze +frozen)?([[:space:]].*( substate | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].* substate +prepared"'
+      - 'expect ~"cluster created([[:space:]].*( substate |[0-9] +cluster +[^s ]).*)*[[:space:]].*- +freeze +frozen(([[:space:]].*( freeze | substate +[^p ]|[-0-9] +cluster +[^s ]).*)*[[:space:]].*- +freeze +frozen)?([[:space:]].*( substate | freeze +frozen|[-0-9] +cluster +[^s ]).*)*[[:space:]].* substate +prepared"'
     All nodes are up, follow one leader, and have applied x=2 and the rest of its log.:
       [log n1, 'expect ~" put x 2$"', assert converged "up all"]
   lesson: >-
