@@ -92,7 +92,7 @@ load cli.bash
 
 @test "a refused fault for clients names what comes closest" {
   run -2 raftctl link n1 --client
-  assert_output --regexp 'pause NODE.*partition isolate NODE'
+  assert_output --regexp 'raftctl exec NAME.*partition isolate NAME'
 }
 
 @test "messages advise only help that exists, and no man page, which a checkout lacks" {

@@ -34,7 +34,7 @@ $libdir/pkgconfig/raftctl-node.pc 644
 $libdir/pkgconfig/raftctl-test.pc 644
 usr/share/bash-completion/completions/raftctl 644
 usr/share/doc/libraftctl-dev/copyright 644
-$(printf 'usr/share/doc/libraftctl-dev/examples/%s 644\n' cache.cpp counterd.c dict.py disk.c solo.c trio.c)
+$(printf 'usr/share/doc/libraftctl-dev/examples/%s 644\n' cache.cpp counter.c counterd.c dict.py disk.c solo.c trio.c)
 usr/share/doc/libraftctl-node1/copyright 644
 usr/share/doc/raftctl/copyright 644
 $(cd "$BATS_TEST_DIRNAME/../.." && find clusters tests/scripts tests/stories -name '*.yaml' -o -name '*.json' \
