@@ -558,11 +558,30 @@ static void on_append_refused(struct raft_facts *facts, const struct raft_progra
 
 /* A reply to an append of the present term shows that the program follows that leader. If its
  * result is usable, it also shows whether their logs match (facts->following). */
+/* Returns whether a reply cannot be read well enough to rule out a higher commit index. A former
+ * leader would otherwise show its last index for ever, and seem not to catch up. */
+static bool may_commit_unseen(const struct raft_facts *facts,
+                              const struct raft_program_message *message,
+                              const struct raft_program_request *request)
+{
+    /* Once a reply of this term was matched with its append, later ones will be too. */
+    if (request == NULL) {
+        return facts->leader == 0;
+    }
+
+    return raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) &&
+           request->commit > facts->commit;
+}
+
 static void on_append_reply(struct raft_facts *facts, const struct raft_program_message *message,
                             struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
     raft_facts_raise_term(facts, meaning->term, RAFT_ROLE_FOLLOWER);
+    if (may_commit_unseen(facts, message, request)) {
+        facts->is_commit_doubted = true;
+    }
+
     if (request == NULL) {
         return;
     }

@@ -267,6 +267,26 @@ static void heartbeat_without_an_election_is_remembered(void **state)
     program_end(&p, "");
 }
 
+static void reply_that_cannot_be_read_makes_the_commit_index_unknown(void **state)
+{
+    static const char *const replies[] = {
+        "'type': 'append_entries_res', 'in_reply_to': 11, 'term': 4, 'zork': true",
+        "'type': 'append_entries_res', 'in_reply_to': 99, 'term': 4, 'success': true"};
+    (void)state;
+    for (size_t i = 0; i < sizeof replies / sizeof replies[0]; i++) {
+        struct program p;
+        follow(&p, 3);
+        assert_true(knows(&p, RAFT_KNOWN_COMMIT));
+
+        program_gets(&p, 3,
+                     "'type': 'append_entries', 'msg_id': 11, 'term': 4, 'prev_log_index': 3, "
+                     "'prev_log_term': 3, 'entries': [], 'leader_commit': 3");
+        program_sends(&p, 3, replies[i]);
+        assert_false(knows(&p, RAFT_KNOWN_COMMIT));
+        program_end(&p, "");
+    }
+}
+
 static void refusal_does_not_show_a_commit(void **state)
 {
     (void)state;
@@ -452,6 +472,7 @@ int main(void)
         cmocka_unit_test(entries_without_their_place_make_the_log_unknown),
         cmocka_unit_test(request_that_is_not_understood_may_ask_for_votes),
         cmocka_unit_test(heartbeat_without_an_election_is_remembered),
+        cmocka_unit_test(reply_that_cannot_be_read_makes_the_commit_index_unknown),
         cmocka_unit_test(refusal_does_not_show_a_commit),
         cmocka_unit_test(refusal_of_a_later_term_is_no_contact),
         cmocka_unit_test(commit_index_that_its_messages_contradict),
