@@ -320,17 +320,20 @@ sys.stdin.read()'; }
   assert_equal "$code" 75
 }
 
+# A cluster of one has no timer. The second version arrives right after a report, and no other input follows it.
 @test "a node without a key reports once who sends another wire version" {
   serve
-  for version in 1 100; do
-    python3 - "$PORT" "$version" << 'EOF'
-import socket, sys
+  await_entry
+  run python3 - "$PORT" "$DIR/log" << 'EOF'
+import pathlib, socket, sys, time
 sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-for _ in range(3): # magic and version begin the header in every version
-    sender.sendto(b"RFT1" + bytes([int(sys.argv[2])]) + bytes(51), ("127.0.0.1", int(sys.argv[1])))
+for version in 1, 100:
+    for _ in range(3): # magic and version begin the header in every version
+        sender.sendto(b"RFT1" + bytes([version]) + bytes(51), ("127.0.0.1", int(sys.argv[1])))
+    while f"has wire version {version}, not" not in pathlib.Path(sys.argv[2]).read_text():
+        time.sleep(0.001)
 EOF
-    until grep -q "has wire version $version, not" "$DIR/log"; do kill -0 "$PID"; done
-  done
+  assert_success
   assert_equal "$(grep -cE "a client at 127.0.0.1:[0-9]+ has wire version 1, not" "$DIR/log")" 1
 }
 

@@ -26,6 +26,9 @@
 /* A busy node rewrites even an unchanged record this often, to update the times of heartbeats. */
 enum { REFRESH_US = 10000 };
 
+/* A node is idle if its next timer is further away than this. */
+enum { IDLE_US = 1000000 };
+
 /* A cause must be absent this long before an event reports its end: the speed of a disk varies. */
 enum { CAUSE_OVER_US = 2000000 };
 
@@ -508,9 +511,19 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     report_dropped_snapshot(publisher, &status);
 }
 
-void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
+static bool must_write_record(const struct raft_server_publisher *publisher, raft_time now)
 {
     if (publisher->is_dirty || now - publisher->record.written >= REFRESH_US) {
+        return true;
+    }
+
+    /* A later turn writes other changes, such as counters. An idle node may have no later turn. */
+    return raft_node_deadline(publisher->node) > now + IDLE_US;
+}
+
+void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
+{
+    if (must_write_record(publisher, now)) {
         fill_record(publisher, now);
         report_cause(publisher, now);
         raft_shm_node_write(publisher->shm, publisher->slot, &publisher->record);
