@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Detects network file systems. */
+/* Detects network file systems and btrfs. */
 #include "base/disk.h"
 
+#include <linux/fs.h>
 #include <linux/magic.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/vfs.h>
 
 enum { KINDS = 10 };
@@ -38,4 +40,21 @@ bool raft_disk_is_remote(const char *folder, char *text, size_t bytes)
     }
 
     return false;
+}
+
+void raft_disk_overwrite_in_place(int fd)
+{
+    struct statfs disk;
+    if (fstatfs(fd, &disk) != 0 || (uint32_t)disk.f_type != BTRFS_SUPER_MAGIC) {
+        return;
+    }
+
+    int flags;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) != 0) {
+        return;
+    }
+
+    /* btrfs refuses the flag together with compression, which a file inherits from its folder. */
+    flags = (flags | FS_NOCOW_FL) & ~(FS_COMPR_FL | FS_NOCOMP_FL);
+    (void)ioctl(fd, FS_IOC_SETFLAGS, &flags); /* Without it, the file works while there is room. */
 }

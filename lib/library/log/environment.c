@@ -348,6 +348,10 @@ static int reserve_lock_file(const struct raft_table_options *options)
     }
 
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        raft_disk_overwrite_in_place(fd);
+    }
+
     int code = fd >= 0 && fallocate(fd, 0, 0, LOCK_FILE_BYTES) == 0 ? 0 : errno;
     raft_file_close(&fd);
     return code == ENOSPC || code == EDQUOT ? code : 0;

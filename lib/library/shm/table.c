@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/disk.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "base/text.h"
@@ -166,6 +167,7 @@ static struct raft_shm *make_file(const char *path, uint64_t cluster)
     }
 
     /* Allocate the space now: writing to a hole of a full file system raises SIGBUS. */
+    raft_disk_overwrite_in_place(fd);
     int saved_errno = posix_fallocate(fd, 0, sizeof *table);
     if (saved_errno == 0) {
         table = map_table(fd, true);
