@@ -295,7 +295,7 @@ static void print_kind(struct call *call, const char *kind);
 static void print_summaries(void);
 static void print_options(const struct option_row *rows);
 
-/* The word that is being typed, and the word before it. "" = there is none. */
+/* The word under the cursor, and the word before it. A missing word is "". */
 struct typed_words {
     const char *previous;
     const char *current;

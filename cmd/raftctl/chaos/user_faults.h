@@ -19,7 +19,7 @@ enum chaos_fault_filter {
     CHAOS_ALL_FAULTS     /* also mild links, and breakpoints that may act later */
 };
 
-/* Describes a fault that the user has set at present. Returns false if there is none. */
+/* Describes an active fault that the user has set. Returns false if there is none. */
 bool chaos_user_faults_find(const struct chaos *chaos, enum chaos_fault_filter filter, char *text);
 
 /* Describes the first fault after chaos->test_seq that may explain a standstill. */

@@ -161,7 +161,7 @@ void cluster_file_protect(const struct call *call)
     if (cluster_file_is_foreign(call, origin)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s was made from %s, not from the file in this directory (-c %s deletes it "
-              "all the same; name: in this file gives it a cluster of its own)",
+              "anyway; for a separate cluster, set name: in this file)",
               call->paths.name, origin, call->paths.name);
     }
 }

@@ -243,8 +243,7 @@ static void warn_of_other_file(const struct up *up)
 {
     char origin[PATH_MAX];
     if (cluster_file_is_foreign(up->call, origin) && up->file != NULL) {
-        call_warn(up->call,
-                  "cluster %s was made from %s; name: in %s gives it a cluster of its own",
+        call_warn(up->call, "cluster %s was made from %s; for a separate cluster, set name: in %s",
                   up->call->paths.name, origin, up->path);
     }
 }

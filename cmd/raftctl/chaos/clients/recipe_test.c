@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Tests the put, get and cas of a recipe before the first fault. An "attempt" sends a fixed list of
- * requests to one server, with keys of its own, and compares the answers with the expected ones.
+ * requests to one server, and compares the answers with the expected ones. Each uses other keys.
  */
 #include "chaos/clients/recipe_test.h"
 

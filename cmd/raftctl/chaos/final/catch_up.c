@@ -85,7 +85,7 @@ static bool note_repair(const struct raft_view *view, const struct chaos_catch_u
         return false;
     }
 
-    /* Each leader begins at the end of its own log. */
+    /* A new leader resets the next index to the end of its log, so the comparison starts again. */
     if (progress->next == 0 || view->leader != check->repairer) {
         progress->next = next;
         return false;

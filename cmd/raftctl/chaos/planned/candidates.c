@@ -3,7 +3,7 @@
  * Makes two nodes campaign in one term:
  * 1. All nodes are paused until their election timers have run out.
  * 2. The links among some followers, the "rivals", are delayed, and the rivals are resumed. Each
- *    campaigns before it hears of the others.
+ *    starts an election before it gets a vote request from another rival.
  * 3. The other nodes are resumed, and vote at once. So one rival wins, and then gets the late
  *    request of another.
  */
@@ -163,7 +163,7 @@ bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind k
                                     "the nodes were not seen to follow one leader afterwards");
         }
 
-        /* Without the other nodes nobody has won when the delayed requests arrive. */
+        /* If the voters were resumed too late, the delayed requests did not reach a winner. */
         if (rivalry.lag_ms >= rivalry.delay_ms) {
             lag_ms = MAX(lag_ms, rivalry.lag_ms);
             reason = "the machine was too busy to resume the voters in time (try again)";

@@ -23,7 +23,7 @@ static void up_warns_of_what_has_no_effect(void **state)
     shell("echo 'nodes: 3' > raftctl.yaml && mkdir other && cp raftctl.yaml other");
     run(1, "up --fresh --yes");
     assert_int_equal(chdir("other"), 0);
-    expect(1, "up", "/raftctl.yaml; name: in raftctl.yaml gives it a cluster of its own");
+    expect(1, "up", "/raftctl.yaml; for a separate cluster, set name: in raftctl.yaml");
 }
 
 static void accept_loss_names_a_learner_that_has_some_entries(void **state)
