@@ -58,6 +58,13 @@ refute_accusation() {
   assert_output --regexp 'UNSAFE.* vote'
 }
 
+@test "situations: a vote that is not restored after a restart" {
+  up_family stale-reads 's/self.term, self.vote = record\["term"\], record\["vote"\]/self.term = record["term"]/'
+  play_until_failed --faults crash,pause
+  assert_equal "$status" 10
+  assert_output --regexp 'UNSAFE.* (voted twice in|both lead) term'
+}
+
 @test "situations: our own nodes are not accused, and the report has the rows" {
   cluster_up 3 --timing fast
   run raftctl chaos --situations --json

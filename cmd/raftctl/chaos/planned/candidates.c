@@ -107,8 +107,7 @@ static uint64_t choose_delay_ms(const struct chaos_stage *stage, const struct at
 static bool play_attempt(struct chaos_stage *stage, const struct attempt *attempt,
                          struct rivalry *rivalry)
 {
-    /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
-    uint64_t timer_ms = 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
+    uint64_t timer_ms = chaos_stage_timer_ms(stage);
     uint64_t delay_ms = rivalry->delay_ms;
     uint64_t rivals = choose_rivals(stage, attempt->rivals);
 

@@ -73,16 +73,10 @@ static void note_halt(struct chaos_stage *stage, uint64_t nodes, uint64_t until_
     }
 }
 
-bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id)
+static bool hit_nodes(struct chaos_stage *stage, enum raft_fault_kind kind, uint64_t nodes)
 {
-    uint64_t nodes = id != 0 ? chaos_stage_node(stage, id) : chaos_stage_all(stage);
-    if (nodes == 0) {
-        return chaos_stage_skip(stage, "n%u was removed meanwhile", id);
-    }
-
     struct raft_fault_line line = {kind, .adds = true};
     if (kind == RAFT_FAULT_PARTITION) {
-        stage->cut_off = id;
         line.words[line.count++] = "isolate";
     } else {
         note_halt(stage, nodes, UINT64_MAX, kind == RAFT_FAULT_CRASH);
@@ -92,6 +86,24 @@ bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_
     write_names(stage, nodes, names);
     line.words[line.count++] = names;
     return make_fault(stage, &line);
+}
+
+bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id)
+{
+    uint64_t nodes = id != 0 ? chaos_stage_node(stage, id) : chaos_stage_all(stage);
+    if (nodes == 0) {
+        return chaos_stage_skip(stage, "n%u was removed meanwhile", id);
+    }
+
+    if (kind == RAFT_FAULT_PARTITION) {
+        stage->cut_off = id;
+    }
+    return hit_nodes(stage, kind, nodes);
+}
+
+bool chaos_stage_kill(struct chaos_stage *stage, uint64_t nodes)
+{
+    return hit_nodes(stage, RAFT_FAULT_CRASH, nodes);
 }
 
 bool chaos_stage_delay(struct chaos_stage *stage, uint64_t nodes, uint64_t ms)
@@ -149,16 +161,31 @@ bool chaos_stage_has_fault(const struct chaos_stage *stage)
     return stage->chaos->own_fault != 0 || has_halted_nodes(stage->chaos);
 }
 
-bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes)
+/* verb: "start" or "resume". */
+static bool let_run(struct chaos_stage *stage, const char *verb, uint64_t nodes)
 {
     char names[NAMES_BYTES];
     char line[NAMES_BYTES + 16] = "";
     write_names(stage, nodes, names);
-    append(line, sizeof line, "resume %s", names);
+    append(line, sizeof line, "%s %s", verb, names);
 
     note_halt(stage, nodes, 0, false);
     stage->code = chaos_act(stage->chaos, line);
     return end_command(stage);
+}
+
+bool chaos_stage_start(struct chaos_stage *stage, raft_id id)
+{
+    uint64_t node = chaos_stage_node(stage, id);
+    if (node == 0) {
+        return chaos_stage_skip(stage, "n%u was removed meanwhile", id);
+    }
+    return let_run(stage, "start", node);
+}
+
+bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes)
+{
+    return let_run(stage, "resume", nodes);
 }
 
 bool chaos_stage_revive(struct chaos_stage *stage)

@@ -10,6 +10,8 @@
 
 /* Kills, pauses or cuts off a node. 0 kills or pauses all nodes. */
 bool chaos_stage_hit(struct chaos_stage *stage, enum raft_fault_kind kind, raft_id id);
+/* Kills these nodes with one command. */
+bool chaos_stage_kill(struct chaos_stage *stage, uint64_t nodes);
 /* Delays the links among these nodes. */
 bool chaos_stage_delay(struct chaos_stage *stage, uint64_t nodes, uint64_t ms);
 /* Cuts off this node, and then ends the present cut. */
@@ -17,6 +19,8 @@ bool chaos_stage_move_cut(struct chaos_stage *stage, raft_id id);
 /* Moves the cut to the node that has replaced stage->leader, and makes it stage->leader. */
 bool chaos_stage_cut_successor(struct chaos_stage *stage);
 
+/* Starts this killed node. The other halted nodes stay so. */
+bool chaos_stage_start(struct chaos_stage *stage, raft_id id);
 /* Resumes these paused nodes with one command. */
 bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes);
 /* Resumes the paused leader. Before that, the requests that wait for it reach its server, as those

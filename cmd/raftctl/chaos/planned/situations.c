@@ -18,6 +18,7 @@
 #include "chaos/planned/faults.h"
 #include "chaos/planned/repair.h"
 #include "chaos/planned/requests.h"
+#include "chaos/planned/votes.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
 
@@ -400,7 +401,16 @@ static bool play_with_clients(struct chaos_stage *stage, enum raft_fault_kind ki
 
 bool chaos_play_crash_of_all(struct chaos_stage *stage, enum raft_fault_kind kind)
 {
-    return play_with_clients(stage, kind, crash_all);
+    if (!play_with_clients(stage, kind, crash_all)) {
+        return false;
+    }
+
+    /* With this result, the second part cannot turn the row into "not tried". */
+    if (stage->row->result == CHAOS_OPEN) {
+        stage->row->result = CHAOS_OK;
+        chaos_play_second_vote(stage);
+    }
+    return true;
 }
 
 bool chaos_play_different_logs(struct chaos_stage *stage, enum raft_fault_kind kind)

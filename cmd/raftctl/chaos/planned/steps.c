@@ -37,6 +37,12 @@ uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage)
     return MAX(chaos_timeout_ms(stage->chaos), stage->slowest_ms / 3);
 }
 
+uint64_t chaos_stage_timer_ms(const struct chaos_stage *stage)
+{
+    /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
+    return 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
+}
+
 uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
 {
     uint64_t given_ms = options_number(&stage->chaos->call->options, "timeout", 0);

@@ -62,6 +62,8 @@ bool chaos_stage_goes_on(struct chaos_stage *stage);
 
 /* Returns the election timeout of the nodes, as far as it was measured. */
 uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage);
+/* Returns a time after which the election timer of each node has run out. */
+uint64_t chaos_stage_timer_ms(const struct chaos_stage *stage);
 /* Returns how long to wait for something whose absence is no failure. */
 uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage);
 /* Returns the term that a node certainly has; 0 = not known. */

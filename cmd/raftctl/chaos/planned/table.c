@@ -35,6 +35,11 @@ enum { USUAL_TIMEOUTS = 3 }; /* A situation begins only if it has so many electi
 #define MOVE_CUT                                                                                   \
     "raftctl partition isolate $old  # ends the first cut\n" AWAIT_OTHER                           \
     "raftctl put 3 3\nraftctl heal\n" AWAIT_ALL
+#define ASK_FOR_SECOND_VOTE                                                                        \
+    FIND_LEADER "raftctl kill $old --wait\nraftctl kill up\n"                                      \
+                "raftctl start $old; raftctl pause $old\n"                                         \
+                "sleep 4  # longer than any election timer\n"                                      \
+                "raftctl start down; raftctl resume $old\n" AWAIT_ALL "raftctl check\n"
 
 /* In the order of play. The last row is judged after each of the others. */
 static const struct planned_situation {
@@ -84,7 +89,7 @@ static const struct planned_situation {
      NEEDS_NOTHING, chaos_play_crash_of_all,
      WRITE "raftctl status  # note the term\nraftctl kill all\n"
            "raftctl start all\nraftctl wait leader\n"
-           "raftctl status  # the term must not be lower\n" READ_BACK},
+           "raftctl status  # the term must not be lower\n" READ_BACK ASK_FOR_SECOND_VOTE},
     {.name = "rejoin", .title = "after each repair every node follows"}};
 
 enum { REJOIN = CHAOS_SITUATIONS - 1 };

@@ -268,7 +268,8 @@ static void correct_servers_pass_and_no_fault_is_drawn(void **state)
                         "partition --add isolate n4;heal f1;pause n2;resume n2;"
                         "partition --add isolate n9;heal f2;pause n2,n4,n5,n7,n9;"
                         "link n2,n5:n2,n5 delay=250ms;resume n2,n5;resume n4,n7,n9;heal f3;"
-                        "kill n2;start n2;kill n2,n4,n5,n7,n9;start n2,n4,n5,n7,n9;");
+                        "kill n2;start n2;kill n2,n4,n5,n7,n9;start n2,n4,n5,n7,n9;"
+                        "kill n2;kill n4,n5,n7,n9;start n2;pause n2;start n4,n5,n7,n9;resume n2;");
     assert_memory_equal(&plan, &chaos.plan, sizeof plan);
     expect_output("heal f1\nok           a leader that is cut off is replaced "); /* at once */
     expect_output("n2 and n4 in term 6\n");
