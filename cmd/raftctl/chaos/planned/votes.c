@@ -9,6 +9,8 @@
 #include "chaos/planned/faults.h"
 #include "chaos/planned/repair.h"
 
+enum { COMMIT_MS = 300 }; /* for the empty entry of a new leader */
+
 static bool is_possible(const struct chaos_stage *stage)
 {
     /* Without terms, the checks cannot see a second vote. */
@@ -27,15 +29,37 @@ static bool is_possible(const struct chaos_stage *stage)
     return (stage->chaos->faults & RAFT_FAULT_BIT(PAUSE)) != 0;
 }
 
+/* Returns false if there is no leader, or if its commit index is not known. */
+static bool find_commit(const struct chaos_stage *stage, raft_index *commit)
+{
+    const struct raft_view *view = stage->chaos->call->view;
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (leader == NULL || !raft_view_knows(leader, RAFT_KNOWN_COMMIT)) {
+        return false;
+    }
+
+    *commit = leader->node.commit;
+    return true;
+}
+
 static bool play(struct chaos_stage *stage)
 {
     raft_id old = stage->leader;
-    if (!chaos_stage_hit(stage, RAFT_FAULT_CRASH, old) || !chaos_stage_await_successor(stage)) {
+    raft_index old_commit = 0;
+    bool knows_commit = find_commit(stage, &old_commit);
+    if (!chaos_stage_hit(stage, RAFT_FAULT_CRASH, old) || !chaos_stage_await_successor(stage) ||
+        !chaos_stage_let_time_pass(stage, COMMIT_MS)) {
         return false;
     }
 
     /* After a split vote, the voters refuse the old leader for its term alone. */
     if (chaos_stage_term(stage, stage->chaos->call->view->leader) != stage->term + 1) {
+        return true;
+    }
+
+    /* After a new entry, they refuse it for its log alone. */
+    raft_index commit;
+    if (knows_commit && find_commit(stage, &commit) && commit > old_commit) {
         return true;
     }
 
