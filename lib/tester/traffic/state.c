@@ -2,11 +2,10 @@
  *
  * Derives the state of a server from its messages (state.h). Begin with raft_traffic_state_take().
  *
- * The "facts" (rules/facts.h) derive role, term, vote and leader. A "call" and its "return" are a
- * request and a reply that the format itself pairs, as HTTP does. state->returns is something else:
- * it counts how often the appends went back to an earlier leader or term. After many of those the
- * messages are "mixed", and may be of several Raft groups. An append is "vague" if a follower may
- * have sent it (meaning.h).
+ * The "facts" (rules/facts.h) derive role, term, vote and leader. requests.h explains "call" and
+ * "return". state->returns is something else: it counts how often the appends went back to an
+ * earlier leader or term. After many of those the messages are "mixed", and may be of several Raft
+ * groups. An append is "vague" if a follower may have sent it (meaning.h).
  */
 #include "traffic/state.h"
 
@@ -14,12 +13,11 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "base/hash.h"
 #include "rules/facts_state.h"
+#include "traffic/requests.h"
 
 #define BIT RAFT_PROGRAM_BIT
 
-enum { REQUESTS_MAX = 1024 };
 /* Messages count as mixed after so many returns to an earlier leader, until there has been none for
  * MIXED_US. Late messages can explain a return, but not many. */
 enum { MIXED_RETURNS = 6, MIXED_US = 3000000 };
@@ -31,23 +29,11 @@ enum {
 /* How the term that a node names compares with that of the facts. */
 enum own_term { TERM_SAME, TERM_UNSURE, TERM_LOWER };
 
-struct open_request {
-    struct raft_traffic_message message;
-    uint64_t connection;
-    uint64_t number;       /* of its call */
-    int64_t serial;        /* its id for the facts, which prefer rising ones */
-    raft_term term_before; /* of the facts, when it came */
-    bool is_answered;
-    bool may_be_pre; /* a request for votes with an unknown key */
-    bool is_unsure;  /* a reply to it may have been taken for that to another one */
-};
-
 struct raft_traffic_state {
     struct raft_facts_options options;
     struct raft_node_observer filter; /* passes on only what the facts can know without a log */
     struct raft_facts *facts;
-    struct open_request requests[REQUESTS_MAX]; /* a ring, of both directions */
-    uint64_t count;
+    struct raft_traffic_requests requests;
     uint64_t changes;
     raft_term said; /* the highest term in the node's own messages */
     enum own_term own_term;
@@ -141,128 +127,6 @@ void raft_traffic_state_destroy(struct raft_traffic_state **state)
     }
 }
 
-/* -- requests and replies ---------------------------------------------------------------------- */
-
-static enum raft_program_field find_reply_type(const struct open_request *request)
-{
-    return request->message.meaning.type == RAFT_MESSAGE_VOTE ? RAFT_PROGRAM_REQUEST_VOTE_REPLY
-                                                              : RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
-}
-
-/* For a reply that does not name its request. term: its own; 0 = it has none. */
-static bool may_answer(const struct raft_traffic_layout *layout, raft_term term,
-                       const struct open_request *request)
-{
-    const struct raft_message *asked = &request->message.meaning;
-    bool is_pre = asked->type == RAFT_MESSAGE_VOTE && asked->vote.pre;
-    if (layout->type != RAFT_TRAFFIC_NO_TYPE && layout->type != find_reply_type(request)) {
-        return false;
-    }
-
-    /* Some voters answer with the term that they had before. */
-    bool is_too_new = asked->type == RAFT_MESSAGE_APPEND && term != 0 && asked->term > term;
-    return !is_too_new && (is_pre || !layout->is_pre_vote);
-}
-
-static bool is_open(const struct open_request *request, struct raft_traffic_route reply)
-{
-    const struct raft_message *asked = &request->message.meaning;
-    return !request->is_answered && asked->from == reply.to && asked->to == reply.from;
-}
-
-static bool are_alike(const struct raft_message *one, const struct raft_message *other)
-{
-    if (one->type != other->type || one->term != other->term) {
-        return false;
-    }
-
-    if (one->type == RAFT_MESSAGE_VOTE) {
-        return one->vote.pre == other->vote.pre;
-    }
-
-    return one->append.prev_index == other->append.prev_index &&
-           (one->append.count == 0) == (other->append.count == 0);
-}
-
-/* For a reply that does not name its request. Returns whether it certainly answers this one or one
- * like it. Otherwise the replies to all requests that it may answer are uncertain too. */
-static bool is_only_request(struct raft_traffic_state *state, const struct open_request *request,
-                            const struct raft_traffic_reading *reading,
-                            struct raft_traffic_route route)
-{
-    const struct raft_message *asked = &request->message.meaning;
-    bool is_only = !request->is_unsure;
-
-    for (int pass = 0; pass < 2; pass++) { /* The first one looks, the second one marks. */
-        for (uint64_t i = 0; i < MIN(state->count, REQUESTS_MAX) && (pass == 0 || !is_only); i++) {
-            struct open_request *other = &state->requests[i];
-            bool may_fit = reading->layout->type == RAFT_TRAFFIC_NO_TYPE ||
-                           other->message.meaning.type == asked->type;
-            if (is_open(other, route) && may_fit) {
-                is_only &= are_alike(&other->message.meaning, asked);
-                other->is_unsure |= pass == 1;
-            }
-        }
-    }
-
-    return is_only;
-}
-
-/* Returns the call of a return. Any other reply gets the newest open request that fits, if possible
- * one of its own connection. */
-static struct open_request *find_request(struct raft_traffic_state *state,
-                                         const struct raft_traffic_reading *reading,
-                                         struct raft_traffic_route route)
-{
-    const struct raft_traffic_value *value = reading->value;
-    raft_term term = raft_traffic_read(reading, RAFT_TRAFFIC_NO_TYPE).meaning.term;
-    struct open_request *found = NULL;
-    for (uint64_t i = 1; i <= MIN(state->count, REQUESTS_MAX); i++) {
-        struct open_request *request = &state->requests[(state->count - i) % REQUESTS_MAX];
-        bool is_same_connection = request->connection == route.connection;
-        if (!is_open(request, route)) {
-            continue;
-        }
-
-        if (value->part == RAFT_TRAFFIC_RETURN) {
-            /* A peer may reply on a connection that it has opened itself. Then the connection of
-             * the request cannot be the same, and only the number counts. */
-            if (request->number == value->number &&
-                (is_same_connection || value->side == RAFT_TRAFFIC_OPENER)) {
-                return request;
-            }
-        } else if (may_answer(reading->layout, term, request)) {
-            if (is_same_connection || value->side == RAFT_TRAFFIC_OPENER) {
-                return request;
-            }
-            if (found == NULL && reading->layout->type != RAFT_TRAFFIC_NO_TYPE) {
-                found = request;
-            }
-        }
-    }
-
-    return found;
-}
-
-/* Fills in what a reply does not say itself. */
-static void complete_reply(struct raft_traffic_message *reply, const struct open_request *request)
-{
-    const struct raft_message *asked = &request->message.meaning;
-    struct raft_message *meaning = &reply->meaning;
-    meaning->id = asked->id;
-    reply->request = &request->message;
-
-    if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        meaning->vote_reply = (struct raft_vote_reply){asked->vote.pre, reply->is_yes};
-        return;
-    }
-
-    meaning->append_reply.ok = reply->is_yes;
-    if (reply->is_yes && asked->append.count > 0 && asked->append.prev_index > 0) {
-        meaning->append_reply.index = asked->append.prev_index + asked->append.count;
-    }
-}
-
 /* -- what a message shows ---------------------------------------------------------------------- */
 
 /* Some followers send heartbeats too. */
@@ -353,7 +217,7 @@ static void take_own_pre_vote(struct raft_facts *facts, raft_term term)
  * cannot be a late one. */
 static bool follows_older_leader(const struct raft_facts *facts,
                                  const struct raft_traffic_message *sent,
-                                 const struct open_request *request)
+                                 const struct raft_traffic_request *request)
 {
     raft_term asked_term = request->message.meaning.term;
     if (sent->meaning.type != RAFT_MESSAGE_APPEND_REPLY) {
@@ -372,7 +236,7 @@ static bool follows_older_leader(const struct raft_facts *facts,
 /* Returns whether a sent message shows that the node has never taken the term of its leader. */
 static bool has_kept_lower_term(const struct raft_traffic_state *state,
                                 const struct raft_traffic_message *sent,
-                                const struct open_request *request)
+                                const struct raft_traffic_request *request)
 {
     raft_term term = sent->meaning.term;
     if (state->own_term == TERM_SAME || term >= state->facts->term) {
@@ -395,7 +259,7 @@ static bool has_kept_lower_term(const struct raft_traffic_state *state,
 
 /* Takes the facts back if a sent message contradicts them, and cannot be a late one. */
 static void correct_facts(struct raft_traffic_state *state, const struct raft_traffic_message *sent,
-                          const struct open_request *request)
+                          const struct raft_traffic_request *request)
 {
     struct raft_facts *facts = state->facts;
     raft_term term = sent->meaning.term;
@@ -423,7 +287,7 @@ static void correct_facts(struct raft_traffic_state *state, const struct raft_tr
 
 /* Compares the term of a sent message with the facts, which have taken the message. */
 static void note_own_term(struct raft_traffic_state *state, const struct raft_traffic_message *sent,
-                          const struct open_request *request)
+                          const struct raft_traffic_request *request)
 {
     struct raft_facts *facts = state->facts;
     raft_term term = sent->meaning.term;
@@ -445,7 +309,7 @@ static void note_own_term(struct raft_traffic_state *state, const struct raft_tr
 
 /* The rules judge a vote only if its request and its reply have no unread_hash. */
 static void mark_unsure_vote(struct raft_facts *facts, const struct raft_traffic_message *message,
-                             const struct open_request *request,
+                             const struct raft_traffic_request *request,
                              struct raft_program_message *common)
 {
     bool is_sent = common->from == facts->options.self;
@@ -477,7 +341,7 @@ static void forgive_term(struct raft_traffic_state *state, const struct raft_pro
 
 /* Gives the facts a message without what it says about the log. */
 static void tell_facts(struct raft_traffic_state *state, const struct raft_traffic_message *message,
-                       const struct open_request *request, raft_time now)
+                       const struct raft_traffic_request *request, raft_time now)
 {
     struct raft_facts *facts = state->facts;
     const struct raft_message *asked = &request->message.meaning;
@@ -564,7 +428,7 @@ static void note_votes(struct raft_traffic_state *state, const struct raft_messa
 
 /* request: the message itself, or the one that it answers. */
 static void apply(struct raft_traffic_state *state, const struct raft_traffic_message *message,
-                  const struct open_request *request, raft_time now)
+                  const struct raft_traffic_request *request, raft_time now)
 {
     const struct raft_message *meaning = &message->meaning;
     const struct raft_message shown = raft_program_shown(
@@ -626,27 +490,19 @@ static void note_uncounted(struct raft_traffic_state *state,
     }
 }
 
-/* Completes a reply, and closes its request. */
-static void pair_reply(struct raft_traffic_state *state, const struct raft_traffic_reading *reading,
-                       struct raft_traffic_route route, struct raft_traffic_message *reply,
-                       struct open_request *request)
+/* The node's reply may be about a pre-vote. Only a return shows for certain what it answers. */
+static void doubt_own_pre_vote(const struct raft_traffic_state *state,
+                               const struct raft_traffic_reading *reading,
+                               struct raft_traffic_message *reply)
 {
-    const struct raft_message *asked = &request->message.meaning;
-    bool is_vote = asked->type == RAFT_MESSAGE_VOTE;
-
-    /* A return names its call. Any other reply is certain only if no different request is open, and
-     * it does not name another term. */
-    bool has_other_term = (reply->missing & BIT(TERM)) == 0 && reply->meaning.term != asked->term;
-    reply->is_paired = reading->value->part == RAFT_TRAFFIC_RETURN ||
-                       (is_only_request(state, request, reading, route) && !has_other_term);
-
-    if (is_vote && route.from == state->options.self && raft_traffic_may_be_pre_vote(reading) &&
-        reading->value->part != RAFT_TRAFFIC_RETURN) {
-        reply->is_paired = false;
+    if (reply->request->meaning.type != RAFT_MESSAGE_VOTE ||
+        reply->meaning.from != state->options.self) {
+        return;
     }
 
-    request->is_answered = true;
-    complete_reply(reply, request);
+    if (raft_traffic_may_be_pre_vote(reading) && reading->value->part != RAFT_TRAFFIC_RETURN) {
+        reply->is_paired = false;
+    }
 }
 
 struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
@@ -658,7 +514,8 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
     bool is_reply = value->part == RAFT_TRAFFIC_RETURN || reading->layout->may_answer_any ||
                     type == RAFT_PROGRAM_REQUEST_VOTE_REPLY ||
                     type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
-    struct open_request *request = is_reply ? find_request(state, reading, route) : NULL;
+    struct raft_traffic_request *request =
+        is_reply ? raft_traffic_find_request(&state->requests, reading, route) : NULL;
 
     if (is_reply && request == NULL) {
         const struct raft_traffic_message unpaired = {.meaning = {.from = route.from}};
@@ -667,7 +524,7 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
     }
 
     struct raft_traffic_message message =
-        raft_traffic_read(reading, is_reply ? find_reply_type(request) : type);
+        raft_traffic_read(reading, is_reply ? raft_traffic_reply_type(request) : type);
     message.meaning.from = route.from;
     message.meaning.to = route.to;
 
@@ -687,19 +544,12 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
     }
 
     if (is_reply) {
-        pair_reply(state, reading, route, &message, request);
+        raft_traffic_pair_reply(&state->requests, reading, route, &message, request);
+        doubt_own_pre_vote(state, reading, &message);
         note_uncounted(state, &message);
-    } else { /* Both ends must give it the same id. */
-        message.meaning.id =
-            1 + (raft_hash_word(RAFT_HASH_SEED, route.connection) + value->number) % INT32_MAX;
-        request = &state->requests[state->count++ % REQUESTS_MAX];
-        *request = (struct open_request){.message = message,
-                                         .connection = route.connection,
-                                         .number = value->number,
-                                         .term_before = state->facts->term,
-                                         .serial = (int64_t)state->count};
-        request->may_be_pre =
-            message.meaning.type == RAFT_MESSAGE_VOTE && raft_traffic_may_be_pre_vote(reading);
+    } else {
+        request = raft_traffic_add_request(&state->requests, reading, route, &message);
+        request->term_before = state->facts->term;
     }
 
     apply(state, &message, request, now);
