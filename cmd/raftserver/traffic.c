@@ -151,8 +151,8 @@ static void take_value(void *context, const struct raft_traffic_value *value)
         return;
     }
 
-    /* A message that is none of Raft and comes before them is the "greeting" of the connection. It
-     * may name a Raft group. */
+    /* Another message before the first Raft message is the "greeting" of the connection. It may
+     * name a Raft group. */
     if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
         tap->greeting == NULL) {
         tap->greeting = raft_calloc(1, sizeof *tap->greeting);

@@ -563,7 +563,7 @@ void call_confirm(const struct call *call, const char *format, ...)
     (void)vsnprintf(question, sizeof question, format, arguments);
     va_end(arguments);
 
-    /* Without a terminal there is nobody to ask. */
+    /* Without a terminal, the user cannot be asked. */
     if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) {
         fatal(call, EXIT_REFUSED, "%s Say --yes.", question);
     }

@@ -100,7 +100,7 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
             break;
         }
 
-        /* A value that is a word of its own may be a hidden negative number. */
+        /* A value in a separate word may be a hidden negative number. */
         const char *word = find_last_word(argc, argv);
         bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
         ok = take_result(options, result, word, is_value_separate ? word : optarg, message,

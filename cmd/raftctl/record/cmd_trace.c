@@ -225,7 +225,7 @@ static bool is_hidden(const struct trace *trace, const struct raft_message *mess
 
 static void print_message(const struct call *call, struct raft_message_flow flow)
 {
-    /* A copy has no travel time of its own. */
+    /* No travel time is shown for a copy. */
     if (flow.is_copy) {
         flow.sent = 0;
     }

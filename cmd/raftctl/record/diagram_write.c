@@ -69,7 +69,7 @@ static uint32_t place_items(struct diagram *diagram)
     for (uint32_t i = 0; i < diagram->items_count; i++) {
         struct drawn_item *item = &diagram->items[i];
 
-        /* A comment has a row of its own. */
+        /* A comment gets a separate row. */
         bool is_alone = item->kind == COMMENT || (i > 0 && item[-1].kind == COMMENT);
         if (i > 0 && (is_alone || !has_room(diagram, &row, row_number, item))) {
             row = (struct row){.lanes = {NULL}};

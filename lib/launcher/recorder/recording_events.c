@@ -351,7 +351,7 @@ static struct bare_state decode_role(struct raft_recording *recording,
     return state;
 }
 
-/* Decodes an event that only says whom the node follows. It leaves the role as it is. */
+/* Decodes an event that only names the node's leader. It leaves the role as it is. */
 static struct bare_state decode_named_leader(const struct raft_scene_node *node,
                                              const struct raft_shm_event *event)
 {

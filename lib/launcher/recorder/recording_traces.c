@@ -141,7 +141,7 @@ static void record_answer(struct raft_recording *recording, struct raft_fact *an
         answer->logs = compare_logs(answer, voter, candidate);
     }
 
-    /* The refusal of a leader has a reason of its own, so it must not share a step. */
+    /* The refusal of a leader has a different reason, so it must not share a step. */
     bool leads = voter->role == RAFT_SCENE_LEADER && answer->refusal == REFUSAL(LEADER);
     answer->refusing_leader = leads ? voter->id : 0;
 

@@ -6,9 +6,9 @@
 
 #include "log/log_journal.h"
 
-/* Parts of the reserve. A leader may have FLIGHT_BYTES of entries under way when it hears of a full
- * disk; a smaller log reserves only its own size for them. A log that has lacked its reserve needs
- * MARGIN_BYTES more, so that its state does not change with each write. */
+/* Parts of the reserve. A leader may have FLIGHT_BYTES of entries under way when it learns of a
+ * full disk; a smaller log reserves only its own size for them. A log that has lacked its reserve
+ * needs MARGIN_BYTES more, so that its state does not change with each write. */
 enum { BASE_BYTES = 512 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024, MARGIN_BYTES = 256 * 1024 };
 
 /* Each piece of an image takes one page more than its bytes: 65 for 64. */

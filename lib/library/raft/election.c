@@ -94,7 +94,7 @@ void raft_election_campaign(struct raft *r, bool transfer)
 {
     raft_role_candidate(r);
 
-    /* A node whose own vote is a majority has nobody to ask in a pre-vote. */
+    /* A node whose own vote is a majority needs no pre-vote. */
     if (r->options.pre_vote && !transfer && !raft_election_is_alone(r)) {
         start_pre_vote(r);
     } else {

@@ -404,7 +404,7 @@ static void report_stall(struct raft_server_publisher *publisher,
         }
     }
 
-    /* The record's field is about entries. A full disk has a field of its own. */
+    /* The record's field is about entries. A full disk has another field. */
     bool has_open_entry = stall->is_waiting && status->core.last > status->core.commit;
     publisher->record.waiting =
         has_open_entry ? stall->since : raft_server_find_wait(publisher, &status->core);

@@ -85,7 +85,7 @@ static bool is_confirmed(const struct raft_shm *shm, uint64_t before_ns)
     struct flock lock = {.l_type = F_WRLCK, .l_start = TIMES_OFFSET, .l_len = (off_t)before_ns};
 
     /* No read lock covers these times if a write lock on them would be granted. An error counts as
-     * confirmed, so that nobody waits. */
+     * confirmed, so that the caller does not wait for ever. */
     return fcntl(shm->fd, F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK;
 }
 

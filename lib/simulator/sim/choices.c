@@ -78,7 +78,7 @@ static uint64_t draw(struct raft_sim_choices *choices, uint32_t stream, uint64_t
 {
     struct raft_random *random = &choices->randoms[stream];
 
-    /* Each stream has a generator of its own, so a choice in one does not shift the others. */
+    /* Each stream has its own generator, so a choice in one does not shift the others. */
     if (!choices->seeded[stream]) {
         choices->seeded[stream] = true;
         raft_random_seed(random, raft_hash_u64(choices->seed, stream + 1));

@@ -89,7 +89,7 @@ static bool read_times(struct raft_story *story)
     options->delay_max = options->delay_min;
     options->disk_max = options->disk_min;
 
-    /* Each node gets an election timeout of its own, in steps of T / nodes (raft_story_world). */
+    /* Each node gets a different election timeout, in steps of T / nodes (raft_story_world). */
     if (good &&
         (options->election_timeout < 2 * options->nodes || options->heartbeat_interval < 1)) {
         return raft_story_fail(story, "T or beat is too short");
