@@ -223,9 +223,12 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run_page raftctl-node.3
   assert_line "ok: 2"
   wait "$two" "$three" || true
-  raftnode --id 1 --data recovered/log --recover "$data/1"
+
+  # Only a majority has a command on disk. The log that ends with the highest term and index has both.
+  newest=$(for id in 1 2 3; do raftnode --dump "$data/$id/log" | tail -n 1 | sed "s/^/$id /"; done | sort -k3,3n -k2,2n | tail -n 1)
+  raftnode --id 1 --data recovered/log --recover "$data/${newest%% *}"
   run -0 --separate-stderr ./count 1 recovered "$members" inc
-  assert_regex "$output" '^ok: [23]$' # The second command may not have reached this disk.
+  assert_output 'ok: 3'
 }
 
 @test "page: raftctl(3)" {
