@@ -311,10 +311,10 @@ static void complete_value(struct call *call, const struct option_row *row,
 static void complete_option(struct call *call, const struct line *line, struct typed_words typed)
 {
     /* In "--timing=f" the name is complete, and its value is being typed. */
-    if (strncmp(typed.current, "--", 2) == 0 && strchr(typed.current, '=') != NULL) {
+    if (strncmp(typed.current, "--", 2) == 0) {
         struct typed_words value = typed;
         const struct option_row *row = find_option(line, typed.current, &value.current);
-        if (row != NULL) {
+        if (row != NULL && value.current != NULL) {
             complete_value(call, row, value);
             return;
         }
