@@ -30,7 +30,7 @@ def raftctl(*words):
 
 
 class Cluster:
-    def __init__(self):
+    def __init__(self, ways=None):
         self.heard = collections.defaultdict(list)  # ms on the way, by sender, receiver, way and word
         self.order = collections.defaultdict(list)  # words, by sender, receiver and way
         self.latest = {}  # the date when the last message was heard, by sender, receiver and way
@@ -39,9 +39,10 @@ class Cluster:
         ports = {n: int(raftctl("port", f"n{n}", "--format", "{port}")) for n in NODES}
         self.sockets = {n: socket.create_connection(("127.0.0.1", ports[n])) for n in NODES}
         addresses = {n: answer["addresses"] for n, answer in self.ask({"own": ports[1]}).items()}
-        self.ways = self.ask({"meet": addresses})[1]["ways"]
+        all_ways = self.ask({"meet": addresses})[1]["ways"]
+        self.ways = ways or all_ways
         self.say("hello")
-        self.ways = self.ask({})[1]["ways"]
+        self.ways = ways or self.ask({})[1]["ways"]
 
     def wait(self, is_done):
         while not is_done():
@@ -78,7 +79,7 @@ class Cluster:
             sys.exit(f"{error}; missing: {sorted(key for key in missing if not self.heard.get(key))}")
 
     def say(self, word, links=LINKS):
-        self.ask({"say": word})
+        self.ask({"say": word, "ways": self.ways})
         self.expect(word, links, self.ways)
 
     def send(self, word, ways, **more):
@@ -252,4 +253,7 @@ def restart(cluster):
 
 if __name__ == "__main__":
     checks = {check.__name__: check for check in (leaks, onset, delay, shares, held, backlog, large, crowd, restart)}
-    checks[sys.argv[1]](Cluster(), *map(int, sys.argv[2:]))
+
+    # Some ways close a connection after each message. No receiver reports that, and a frozen node would hold it.
+    ways = ["tcp", "udp"] if sys.argv[1] == "held" else None
+    checks[sys.argv[1]](Cluster(ways), *map(int, sys.argv[2:]))
