@@ -36,6 +36,10 @@ teardown() { cluster_down; }
 @test "--like vault has no leader until all nodes vote, and an interrupted setup goes on" {
   "$RAFTCTL_BIN" up 3 -d --like vault -t 1 || true
   raftctl wait event 'n1 cluster its voters: n1$' --after 0 -t 60
+
+  # Setup mounts kv while a real Vault has only one voter. The stand-in must not give votes before that.
+  token=$(raftctl port n1 --format '{setup.token}')
+  until [[ $(curl -s --noproxy '*' -H "X-Vault-Token: $token" "$(raftctl port n1)/v1/kv/a") == '{"errors":[]}' ]]; do poll_pause; done
   run ! raftctl assert leader
   raftctl kill all
   touch votes
