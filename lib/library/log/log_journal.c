@@ -543,6 +543,17 @@ static void tidy_store(struct raft_log_journal *self)
     }
 }
 
+/* The size of the frames is only estimated, and old images may be left. So the reserve counts as
+ * lacking only after the store was tidied. */
+static void reclaim_reserve(struct raft_log_journal *self)
+{
+    raft_log_journal_keep_reserve(self);
+    if (self->lacks_reserve && !self->is_broken) {
+        tidy_store(self);
+        raft_log_journal_keep_reserve(self);
+    }
+}
+
 bool raft_log_renew_reserve(struct raft_log *log)
 {
     struct raft_log_journal *self = raft_log_journal_find(log);
@@ -560,14 +571,7 @@ bool raft_log_renew_reserve(struct raft_log *log)
         trim_store(self);
     }
 
-    /* The size of the frames is only estimated, and old images may be left. So the reserve counts
-     * as lacking only after the store was tidied. */
-    raft_log_journal_keep_reserve(self);
-    if (self->lacks_reserve && !self->is_broken) {
-        tidy_store(self);
-        raft_log_journal_keep_reserve(self);
-    }
-
+    reclaim_reserve(self);
     return !self->lacks_reserve;
 }
 
@@ -598,9 +602,11 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     const struct raft_snapshot former = cast_log(log)->summary.snapshot;
     enum raft_error error = store_compaction(log, snapshot, image, first);
 
+    /* The next snapshot may follow without a write in between, and may need the pages of the image
+     * that this one has replaced. */
     if (error == RAFT_OK) {
         trim_if_shrunk(cast_log(log), &former);
-        raft_log_journal_keep_reserve(cast_log(log));
+        reclaim_reserve(cast_log(log));
     }
     return error;
 }

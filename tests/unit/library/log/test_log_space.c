@@ -581,6 +581,34 @@ static void the_pages_of_a_former_snapshot_count_as_room(void **state)
     check_child(reuse_former_image, *state);
 }
 
+/* The disk holds two images, so the third fits only into the pages of the first. */
+static int store_images_in_a_row(struct fixture *fixture)
+{
+    if (!mount_disk(fixture, "size=22m")) {
+        return CHILD_SKIPS;
+    }
+    if (!open_disk(fixture)) {
+        return 1;
+    }
+
+    raft_log_set_snapshot_room(fixture->log, STATE_BYTES, true);
+    if (!store_image(fixture, 1, STATE_BYTES)) {
+        return 2;
+    }
+
+    /* This empties the journal, which would otherwise be copied after its second image. */
+    (void)raft_log_renew_reserve(fixture->log);
+    if (!store_image(fixture, 2, STATE_BYTES)) {
+        return 3;
+    }
+    return store_image(fixture, 3, STATE_BYTES) ? 0 : 4;
+}
+
+static void a_snapshot_frees_the_image_that_it_replaces_if_space_is_short(void **state)
+{
+    check_child(store_images_in_a_row, *state);
+}
+
 static bool reopen_with_state(struct fixture *fixture, uint64_t bytes, bool is_loaded)
 {
     raft_log_close(&fixture->log);
@@ -645,6 +673,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(the_pages_of_a_former_snapshot_count_as_room, setup_journal,
                                         teardown),
+        cmocka_unit_test_setup_teardown(
+            a_snapshot_frees_the_image_that_it_replaces_if_space_is_short, setup_journal, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_fits_into_the_reserve, setup_journal, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_does_not_ask_for_its_room_again, setup_journal,
                                         teardown),
