@@ -31,7 +31,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
         return;
     }
 
-    /* While a peer fetches this snapshot, a newer one should not replace it (snapshot.c). */
+    /* While a peer fetches this snapshot, a newer one should not replace it (schedule.c). */
     node->served_at = node->now;
     struct raft_node_serve *slot = find_slot(node, packet->from, fetch);
     if (slot == NULL) {

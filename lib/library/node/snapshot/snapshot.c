@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides when to take a snapshot and takes it. Also loads the stored snapshot at the start, which
+ * Takes a snapshot when one is due (schedule.h). Also loads the stored snapshot at the start, which
  * is called "recovery" here.
  *
  * The "image" is the bytes of a snapshot. A large one is written, loaded and freed in "slices", so
@@ -21,33 +21,14 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/internal.h"
+#include "node/snapshot/schedule.h"
 
 enum {
-    BYTES_EVERY = 16 * 1024 * 1024,     /* bytes of applied entries after which a snapshot is due */
-    SMALL_IMAGE_BYTES = 1024 * 1024,    /* see find_bytes_min() */
-    LOG_BYTES_MAX = 64 * 1024 * 1024,   /* see find_bytes_max() */
-    FULL_DISK_BYTES = 64 * 1024,        /* see may_free_space() */
-    SHRINK_SHARE = 8,                   /* see has_shrunk_for_space() */
-    ENTRY_BYTES = 64,                   /* overhead of an entry */
-    TRAILING_BYTES = 4 * 1024 * 1024,   /* limit of the entries that stay before a snapshot, */
-    TRAILING_SHARE = 8,                 /* unless 1/8 of the new entries is more */
-    SILENT_TIMEOUTS = 10,               /* election timeouts; then a peer is not waited for */
     START_SLICES = 16,                  /* slices that are loaded before the node starts */
     IDLE_BYTES_MAX = 256 * 1024 * 1024, /* is_endless(): limit of bytes without progress */
     IDLE_CALL_BYTES = 256 /* is_endless(): a call without progress counts as so many */
 };
 
-static raft_index find_newest(const struct raft_native *node);
-static bool is_due(const struct raft_native *node);
-static uint64_t measure_state(const struct raft_native *node);
-static bool has_shrunk(const struct raft_native *node);
-static bool has_shrunk_for_space(const struct raft_native *node);
-static bool may_free_space(const struct raft_native *node);
-static void consider_full_peers(struct raft_native *node);
-static bool is_stored_in_use(const struct raft_native *node);
-static uint64_t find_bytes_min(const struct raft_native *node);
-static uint64_t find_bytes_max(const struct raft_native *node);
-static uint64_t count_entries_to_keep(const struct raft_native *node);
 static bool begin_snapshot(struct raft_native *node, uint64_t keep);
 static void collect_slice(struct raft_native *node);
 static bool collect_piece(struct raft_native *node, size_t bytes_max);
@@ -60,7 +41,7 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
     struct raft_native *node = raft_native_of(base);
     ASSERT(node->started && !node->is_in_step);
 
-    *index = find_newest(node);
+    *index = raft_node_snapshot_newest(node);
     if (!raft_node_has_state(node)) {
         return RAFT_BUSY;
     }
@@ -69,7 +50,9 @@ enum raft_error raft_native_snapshot(struct raft_node *base, uint32_t keep, raft
         if (node->applied == *index) {
             return RAFT_EXISTS;
         }
-        if (!begin_snapshot(node, keep == RAFT_NODE_KEEP ? count_entries_to_keep(node) : keep)) {
+
+        uint64_t trailing = keep == RAFT_NODE_KEEP ? raft_node_snapshot_trailing(node) : keep;
+        if (!begin_snapshot(node, trailing)) {
             return RAFT_BUSY;
         }
     }
@@ -82,13 +65,13 @@ uint64_t raft_native_snapshot_bytes(const struct raft_node *base, bool *is_loade
 {
     const struct raft_native *node = raft_native_of(base);
     *is_loaded = raft_node_has_state(node) && node->applied >= node->commit;
-    return raft_node_has_state(node) ? measure_state(node) : node->stored.bytes;
+    return raft_node_has_state(node) ? raft_node_measure_state(node) : node->stored.bytes;
 }
 
 void raft_node_snapshot_consider(struct raft_native *node)
 {
-    if (is_due(node)) {
-        (void)begin_snapshot(node, count_entries_to_keep(node)); /* The next call retries. */
+    if (raft_node_snapshot_is_due(node)) {
+        (void)begin_snapshot(node, raft_node_snapshot_trailing(node)); /* The next call retries. */
     }
 }
 
@@ -117,7 +100,10 @@ void raft_node_snapshot_run(struct raft_native *node)
     }
 
     if (!node->taking.collecting) {
-        consider_full_peers(node);
+        if (raft_node_snapshot_is_due_for_peer(node)) {
+            (void)begin_snapshot(node, 0); /* The next call retries. */
+        }
+
         raft_node_snapshot_consider(node); /* It may have waited for a peer. */
         return;
     }
@@ -251,202 +237,6 @@ bool raft_node_image_free_part(struct raft_native *node)
     return node->discarded.room > 0;
 }
 
-/* Returns the index of the newest snapshot, stored or being installed. */
-static raft_index find_newest(const struct raft_native *node)
-{
-    bool is_installing = node->install.seq != 0;
-    return is_installing ? node->install.snapshot.index : node->stored.index;
-}
-
-/* Returns whether a new snapshot can begin. `newest` is the index of the last one. */
-static bool may_begin(const struct raft_native *node, raft_index newest)
-{
-    if (!raft_node_has_state(node) || node->taking.storing) {
-        return false;
-    }
-
-    /* It needs a new entry, also after a snapshot that found no room. */
-    return node->applied != newest && node->applied != node->taking.snapshot.index;
-}
-
-static bool has_long_log(const struct raft_native *node, uint64_t entries)
-{
-    if (node->taking.bytes < find_bytes_min(node)) {
-        return false;
-    }
-
-    return entries >= node->options.snapshot_every || node->taking.bytes >= BYTES_EVERY;
-}
-
-/* A snapshot is due if the stored one is damaged, on a full disk, after enough entries or bytes, or
- * if the state has shrunk. */
-static bool is_due(const struct raft_native *node)
-{
-    raft_index newest = find_newest(node);
-    newest = MAX(newest, node->taking.abandoned);
-    if (node->taking.collecting || !may_begin(node, newest)) {
-        return false;
-    }
-
-    if (node->image_check.has_failed && node->image_check.index == newest) {
-        return true;
-    }
-
-    if (node->space == RAFT_SPACE_LOW && may_free_space(node)) {
-        return true;
-    }
-
-    uint64_t entries = node->applied - newest;
-    if (!has_long_log(node, entries) && !has_shrunk(node)) {
-        return false;
-    }
-
-    if (raft_node_fetch_delays_snapshot(node)) {
-        return false;
-    }
-
-    /* It waits while this node or a peer catches up, but only until the log is too large. */
-    bool is_catching_up = node->apply_token != 0; /* It reads entries from disk to apply them. */
-    if (is_catching_up || is_stored_in_use(node)) {
-        return node->taking.bytes + entries * ENTRY_BYTES >= find_bytes_max(node);
-    }
-
-    return true;
-}
-
-/* Returns about the size of an image of the present state, or RAFT_APP_BYTES_UNKNOWN. */
-static uint64_t measure_state(const struct raft_native *node)
-{
-    uint64_t bytes = raft_app_state_bytes(node->ports.app);
-    if (bytes == RAFT_APP_BYTES_UNKNOWN) {
-        return bytes;
-    }
-    return bytes + raft_sessions_image_bytes(node->sessions);
-}
-
-/* Whether a large state has lost half of its size since the last snapshot. So all snapshots of a
- * shrinking state together cost no more than the first. If this process took the last one, two
- * numbers of the app are compared: a low estimate must not cause one snapshot after the other. */
-static bool has_shrunk(const struct raft_native *node)
-{
-    bool is_own = node->taking.snapshot.index >= node->stored.index;
-    uint64_t former = is_own ? node->taking.state_bytes : node->stored.bytes;
-    return MIN(former, node->stored.bytes) > SMALL_IMAGE_BYTES && measure_state(node) < former / 2;
-}
-
-/* Whether the state is an eighth smaller than it has been since the last snapshot. With steps of
- * this size, a full node whose state loses half gets a snapshot that leaves room for its reserve.
- */
-static bool has_shrunk_for_space(const struct raft_native *node)
-{
-    uint64_t largest = node->taking.app_bytes;
-    uint64_t bytes = raft_app_state_bytes(node->ports.app);
-    return bytes < largest && largest - bytes > MAX(largest / SHRINK_SHARE, FULL_DISK_BYTES / 2);
-}
-
-/* On a full disk only a snapshot frees space. One is tried at once, and again when the state has
- * shrunk, or the log has used up a part of its reserve. */
-static bool may_free_space(const struct raft_native *node)
-{
-    const struct raft_node_taking *taking = &node->taking;
-    uint64_t log_bytes = taking->bytes + (node->applied - taking->snapshot.index) * ENTRY_BYTES;
-    uint64_t state_bytes = MAX(node->stored.bytes, taking->snapshot.bytes);
-    return taking->is_due_for_space || has_shrunk_for_space(node) ||
-           raft_app_state_bytes(node->ports.app) < taking->app_bytes / 2 ||
-           log_bytes >= FULL_DISK_BYTES + MIN(state_bytes / TRAILING_SHARE, TRAILING_BYTES);
-}
-
-/* Returns whether a peer answers, but lags behind because its disk is full. */
-static bool is_stuck_full(const struct raft_native *node, const struct raft_peer_status *peer)
-{
-    return peer->full && peer->match < node->applied &&
-           node->now - peer->heard < node->options.core.election_timeout;
-}
-
-/* A peer whose disk is full gets no entries, so it learns only from a snapshot that the state has
- * shrunk. The leader takes one for it, and keeps no entries. */
-static void consider_full_peers(struct raft_native *node)
-{
-    bool is_behind = false;
-    bool lacks_offer = false; /* The log still has the entries that it needs. */
-    struct raft_peer_status peers[RAFT_NODES_MAX];
-    uint32_t count = raft_status_peers(node->core, peers);
-    for (uint32_t i = 0; i < count; i++) {
-        if (is_stuck_full(node, &peers[i])) {
-            is_behind = true;
-            lacks_offer |= peers[i].next >= node->first;
-        }
-    }
-
-    if (!is_behind || !may_begin(node, find_newest(node))) {
-        return;
-    }
-
-    if (has_shrunk_for_space(node)) {
-        (void)begin_snapshot(node, 0); /* The next call retries. */
-        return;
-    }
-
-    /* The state is small, and the log is not. */
-    uint64_t bytes = raft_app_state_bytes(node->ports.app);
-    if (lacks_offer && bytes <= SMALL_IMAGE_BYTES && node->taking.bytes >= FULL_DISK_BYTES) {
-        (void)begin_snapshot(node, 0);
-    }
-}
-
-/* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
- * one replaced them, it would have to begin anew. */
-static bool is_stored_in_use(const struct raft_native *node)
-{
-    raft_time silence = SILENT_TIMEOUTS * node->options.core.election_timeout;
-    return (node->served_at != 0 && node->now - node->served_at < silence) ||
-           raft_has_peer_behind(node->core, silence);
-}
-
-/* Returns how many bytes of entries must be applied before the next snapshot: 50 to 100 % of the
- * size of the last one minus SMALL_IMAGE_BYTES. So the work for an entry does not depend on the
- * size of the state, and the nodes rarely take their snapshots at the same time. */
-static uint64_t find_bytes_min(const struct raft_native *node)
-{
-    const struct raft_snapshot *last = &node->stored;
-    uint64_t bytes = last->bytes > SMALL_IMAGE_BYTES ? last->bytes - SMALL_IMAGE_BYTES : 0;
-    uint64_t jitter =
-        raft_hash_word(raft_hash_word(RAFT_HASH_SEED, node->options.core.id), last->index);
-    return bytes / 2 + bytes / 2 * (jitter >> 56) / 256; /* 8 bits of jitter: 0 to 255 */
-}
-
-/* Returns the bytes of applied entries after which a snapshot is taken in any case. A peer that has
- * not caught up by then is too slow to ever catch up. */
-static uint64_t find_bytes_max(const struct raft_native *node)
-{
-    uint64_t bytes = 2 * node->stored.bytes;
-    return bytes > LOG_BYTES_MAX ? bytes : LOG_BYTES_MAX;
-}
-
-/* Returns how many entries stay in the log before a snapshot: more if it replaces many, because a
- * peer takes longer to fetch it. Their bytes are limited too, estimated by the average entry. */
-static uint64_t count_entries_to_keep(const struct raft_native *node)
-{
-    uint64_t every = node->options.snapshot_every;
-    uint64_t entries = node->applied - find_newest(node);
-    uint64_t bytes = node->taking.bytes;
-    uint64_t keep = node->options.snapshot_trailing +
-                    (entries > every ? (entries - every) / TRAILING_SHARE : 0);
-
-    if (node->space == RAFT_SPACE_LOW) {
-        return 0;
-    }
-
-    if (has_shrunk(node)) {
-        keep = MIN(keep, entries); /* Older entries may be far larger than this average. */
-    }
-
-    uint64_t bytes_max =
-        bytes / TRAILING_SHARE > TRAILING_BYTES ? bytes / TRAILING_SHARE : TRAILING_BYTES;
-    uint64_t keep_max = bytes > bytes_max ? entries * bytes_max / bytes : keep;
-    return keep < keep_max ? keep : keep_max;
-}
-
 static bool begin_snapshot(struct raft_native *node, uint64_t keep)
 {
     struct raft_node_taking *taking = &node->taking;
@@ -465,7 +255,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .collecting = true,
         .sessions = raft_sessions_freeze(node->sessions),
         .first = choose_first(node, keep),
-        .state_bytes = measure_state(node),
+        .state_bytes = raft_node_measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
     };
 

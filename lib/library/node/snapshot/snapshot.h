@@ -39,7 +39,7 @@ struct raft_node_taking {
     struct raft_snapshot snapshot; /* bytes and checksum are set when the image is complete */
     raft_index first;              /* where the log will begin */
     uint64_t bytes;                /* of the entries applied since the last snapshot */
-    uint64_t state_bytes;          /* of app and sessions when it began, see measure_state() */
+    uint64_t state_bytes;          /* of app and sessions when it began */
     uint64_t app_bytes;            /* of the app alone: the most since it began */
     bool is_due_for_space;         /* the disk has become full since it began */
     raft_index abandoned; /* the last snapshot was abandoned at this index; 0 = it was not */
