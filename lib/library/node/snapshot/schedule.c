@@ -17,6 +17,7 @@ enum {
     TRAILING_BYTES = 4 * 1024 * 1024, /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,               /* unless 1/8 of the new entries is more */
     SILENT_TIMEOUTS = 10,             /* election timeouts; then a peer is not waited for */
+    RETRY_TIMEOUTS_MAX = 256,         /* election timeouts; the longest pause before a retry */
 };
 
 static bool has_shrunk(const struct raft_native *node);
@@ -134,20 +135,47 @@ static bool is_stuck_full(const struct raft_native *node, const struct raft_peer
            node->now - peer->heard < node->options.core.election_timeout;
 }
 
+void raft_node_snapshot_back_off(struct raft_native *node)
+{
+    struct raft_node_taking *taking = &node->taking;
+    raft_time timeout = node->options.core.election_timeout;
+    taking->retry_pause = MIN(MAX(2 * taking->retry_pause, timeout), RETRY_TIMEOUTS_MAX * timeout);
+    taking->retry_at = node->now + taking->retry_pause;
+}
+
+/* Returns whether the last snapshot found no room, and may fit if it is repeated. */
+static bool is_retry_due(const struct raft_native *node)
+{
+    return node->taking.retry_at != 0 && node->now >= node->taking.retry_at &&
+           node->space == RAFT_SPACE_ENOUGH && raft_node_has_state(node);
+}
+
 bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
 {
     bool is_behind = false;
-    bool lacks_offer = false; /* The log still has the entries that it needs. */
+    raft_index next = UINT64_MAX; /* the oldest entry in the log that a full peer needs next */
     struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
         if (is_stuck_full(node, &peers[i])) {
             is_behind = true;
-            lacks_offer |= peers[i].next >= node->first;
+            next = peers[i].next >= node->first ? MIN(next, peers[i].next) : next;
         }
     }
 
-    if (!is_behind || !may_begin(node, raft_node_snapshot_newest(node))) {
+    if (!is_behind) {
+        return false;
+    }
+
+    /* The next regular snapshot of a large state is far away, so the peer cannot wait for it. */
+    raft_index newest = raft_node_snapshot_newest(node);
+    bool is_large = node->stored.bytes > SMALL_IMAGE_BYTES;
+    bool has_unstored = node->taking.snapshot.index > newest;
+    if (is_large && has_unstored && is_retry_due(node)) {
+        return true;
+    }
+
+    if (!may_begin(node, newest)) {
         return false;
     }
 
@@ -155,7 +183,14 @@ bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
         return true;
     }
 
+    /* The state may have shrunk before the stored snapshot, while the peer was down or another node
+     * led. The core does not offer that snapshot as long as the log has the peer's next entry. */
+    if (is_large && !has_unstored && next <= newest) {
+        return true;
+    }
+
     /* The state is small, and the log is not. */
+    bool lacks_offer = next != UINT64_MAX;
     uint64_t bytes = raft_app_state_bytes(node->ports.app);
     return lacks_offer && bytes <= SMALL_IMAGE_BYTES && node->taking.bytes >= FULL_DISK_BYTES;
 }

@@ -25,4 +25,7 @@ bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node);
  * peer takes longer to fetch it. Their bytes are limited too, estimated by the average entry. */
 uint64_t raft_node_snapshot_trailing(const struct raft_native *node);
 
+/* Schedules the retry of a snapshot that found no room. The pause doubles with each failure. */
+void raft_node_snapshot_back_off(struct raft_native *node);
+
 #endif

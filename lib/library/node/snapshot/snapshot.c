@@ -130,12 +130,17 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     taking->storing = false;
     raft_node_image_discard(node, &taking->buffer);
 
+    if (error == RAFT_FULL) {
+        raft_node_snapshot_back_off(node);
+    }
+
     /* There was no room, or a leader's newer snapshot came meanwhile. */
     if (error != RAFT_OK || node->first > taking->first) {
         raft_node_snapshot_consider(node);
         return;
     }
 
+    taking->retry_pause = 0;
     node->stored = taking->snapshot;
     raft_node_durable_app_stored(node);
     node->first = taking->first;
@@ -257,6 +262,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .first = choose_first(node, keep),
         .state_bytes = raft_node_measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
+        .retry_pause = taking->retry_pause,
     };
 
     raft_image_buffer_init(&taking->buffer);

@@ -28,18 +28,23 @@ static void report_full_disk(struct fixture *f, raft_id from)
                    .append_reply = {.ok = true, .index = 1, .last = 1, .full = true}});
 }
 
+static void run_until_idle(struct fixture *f)
+{
+    do {
+        raft_node_run(f->node);
+    } while (raft_node_is_busy(f->node));
+}
+
 static void commit(struct fixture *f, uint64_t seq, size_t value_bytes)
 {
-    static const uint8_t value[40000];
+    static const uint8_t value[RAFT_KV_VALUE_BYTES_MAX];
     static uint8_t bytes[RAFT_KV_COMMAND_BYTES_MAX];
     const struct raft_kv_command command = {
         .op = RAFT_KV_PUT, .key = {seq % 2 == 0 ? "a" : "b", 1}, .value = {value, value_bytes}};
     request(f, seq, seq, (struct raft_span){bytes, raft_kv_encode(&command, bytes, sizeof bytes)});
     complete_all(f);
     acknowledge(f);
-    do {
-        raft_node_run(f->node);
-    } while (raft_node_is_busy(f->node));
+    run_until_idle(f);
 }
 
 static void begin_leader(struct fixture *f)
@@ -81,9 +86,93 @@ static void a_state_that_has_halved_is_offered_again(void **state)
     assert_int_equal(stored_first, 6);
 }
 
+/* Stores a large snapshot of entry 3, and keeps the entries before it. */
+static void begin_with_large_snapshot(struct fixture *f)
+{
+    begin_leader(f);
+    commit(f, 1, 900000);
+    commit(f, 2, 900000);
+
+    raft_index index;
+    assert_int_equal(raft_node_snapshot(f->node, RAFT_NODE_KEEP, &index), RAFT_OK);
+    run_until_idle(f);
+    raft_node_stored(f->node, RAFT_OK);
+    stored_first = 0;
+}
+
+/* Exchanges heartbeats until a snapshot begins, and returns its time; 0 = none until `end`. */
+static raft_time await_snapshot(struct fixture *f, raft_time now, raft_time end)
+{
+    stored_first = 0;
+    while (stored_first == 0 && now < end) {
+        now += T / 2;
+        f->sent_count = 0;
+        raft_node_advance(f->node, now);
+        run_until_idle(f);
+        acknowledge(f);
+        report_full_disk(f, 3);
+    }
+    return stored_first != 0 ? now : 0;
+}
+
+static void a_snapshot_without_room_is_retried_with_backoff(void **state)
+{
+    struct fixture *f = *state;
+    begin_with_large_snapshot(f);
+    commit(f, 3, 500000);
+    report_full_disk(f, 3);
+    run_until_idle(f);
+    assert_int_equal(stored_first, 5);
+
+    raft_node_stored(f->node, RAFT_FULL);
+    assert_int_equal(await_snapshot(f, 0, 20 * T), T);
+    raft_node_stored(f->node, RAFT_FULL);
+    assert_int_equal(await_snapshot(f, T, 20 * T), 3 * T);
+    assert_int_equal(stored_first, 5);
+
+    raft_node_stored(f->node, RAFT_OK);
+    assert_int_equal(await_snapshot(f, 3 * T, 20 * T), 0);
+}
+
+static void a_leader_with_a_full_disk_retries_when_it_has_space(void **state)
+{
+    struct fixture *f = *state;
+    begin_with_large_snapshot(f);
+    commit(f, 3, 900000);
+    raft_node_set_space(f->node, RAFT_SPACE_LOW);
+    run_until_idle(f);
+    raft_node_stored(f->node, RAFT_FULL);
+    assert_int_equal(await_snapshot(f, 0, 5 * T), 0);
+
+    raft_node_set_space(f->node, RAFT_SPACE_ENOUGH);
+    assert_int_not_equal(await_snapshot(f, 5 * T, 6 * T), 0);
+}
+
+/* The peer was down during the last snapshot, so the log still has the entries that it lacks. */
+static void trailing_entries_do_not_hide_a_snapshot(void **state)
+{
+    struct fixture *f = *state;
+    begin_with_large_snapshot(f);
+    commit(f, 3, 900000);
+    assert_int_equal(stored_first, 0);
+
+    report_full_disk(f, 3);
+    run_until_idle(f);
+    assert_int_equal(stored_first, 5);
+
+    raft_node_stored(f->node, RAFT_OK);
+    commit(f, 4, 900000);
+    assert_int_equal(stored_first, 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_snapshot_without_room_is_retried_with_backoff, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_leader_with_a_full_disk_retries_when_it_has_space, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(trailing_entries_do_not_hide_a_snapshot, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_small_state_after_a_large_log_is_offered_as_a_snapshot,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_state_that_has_halved_is_offered_again, set_up,
