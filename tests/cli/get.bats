@@ -125,9 +125,10 @@ teardown() { cluster_down; }
   assert_equal "$(grep -oE 'a\+[0-9]+' <<< "$first$second" | sort)" "$(seq -f "$prefix%g" 100 399)"
   assert_equal "$(raftctl get --prefix a+ --keys-only)" "$(seq -f "$prefix%g" 100 399)"
 
-  run -0 curl --noproxy '*' -sf --retry 5 "$(url)?prefixes=b&prefix=a+"
+  run -0 curl --noproxy '*' -sf --retry 5 "$(url)?cursor=&&prefix=a+"
   assert_equal "$(json '["keys"][0]["key_base64"]' <<< "$output" | base64 -d)" $'a \xff'
-  for query in cursor={null,0,00,0000000061,00000000%00%00,"$(printf %02000d 0)"} "prefix=$prefix$prefix"; do
+  for query in cursor={null,0,00,0000000061,00000000%00%00,"$(printf %02000d 0)"} "prefix=$prefix$prefix" \
+    prefixes=b "prefix=a&limit=1"; do
     assert_equal "$(curl --noproxy '*' -s -o /dev/null -w '%{http_code}' "$(url)?$query")" 400
   done
 }

@@ -130,6 +130,9 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
 size_t raft_http_parameter(const struct raft_http_call *call, const char *name, char *value,
                            size_t room);
 
+/* Returns whether each query parameter has one of these names. The list ends with NULL. */
+bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names);
+
 /* Appends to the answer's body. */
 void raft_http_write(struct raft_http_call *call, const void *data, size_t bytes);
 void raft_http_print(struct raft_http_call *call, const char *format, ...)

@@ -96,6 +96,12 @@ void raft_http_list_keys(struct raft_http_call *call)
         return;
     }
 
+    /* A misspelled prefix would select all keys, and the caller may be about to delete them. */
+    if (!raft_http_has_only_parameters(call, (const char *const[]){"prefix", "cursor", NULL})) {
+        raft_http_refuse(call, 400, "unknown query parameter: use only prefix and cursor");
+        return;
+    }
+
     char prefix[RAFT_KV_KEY_BYTES_MAX];
     uint8_t cursor[RAFT_KV_CURSOR_BYTES_MAX];
     struct raft_kv_list list = {.prefix.data = prefix, .cursor.data = cursor};

@@ -123,6 +123,26 @@ size_t raft_http_parameter(const struct raft_http_call *call, const char *name, 
     return bytes;
 }
 
+bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names)
+{
+    const char *at = call->target + strcspn(call->target, "?#");
+    while (*at != '\0' && *at != '#') {
+        size_t bytes = strcspn(++at, "&#");
+        bool is_known = bytes == 0;
+        for (size_t i = 0; !is_known && names[i] != NULL; i++) {
+            const char *rest = skip_prefix(at, names[i]);
+            is_known = rest != NULL && (*rest == '=' || rest == at + bytes);
+        }
+
+        if (!is_known) {
+            return false;
+        }
+        at += bytes;
+    }
+
+    return true;
+}
+
 /* Refuses an update with an unsupported header, and then returns false. Ignoring the header would
  * do harm: for example, a part of a value would replace the whole value (curl -C). */
 static bool check_update_headers(struct raft_http_call *call)
