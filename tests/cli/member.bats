@@ -134,6 +134,13 @@ replace_all() {
   raftctl member ls | grep -q "^n4  voter"
 }
 
+@test "a removed leader hands over before it exits, even on slow links" {
+  up_without_timeouts
+  raftctl link 'n1>all' delay=200ms
+  raftctl member remove n1
+  wait_for leader 'leader!=n1'
+}
+
 @test "a node that is down can be removed, and after a restart neither it nor its id comes back" {
   up_without_timeouts
   raftctl kill n3

@@ -65,7 +65,13 @@ static uint64_t find_transfer_deadline(uint64_t now)
 
 static bool is_leaving(const struct raft_server *server)
 {
-    return server->handover.to != 0 || server->handover.drain_deadline != 0;
+    return server->handover.to != 0 || server->handover.drain_deadline != 0 ||
+           server->handover.is_flushing;
+}
+
+static bool has_delayed_packets(const struct raft_server *server)
+{
+    return raft_comms_fault_due(server->comms) != UINT64_MAX;
 }
 
 static bool has_open_requests(const struct raft_server *server)
@@ -92,7 +98,19 @@ static void begin_drain(struct raft_server *server)
 static void hand_over(struct raft_server *server)
 {
     /* A frozen node handles no messages, so it cannot hand over. */
-    raft_id to = raft_gate_is_closed(server->gate) ? 0 : choose_successor(server);
+    if (raft_gate_is_closed(server->gate)) {
+        return;
+    }
+
+    /* A removed leader has sent TimeoutNow already. But an injected delay keeps the packet in this
+     * process, so exiting would lose it, which a real slow link would not. */
+    if (raft_node_is_removed(server->node) && has_delayed_packets(server)) {
+        server->handover.is_flushing = true;
+        server->handover.deadline = find_transfer_deadline(raft_clock_ns());
+        return;
+    }
+
+    raft_id to = choose_successor(server);
     if (to != 0 && raft_node_transfer(server->node, to, NULL) == RAFT_REFUSAL_NONE) {
         server->handover.to = to;
         server->handover.deadline = find_transfer_deadline(raft_clock_ns());
@@ -140,6 +158,10 @@ void raft_handover_on_quit(struct raft_server *server)
  * successor that keeps running. */
 static bool is_transfer_over(const struct raft_server *server)
 {
+    if (server->handover.is_flushing) {
+        return !has_delayed_packets(server);
+    }
+
     if (server->handover.to == 0 || !is_staying(server, server->handover.to)) {
         return true;
     }

@@ -289,6 +289,7 @@ struct raft_server {
         raft_id to;              /* the next leader, before this process ends; 0 = none */
         uint64_t deadline;       /* raft_clock_ns() */
         uint64_t drain_deadline; /* likewise, for the accepted requests; 0 = not draining */
+        bool is_flushing;        /* it was removed, and waits for its delayed packets to leave */
     } handover;
     bool lacks_key; /* the server has opened its transport without a key */
     bool started;
