@@ -152,14 +152,22 @@ static bool is_retry_due(const struct raft_native *node)
 
 bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
 {
+    raft_index newest = raft_node_snapshot_newest(node);
     bool is_behind = false;
-    raft_index next = UINT64_MAX; /* the oldest entry in the log that a full peer needs next */
+    bool lacks_offer = false;     /* The log still has the entry that a full peer needs next. */
+    bool misses_snapshot = false; /* The newest snapshot covers that entry too. */
+
     struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
-        if (is_stuck_full(node, &peers[i])) {
-            is_behind = true;
-            next = peers[i].next >= node->first ? MIN(next, peers[i].next) : next;
+        if (!is_stuck_full(node, &peers[i])) {
+            continue;
+        }
+
+        is_behind = true;
+        if (peers[i].next >= node->first) {
+            lacks_offer = true;
+            misses_snapshot |= peers[i].next <= newest;
         }
     }
 
@@ -168,7 +176,6 @@ bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
     }
 
     /* The next regular snapshot of a large state is far away, so the peer cannot wait for it. */
-    raft_index newest = raft_node_snapshot_newest(node);
     bool is_large = node->stored.bytes > SMALL_IMAGE_BYTES;
     bool has_unstored = node->taking.snapshot.index > newest;
     if (is_large && has_unstored && is_retry_due(node)) {
@@ -185,12 +192,11 @@ bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
 
     /* The state may have shrunk before the stored snapshot, while the peer was down or another node
      * led. The core does not offer that snapshot as long as the log has the peer's next entry. */
-    if (is_large && !has_unstored && next <= newest) {
+    if (is_large && !has_unstored && misses_snapshot) {
         return true;
     }
 
     /* The state is small, and the log is not. */
-    bool lacks_offer = next != UINT64_MAX;
     uint64_t bytes = raft_app_state_bytes(node->ports.app);
     return lacks_offer && bytes <= SMALL_IMAGE_BYTES && node->taking.bytes >= FULL_DISK_BYTES;
 }
