@@ -1,4 +1,4 @@
-# The exercises of `raftctl lab`. tests/cli/exercises.bats does each of them.
+# The exercises of `raftctl lab`. tests/cli/simulator/exercises.bats does each of them.
 #
 #   title, about   for the terminal and the page
 #   story          what the page plays. A comment "# > Sentence. More." in it is a step of its own. At its end,

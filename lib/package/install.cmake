@@ -36,8 +36,10 @@ install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
 install(FILES clusters/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters)
 install(FILES clusters/course/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/course)
-install(DIRECTORY tests/scripts tests/stories DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/tests
-    FILES_MATCHING PATTERN "*.raft" PATTERN "*.yaml" PATTERN "*.story")
+install(DIRECTORY tests/cli/scripts DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/tests/cli
+    FILES_MATCHING PATTERN "*.raft" PATTERN "*.yaml")
+install(DIRECTORY tests/stories DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/tests
+    FILES_MATCHING PATTERN "*.yaml" PATTERN "*.story" PATTERN recordings EXCLUDE)
 foreach(component raftctl development)
     install(CODE "set(man_component ${component})\nset(man_dir [[${CMAKE_INSTALL_MANDIR}]])" COMPONENT ${component})
     install(SCRIPT lib/package/man.cmake COMPONENT ${component})

@@ -17,9 +17,9 @@ from pathlib import Path
 from typing import Any
 
 OWN = Path(__file__).resolve().parents[2] / "clusters/own"
-MISTAKE = [sys.executable, str(OWN.parents[1] / "tests/own/mistake.py")]
+MISTAKE = [sys.executable, str(OWN.parents[1] / "tests/programs/own/mistake.py")]
 MISTAKES = "find_the_mistake old_term_counted sent_before_saved late_refusal"
-CATALOGUE = [sys.executable, "-B", str(OWN.parents[1] / "tests/own/catalogue.py")]
+CATALOGUE = [sys.executable, "-B", str(OWN.parents[1] / "tests/programs/own/catalogue.py")]
 PR_SET_CHILD_SUBREAPER = 36
 START = "nodes 3\nstart all\n"  # Its time is subtracted from that of the next two.
 IDLE = "nodes 3\nstart all\nrun for 600s\n"

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# What reading the traffic costs: the puts per second of three tests/servers/http_raft.py with `wire: auto`, compared with
+# What reading the traffic costs: the puts per second of three tests/programs/servers/http_raft.py with `wire: auto`, compared with
 # `wire: bytes`. One client loads both in turn, in ROUNDS (60) of 50 puts.
 set -eu
-server=$(readlink -f "$(dirname "$0")/../servers/http_raft.py")
+server=$(readlink -f "$(dirname "$0")/../programs/servers/http_raft.py")
 for wire in auto bytes; do
   printf '%s\n' "run: python3 '$server' {id} {all}" "each: '{port}'" "wire: $wire" |
     "$RAFTCTL" -c "$wire" up 3 -d -f - > /dev/null 2>&1

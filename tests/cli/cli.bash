@@ -6,21 +6,23 @@ if ! bats_require_minimum_version 1.7.0 2> /dev/null; then
   exit 1
 fi
 
+export CHECKOUT=${BASH_SOURCE[0]%/tests/cli/*}
+
 # The libraries' own loaders start two processes for each file, and every test would run them again.
 if [[ -d /usr/lib/bats/bats-assert/src ]]; then
   for part in /usr/lib/bats/bats-{support,assert}/src/*.bash; do load "$part"; done
   unset part
 else
-  load "$BATS_TEST_DIRNAME/../cli/asserts.bash"
+  load "$CHECKOUT/tests/cli/asserts.bash"
 fi
-load "$BATS_TEST_DIRNAME/../cli/requirements.bash"
+load "$CHECKOUT/tests/cli/requirements.bash"
 
-export RAFTCTL_BIN=${RAFTCTL_BIN:-$BATS_TEST_DIRNAME/../../build/bin/raftctl}
+export RAFTCTL_BIN=${RAFTCTL_BIN:-$CHECKOUT/build/bin/raftctl}
 export RAFTCTL_SHOW_LOGS=1
-export RAFTCTL_TEST_ARTIFACTS=${RAFTCTL_BUILD:-$BATS_TEST_DIRNAME/../../build}/failures
+export RAFTCTL_TEST_ARTIFACTS=${RAFTCTL_BUILD:-$CHECKOUT/build}/failures
 unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
 # shellcheck source=clusters/testing/raftctl.bash
-source "$BATS_TEST_DIRNAME/../../clusters/testing/raftctl.bash"
+source "$CHECKOUT/clusters/testing/raftctl.bash"
 _raftctl_end_commands() { :; } # A command that is left fails our tests.
 _raftctl_list_crashes() { :; } # Many of our tests let a node crash.
 _raftctl_list_warnings() { :; } # Many also provoke a warning.
@@ -98,7 +100,7 @@ read_program() {
   awk -v section="## $2" -v number="${3-1}" '
     /^```/ { in_code = !in_code; count += in_code && is_here && !/output/; is_output = /output/; next }
     /^## / && !in_code { is_here = toupper($0) == toupper(section) }
-    in_code && is_here && !is_output && (number == "all" || count == number)' "$BATS_TEST_DIRNAME/../../man/$1.md"
+    in_code && is_here && !is_output && (number == "all" || count == number)' "$CHECKOUT/man/$1.md"
 }
 
 # assert_by_answers CODE FEW ENOUGH: after `run` of chaos. Its exit code and verdict with fewer than 30 answers,

@@ -2,7 +2,7 @@
 # Functions of course.bats and suites.bats, which start nodes with `raftnode config.json INDEX` and use HTTP only.
 # PATIENCE is the time limit of a condition in seconds, ANSWER that of an HTTP answer.
 
-load cli.bash
+load ../cli.bash
 
 PATIENCE=${COURSE_PATIENCE:-60}
 ANSWER=${COURSE_ANSWER:-$PATIENCE}

@@ -3,7 +3,7 @@
 #   MANUAL_WHOLE=1    no example is shortened or left out
 #   MANUAL_PACKAGE    the folder usr of the unpacked packages, which replaces the checkout
 
-ROOT=$BATS_TEST_DIRNAME/../..
+ROOT=$CHECKOUT
 
 is_whole() { [[ -n ${MANUAL_WHOLE-} ]]; }
 

@@ -4,7 +4,7 @@
 setup() {
   cluster_home
   cd "$RAFTCTL_HOME" || return
-  testing=$BATS_TEST_DIRNAME/../../clusters/testing
+  testing=$CHECKOUT/clusters/testing
 }
 teardown() { cluster_down; }
 

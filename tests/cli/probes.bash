@@ -7,7 +7,7 @@ STATUS="{http: 'GET {port}/status', role: .role, term: .term, leader: .leader, c
 # write_recipe PROBE [MISTAKE]
 write_recipe() {
   cat > recipe.yaml << END
-run: python3 $BATS_TEST_DIRNAME/../servers/http_raft.py {id} {all} ${2-}
+run: python3 $CHECKOUT/tests/programs/servers/http_raft.py {id} {all} ${2-}
 each: '{port}'
 program_real_time: true
 election_timeout_ms: 500

@@ -5,7 +5,7 @@
 # packages in bin/setup.
 # list_tagged -l|-L TAG: prints the bats files with or without the tag.
 list_tagged() {
-  grep "$1" -E "^# bats file_tags=(.*,)?$2(,|\$)" "$root"/tests/{cli,tui}/*.bats || true
+  grep "$1" -E "^# bats file_tags=(.*,)?$2(,|\$)" "$root"/tests/cli/*/*.bats || true
 }
 
 choose_tagged() {
@@ -34,13 +34,16 @@ choose() {
   skipped) choose_skipped ;;
   unit | conformance | story | regression | explore | runtimes) labels+=("$part") ;;
   house | fuzz) checks+=("$part") ;;
-  cli | tui) choose_files "$root/tests/$part"/*.bats ;;
+  cli) choose_files "$root"/tests/cli/{cmd,launcher,library,simulator,tester}/*.bats ;;
+  tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/simulator | cli/tester)
+    choose_files "$root/tests/cli/${part#cli/}"/*.bats
+    ;;
   library | launcher | simulator | tester | cmd)
     labels+=("$part")
     choose_tagged -l "$part"
     ;;
   *.bats)
-    part=$(realpath -qe "$1" "$root"/tests/{.,cli,tui}/"$part" | head -n 1)
+    part=$(realpath -qe "$1" "$root"/tests/cli/{.,*}/"${part#cli/}" | head -n 1)
     [[ -n $part ]] || refuse "the file \"$1\" does not exist"
     choose_files "$part"
     ;;

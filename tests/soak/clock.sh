@@ -8,4 +8,4 @@ source "$(dirname "$0")/common.bash"
 
 dir=$build/soak
 build_target "$dir" run_clock -DCMAKE_BUILD_TYPE=Release
-"$root/tests/clock/storm" "$dir" "${1:-10}" || fail "clock: a program noticed that its clock stood still"
+"$root/tests/programs/clock/storm" "$dir" "${1:-10}" || fail "clock: a program noticed that its clock stood still"

@@ -28,7 +28,7 @@ run_system() {
     build_target "$dir" raftctl -DCMAKE_BUILD_TYPE=Release
     build_target "$dir" raftnode -DCMAKE_BUILD_TYPE=Release
   fi
-  RAFTCTL_BIN=${RAFTCTL_BIN:-$dir/bin/raftctl} exec "$root/tests/systems/$1" "${@:2}"
+  RAFTCTL_BIN=${RAFTCTL_BIN:-$dir/bin/raftctl} exec "$root/tests/soak/systems/$1" "${@:2}"
 }
 
 # Sets work. The folder and the clusters in $work/home are removed at the end, also after a failure.

@@ -8,9 +8,9 @@ source "$(dirname "$0")/common.bash"
 make_work_folder
 
 export RAFTCTL_HOME=$work/home RAFTCTL_BIN=$raftctl
-"$raftctl" up 3 -d -f "$root/tests/servers/chatter.yaml"
-"$root/tests/servers/faults.py" leaks "${1:-1000}"
+"$raftctl" up 3 -d -f "$root/tests/programs/servers/chatter.yaml"
+"$root/tests/programs/servers/faults.py" leaks "${1:-1000}"
 "$raftctl" restart all
-"$root/tests/servers/faults.py" onset "${1:-1000}"
+"$root/tests/programs/servers/faults.py" onset "${1:-1000}"
 "$raftctl" restart all
-"$root/tests/servers/faults.py" delay 20
+"$root/tests/programs/servers/faults.py" delay 20

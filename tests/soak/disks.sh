@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # disks [SECONDS [SEED]]
-#     kills, empties, adds and removes nodes from exported files (3600), see tests/systems/disks
+#     kills, empties, adds and removes nodes from exported files (3600), see tests/soak/systems/disks
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"

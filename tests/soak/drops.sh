@@ -10,4 +10,4 @@ make_work_folder
 
 namespace=(unshare --net)
 [[ $EUID == 0 ]] || namespace+=(--map-root-user)
-RAFTCTL_HOME=$work/home RAFTCTL_BIN=$raftctl "${namespace[@]}" python3 -B "$root/tests/servers/drops.py" "$work" "$@"
+RAFTCTL_HOME=$work/home RAFTCTL_BIN=$raftctl "${namespace[@]}" python3 -B "$root/tests/programs/servers/drops.py" "$work" "$@"

@@ -7,4 +7,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-RAFTCTL_BIN=$raftctl "$root/tests/systems/engines" "$@"
+RAFTCTL_BIN=$raftctl "$root/tests/soak/systems/engines" "$@"

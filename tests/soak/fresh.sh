@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # fresh [SYSTEM...]
-#     raftctl on new systems: Debian, Ubuntu, conda-forge, a container, arm64 (tests/systems/fresh)
+#     raftctl on new systems: Debian, Ubuntu, conda-forge, a container, arm64 (tests/soak/systems/fresh)
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-"$root/tests/systems/fresh" "$@"
+"$root/tests/soak/systems/fresh" "$@"

@@ -6,4 +6,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-"$root/tests/mutants/live" "$@"
+"$root/tests/soak/mutants/live" "$@"

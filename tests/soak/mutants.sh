@@ -6,4 +6,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-"$root/tests/mutants/hunt" catalogue "$@"
+"$root/tests/soak/mutants/hunt" catalogue "$@"

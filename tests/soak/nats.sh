@@ -26,4 +26,4 @@ start_and_write 7
 "$raftctl" -q down --wipe --yes >/dev/null
 
 start_and_write 3
-python3 "$root/tests/servers/nats_outages.py" "$raftctl" || fail "nats: an outage differs from the client's"
+python3 "$root/tests/programs/servers/nats_outages.py" "$raftctl" || fail "nats: an outage differs from the client's"

@@ -6,4 +6,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-RAFTCTL_BIN=$raftctl "$root/tests/own/renamed.py" "${1:-10}" "${@:2}"
+RAFTCTL_BIN=$raftctl "$root/tests/programs/own/renamed.py" "${1:-10}" "${@:2}"

@@ -8,4 +8,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-RAFTCTL_BIN=$raftctl "$root/tests/recordings/chaos" "${1:-100}" "${@:2}"
+RAFTCTL_BIN=$raftctl "$root/tests/stories/recordings/chaos" "${1:-100}" "${@:2}"

@@ -6,4 +6,4 @@
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-RAFTCTL_BIN=$raftctl "$root/tests/servers/steps" "$@"
+RAFTCTL_BIN=$raftctl "$root/tests/programs/servers/steps" "$@"

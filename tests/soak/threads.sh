@@ -23,7 +23,7 @@ done
 echo "threads: ${#tests[@]} programs ended"
 [[ $# -gt 0 ]] || set -- embed_node hosts key member raftnode snapshot tcp
 for file in "$@"; do
-  RAFTCTL_BIN=$dir/bin/raftctl bats "$root/tests/cli/$file.bats" || failed+=("$file.bats")
+  RAFTCTL_BIN=$dir/bin/raftctl bats "$root"/tests/cli/*/"$file.bats" || failed+=("$file.bats")
 done
 ! cat "$work/races"/* 2>/dev/null || fail "threads: there are races"
 echo "threads: no races"

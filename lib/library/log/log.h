@@ -28,7 +28,7 @@
  * cut.
  *
  * Adapters: memory, LMDB, LMDB behind a journal, and codec (records of a serializer inside another
- * log). tests/conformance/test_log.c tests all of them.
+ * log). tests/unit/conformance/test_log.c tests all of them.
  */
 #ifndef RAFT_LOG_LOG_H
 #define RAFT_LOG_LOG_H

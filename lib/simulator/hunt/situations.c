@@ -3,7 +3,7 @@
  * The last rounds of a story. Each builds one situation that random faults seldom reach.
  *
  * A round begins without faults and with equal logs, and order[0] leads. `verify all` follows it.
- * tests/own/situations has an example of each round, which finds a planted mistake.
+ * tests/programs/own/situations has an example of each round, which finds a planted mistake.
  */
 #include <inttypes.h>
 

@@ -23,7 +23,7 @@ commands=$("$raftctl" names commands | grep -vxE 'exit-codes|options|targets|tim
       grep -qF -- "$option" <<<"$manual" || echo "$page:1: option $option of $name is missing"
     done
     grep -qE "(^|[^a-z-])$name([^a-z-]|\$)" <<<"$completion" || echo "cmd/raftctl:1: completion does not know $name"
-    cat tests/cli/*.bats tests/tui/*.bats 2>/dev/null | grep -vE '^ *#' |
+    cat tests/cli/*/*.bats 2>/dev/null | grep -vE '^ *#' |
       grep -qE "(raftctl|ctl|RAFTCTL(_BIN)?\}?\"?)( -[^ ]+| -c [^ ]+)* $name( |\$|\"|;)" ||
       echo "tests/cli:1: no bats file runs command $name"
   done

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Each edit of tests/mutants/catalogue fits the code at exactly one place, and its result compiles.
+# Each edit of tests/soak/mutants/catalogue fits the code at exactly one place, and its result compiles.
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
 tree=$(readlink -f "$(dirname "$0")/../../..")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cc -std=c11 -D_GNU_SOURCE -I "$tree/lib/library" -o "$work/mutate" "$tree"/tests/mutants/*.c "$tree"/lib/library/base/*.c
-catalogue=$root/tests/mutants/catalogue
+cc -std=c11 -D_GNU_SOURCE -I "$tree/lib/library" -o "$work/mutate" "$tree"/tests/soak/mutants/*.c "$tree"/lib/library/base/*.c
+catalogue=$root/tests/soak/mutants/catalogue
 {
   "$work/mutate" check "$catalogue" "$root" || true
   awk '/^M[0-9]/ { id = $1 } $1 == "file" { print id, $2 }' "$catalogue" | while read -r id file; do
@@ -18,4 +18,4 @@ catalogue=$root/tests/mutants/catalogue
       -I"$root"/lib/{library,launcher,simulator,tester} -I"$root/cmd/raftctl" -I"$build" "$work/mutant.c" 2>/dev/null ||
       echo "$id: $file does not compile with this edit"
   done
-} | sed 's|^|tests/mutants/catalogue:1: |' | conclude
+} | sed 's|^|tests/soak/mutants/catalogue:1: |' | conclude

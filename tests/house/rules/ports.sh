@@ -5,7 +5,7 @@
 source "$(dirname "$0")/../common.bash"
 
 for port in log comms serializer app; do
-  suite=tests/conformance/test_$port.c
+  suite=tests/unit/conformance/test_$port.c
   if [[ ! -r $suite ]]; then
     echo "$suite:1: port lib/library/$port has no conformance suite"
     continue
@@ -16,7 +16,7 @@ for port in log comms serializer app; do
     name=${name%.c}
     # Adapters are what the port's header or its table of adapters can open.
     grep -qs "raft_${name}\b\|raft_${name}_" "lib/library/$port/$port.h" "lib/library/$port/${port}s.h" || continue
-    grep -q "raft_${name}\b\|raft_${name}_" tests/conformance/*.[ch] ||
+    grep -q "raft_${name}\b\|raft_${name}_" tests/unit/conformance/*.[ch] ||
       echo "$adapter:1: this adapter does not run through $suite"
   done
 done | conclude

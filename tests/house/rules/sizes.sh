@@ -6,7 +6,7 @@
 source "$(dirname "$0")/../common.bash"
 
 {
-  list_sources '\.(go|py|sh)' clusters tests/own | xargs -r awk '
+  list_sources '\.(go|py|sh)' clusters tests/programs/own | xargs -r awk '
     length($0) > 100 { print FILENAME ":" FNR ": longer than 100 characters" }'
   list_sources '\.[ch]' lib cmd clusters tests | xargs -r awk '
   function say(line, text) { print FILENAME ":" line ": " text }

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "recordings/steps.h"
+#include "stories/recordings/steps.h"
 
 #define POLLED (RAFT_KNOWN_VOTE | RAFT_KNOWN_LOG | RAFT_KNOWN_TIMER | RAFT_SHM_POLLED)
 #define PROBED "Only probes are visible, not what a node does internally or when."

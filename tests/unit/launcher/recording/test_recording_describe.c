@@ -14,7 +14,7 @@
 
 #include "raft/effect.h"
 #include "raft/vote_refusal.h"
-#include "recordings/steps.h"
+#include "stories/recordings/steps.h"
 
 #define INFERRED "According to the messages, "
 #define UNSEEN   "Only messages are visible, not what a node does internally or when."

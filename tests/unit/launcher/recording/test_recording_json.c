@@ -15,7 +15,7 @@
 #include "checkout.h"
 #include "record/record_sim.h"
 #include "recording/table.h"
-#include "recordings/steps.h"
+#include "stories/recordings/steps.h"
 
 enum { NODES_MAX = 9, FACTOR = 11 /* n3 becomes n33 */, STEPS_MAX = 3000, ANY_BYTES = 1 << 30 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a node finds after it was killed: writes that are only in the journal. tests/power cuts the
- * power.
+ * What a node finds after it was killed: writes that are only in the journal. tests/unit/power cuts
+ * the power.
  */
 #include <sys/stat.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The advice of a waiting node. tests/systems/restores runs the commands that it names.
+ * The advice of a waiting node. tests/soak/systems/restores runs the commands that it names.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * This program is linked with mutant M01 of tests/mutants/catalogue: a leader commits entries of
- * earlier terms by counting their copies. The stories of lib/simulator/hunt must find it, and
+ * This program is linked with mutant M01 of tests/soak/mutants/catalogue: a leader commits entries
+ * of earlier terms by counting their copies. The stories of lib/simulator/hunt must find it, and
  * shrink.
  */
 #include <setjmp.h>

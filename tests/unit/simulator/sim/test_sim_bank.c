@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The bank app on a simulated cluster, in one process and one loop. tests/cli/cluster.bats runs it
- * over UDP.
+ * The bank app on a simulated cluster, in one process and one loop. tests/cli/launcher/cluster.bats
+ * runs it over UDP.
  */
 #include <setjmp.h>
 #include <stdarg.h>

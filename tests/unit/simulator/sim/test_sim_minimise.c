@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Tests the minimiser with a real bug. This program is linked with mutant M36 of
- * tests/mutants/catalogue: half of the nodes are a quorum. Most seeds fail after thousands of
+ * tests/soak/mutants/catalogue: half of the nodes are a quorum. Most seeds fail after thousands of
  * choices and lines of trace. The minimised trace must be short enough to be read in a minute.
  */
 #include <setjmp.h>

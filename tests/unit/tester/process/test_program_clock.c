@@ -20,7 +20,7 @@
 
 enum { WAYS = 27, REST_MS = 60000, HOUR = 3600, NAPS = 200 };
 
-static char folder[512]; /* of the programs of tests/clock */
+static char folder[512]; /* of the programs of tests/programs/clock */
 
 static void skip_without_clock(void)
 {
@@ -161,7 +161,7 @@ static void a_server_in_go_stops_only_at_other_speeds(void **state)
     }
     snprintf(program, sizeof program, "%s/clock_naps", folder);
     snprintf(command, sizeof command, "go build -o '%s' '%s/naps.go'", program,
-             CHECKOUT "/tests/clock");
+             CHECKOUT "/tests/programs/clock");
     assert_int_equal(system(command), 0);
     char *argv[] = {"env", program, NULL};
     start(&run, argv, REAL_TIME);

@@ -38,7 +38,7 @@ static void a_seed_repeats_python(void **state)
 {
     char script[PATH_MAX];
     (void)state;
-    snprintf(script, sizeof script, "%s/virtual_probe.py", CHECKOUT "/tests/clock");
+    snprintf(script, sizeof script, "%s/virtual_probe.py", CHECKOUT "/tests/programs/clock");
     expect_repeat(WORDS("python3", script), "go");
 }
 
@@ -167,7 +167,7 @@ static void files_outlive_a_kill_but_not_a_run(void **state)
 static void each_life_reads_an_open_file_from_the_same_place(void **state)
 {
     (void)state;
-    begin(WORDS(probe, "open " CHECKOUT "/tests/clock/virtual_probe.c", "say banner"));
+    begin(WORDS(probe, "open " CHECKOUT "/tests/programs/clock/virtual_probe.c", "say banner"));
     assert_string_equal(order("read"), "banner\n/* SP\n");
     restart(1, 0);
     assert_string_equal(order("read"), "banner\n/* SP\n");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a program in virtual time, and gives orders to tests/clock/virtual_probe.c.
+ * Runs a program in virtual time, and gives orders to tests/programs/clock/virtual_probe.c.
  */
 #ifndef RAFT_TESTS_UNIT_VIRTUAL_FIXTURE_H
 #define RAFT_TESTS_UNIT_VIRTUAL_FIXTURE_H

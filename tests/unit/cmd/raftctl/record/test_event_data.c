@@ -13,9 +13,9 @@
 
 #include "base/text.h"
 #include "record/report.h"
-#include "recordings/steps.h"
 #include "shm/event_text.h"
 #include "status/status_json.h"
+#include "stories/recordings/steps.h"
 
 static struct raft_shm *shm;
 static struct raft_view view;

@@ -1,0 +1,158 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# bats file_tags=cmd,needs:man,needs:package
+load ../cli.bash
+
+@test "help begins with the main uses and names every command on one screen; help all explains each" {
+  run -0 --keep-empty-lines raftctl help
+  assert [ "$(raftctl help | wc -l)" -le 23 ]
+  assert_output --regexp "  up 5 .*  top .*  kill leader --wait .*  start .*  timeline .*  help bats "
+  assert_equal "$(raftctl --help)" "$(raftctl help)"
+  all=$(raftctl help all)
+  refute grep supervise <<< "$output$all"
+  for command in $(raftctl names commands | grep -vxE 'exit-codes|options|targets|time') "bench failover"; do
+    grep -qw "$command" <<< "$output"
+    assert_equal "$command $(grep -cE "^  $command  +[a-z]" <<< "$all")" "$command 1"
+  done
+}
+
+@test "help up puts its common options first" {
+  assert_equal "$(raftctl help up | sed -n '/^options:/,/^more options:/p' | grep -oE '^  .{4}--[a-z]+' | cut -c 7- | xargs)" \
+    "--detach --file --like --timing --fresh"
+}
+
+@test "help prints the keys, the conditions and the pages of the manual" {
+  run -0 raftctl help keys
+  assert_line --regexp '^  K +kill the leader'
+  run -0 raftctl help conditions
+  assert_line --partial new-leader
+  assert_equal "$(raftctl help guide)" "$(cat "$CHECKOUT/man/raftctl-guide.7.md")"
+  run -0 raftctl help raftctl-faults
+  assert_line --index 0 "# raftctl-faults(7)"
+  run -0 raftctl help raftctl.3
+  assert_line --index 0 "# raftctl(3)"
+}
+
+@test "help all lists every page under a name that opens it" {
+  opened=$(for page in $(raftctl help all | grep -oE '^  raft[a-z.0-9-]+'); do raftctl help "$page" | sed -n 1p; done)
+  assert_equal "$(sort <<< "$opened")" "$(head -qn 1 "$CHECKOUT"/man/*.[1-8].md | sort)"
+  assert_equal "$(raftctl help 'raftctl(3)')" "$(raftctl help raftctl.3)"
+  assert_equal "$(raftctl help raftctl.3.md)" "$(raftctl help raftctl.3)"
+}
+
+@test "an unknown topic points to matching sections and to help all" {
+  run -2 raftctl help restore
+  assert_line --regexp '^  see "Restor.*" in: raftctl help raftctl-hosts$'
+  assert_line --partial "raftctl help all"
+  refute_output --partial restart
+  run -2 raftctl help latency
+  assert_line "  see: raftctl help raftctl-faults"
+  assert_line "  see: raftctl help link"
+  run -2 raftctl help backup
+  assert_line "  see: raftctl help raftctl-hosts"
+  assert_line '  see "Backup and restore" in: raftctl help raftctl-troubleshooting'
+}
+
+help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev/null < /dev/null | tr -d '\r'; }
+
+@test "on a terminal, a page is formatted and sent to the pager" {
+  type -P lowdown > /dev/null || skip "lowdown is not installed"
+  PAGER="sed 's/^/paged:/'" run -0 help_in_terminal raftctl
+  assert_line --regexp '^paged:.*raftctl\(1\)$'
+  assert_line --regexp '^paged: +raftctl up 5 -d$'
+  refute_output --regexp '\.md[#)]|```|paged:\|'
+}
+
+@test "on a terminal, help all is sent to the pager" {
+  PAGER="sed 's/^/paged:/'" run -0 help_in_terminal all
+  assert_output "$(raftctl help all | sed 's/^/paged:/')"
+}
+
+@test "a page is still printed if the pager or the formatted text is missing" {
+  PAGER=no-such-pager run -0 help_in_terminal raftctl
+  assert_line --partial "raftctl up 5 -d"
+
+  cd "$BATS_TEST_TMPDIR"
+  mkdir -p bin share/raftctl/manual
+  cp "$RAFTCTL_BIN" bin
+  echo "# only Markdown" > share/raftctl/manual/raftctl-guide.7.md
+  PAGER='' RAFTCTL_BIN=$PWD/bin/raftctl run -0 help_in_terminal guide
+  assert_output "# only Markdown"
+}
+
+@test "the most common commands have examples" {
+  for name in up down start stop kill pause partition link heal chaos status top events timeline report logs put get wait exec; do
+    run -0 raftctl help "$name"
+    assert_output --regexp "Examples:.*  raftctl $name"
+  done
+}
+
+@test "help COMMAND explains it" {
+  run -0 raftctl help partition
+  assert_line --index 0 "usage: raftctl [-c NAME] partition [options] GROUP... | KIND [ARGUMENT...]"
+  assert_line --partial -- "--for T"
+  assert_equal "$(raftctl partition --help)" "$output"
+  run -0 raftctl help ps
+  assert_line --index 0 --partial "status"
+}
+
+@test "each help page fits 80 columns and has no double or final empty line" {
+  pages=$(raftctl names commands; printf "%s\n" all keys conditions)
+  assert [ "$(wc -l <<< "$pages")" -ge 30 ]
+  for page in $pages ""; do
+    raftctl help ${page:+"$page"} > "$BATS_TEST_TMPDIR/page"
+    run -0 awk 'length > 80 || NF == 0 && was == 0 { print FNR } { was = NF } END { if (NF == 0) print "end" }' was=1 "$BATS_TEST_TMPDIR/page"
+    assert_equal "$page:$output" "$page:"
+  done
+}
+
+@test "help options and help targets explain what all commands share" {
+  run -0 raftctl help options
+  assert_line --partial -- "--cluster NAME"
+  run -0 raftctl help targets
+  assert_line --regexp "^leader "
+}
+
+@test "help exit-codes is the table" {
+  run -0 raftctl help exit-codes
+  assert_line --regexp '^ +0  success'
+  assert_line --regexp '^ +124  timed out'
+}
+
+@test "--json is refused where there is no JSON to give" {
+  for command in help "help up" "up --help" "completion bash" top "top -n 1"; do
+    # shellcheck disable=SC2086
+    run -2 --separate-stderr raftctl $command --json
+    assert_equal "$output" ""
+    [[ $stderr == "raftctl: "*": "*" has no JSON output; omit --json" ]]
+  done
+  run -2 raftctl --json --help
+  assert_output "raftctl: help: --help has no JSON output; omit --json"
+}
+
+@test "without a command, with an unknown one, with an unknown option" {
+  run -2 raftctl
+  assert_output --partial "usage: raftctl"
+  run -2 raftctl stauts
+  assert_output "raftctl: unknown command \"stauts\"; did you mean status?"
+  run -2 raftctl xyzzy
+  assert_output --partial "(see raftctl help)"
+  run -2 raftctl --bogus status
+  run -2 raftctl status --bogus
+  assert_output --partial "--bogus"
+  run -2 raftctl help xyzzy
+  run -2 raftctl help supervise
+}
+
+@test "a refused fault for clients names what comes closest" {
+  run -2 raftctl link n1 --client
+  assert_output --regexp 'raftctl exec NAME.*partition isolate NAME'
+}
+
+@test "messages advise only help that exists, and no man page, which a checkout lacks" {
+  cd "$CHECKOUT"
+  run -1 grep -rnE --include='*.[ch]' '".*\bman ([1-8] )?raft' cmd lib
+  topics=$(grep -rhoE --include='*.[ch]' 'raftctl help [a-z-]+\)' cmd lib | tr -d '()' | cut -d ' ' -f 3 | sort -u)
+  assert [ -n "$topics" ]
+  for topic in $topics; do raftctl help "$topic" > /dev/null; done
+}

@@ -1,0 +1,101 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# The libraries of clusters/testing under pytest and under bats --jobs.
+# bats file_tags=cmd,needs:parallel,needs:pytest
+load ../cli.bash
+load ../helpers.bash
+
+@test "the example tests pass side by side" {
+  run -0 as_user RAFTCTL_TEST_TIMEOUT=60 "$BATS_ROOT/bin/bats" --tap --jobs 2 --no-parallelize-across-files "$testing/example.bats"
+  assert_line --regexp "^ok 8 "
+}
+
+@test "the fixture for pytest deletes its cluster, and keeps the logs of a failed test" {
+  require_pidfd_getfd
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+def test_failure(cluster):
+    cluster.up(1)
+    assert "wan" in cluster("ls") and cluster.env["RAFTCTL_TIMEOUT"] == "77"
+    cluster("get", "nothing")
+
+def test_failover(cluster):
+    cluster.up(3, "--timing", "1500")  # followers() needs a leader, also after a stall
+    cluster.start("load")
+    cluster.start("exec", "app", "--", "sleep", 600)
+    cluster("partition", "isolate", "app")
+    cluster("put", "colour", "blue")
+    assert cluster.kill_leader() not in cluster.followers()
+    assert cluster("get", "colour") == "blue" and "127.0.0.1" in cluster.address("n1")
+END
+  run -1 as_user RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=77 RAFTCTL_TEST_ARTIFACTS=kept \
+    /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --partial '1 failed, 1 passed'
+  assert_output --partial 'get nothing: exit code 1'
+  assert_output --partial 'default: healthy'
+  assert_output --partial 'leader in term 1'
+  refute_output --partial ' substate '
+  assert_line "The logs and a report are in $(echo "$(pwd -P)"/kept/*)"
+  assert_equal "$(find homes -name cluster.json)" ''
+  cd kept/test_failure.*/default
+  assert_equal "$(echo *)" "events.txt n1.log report.html status.txt supervisor.log"
+}
+
+@test "the fixture for pytest shows a fault without effect, and ends a paused client by SIGTERM" {
+  require_pidfd_getfd
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import os, pathlib, signal
+
+def test_idle(cluster):
+    global client
+    cluster.up(1)
+    client = cluster.start("exec", "app", "--", "sh", "-c", "echo > started; exec sleep 600")
+    cluster("partition", "isolate", "app")
+    cluster("heal")
+    pathlib.Path("started").read_text()
+    client.send_signal(signal.SIGTSTP)
+    os.waitpid(client.pid, os.WUNTRACED)
+
+def test_after():
+    assert client.returncode == -signal.SIGTERM
+END
+  mkfifo -m 666 started
+  run -0 as_user /usr/bin/python3 -m pytest -q -W error --basetemp homes
+  assert_output --partial 'test_app.py:8: UserWarning: raftctl: heal: warning: client app has never tried'
+  assert_output --partial '2 passed, 1 warning'
+}
+
+@test "the fixture for pytest warns of a crash, or fails the test" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import os, signal, pytest
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_crash(cluster, fails):
+    cluster.fail_on_crash = fails
+    cluster.up(1)
+    os.kill(int(cluster("status", "n1", "-o", "pid")), signal.SIGSEGV)
+    cluster("wait", "down", "n1")
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q -W error::UserWarning --basetemp homes
+  assert_output --partial '2 passed, 1 warning, 1 error'
+  assert_output --partial 'UserWarning: n1 of cluster default crashed: killed by signal 11'
+}
+
+@test "the fixture for pytest shows a recorded warning, and fails a strict test" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import pytest
+
+@pytest.mark.parametrize("strict, hold", [(False, "10"), (True, "20"), (True, "10ms")])
+def test_hold(cluster, strict, hold):
+    cluster.strict = strict
+    cluster.up(1)
+    cluster.run("assert", "up", "n1", "--hold", hold)
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --partial '3 passed, 2 warnings, 1 error'
+  assert_output --partial 'UserWarning: raftctl: assert: warning: --hold 10 means'
+  assert_output --partial 'ERROR at teardown of test_hold[True-20]'
+}

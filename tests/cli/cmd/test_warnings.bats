@@ -1,0 +1,70 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Which commands record a warning for the author of a test. helpers.bats tests how the libraries report it.
+# bats file_tags=cmd
+load ../cli.bash
+
+# In a frozen cluster, a leader without a majority does not step down.
+setup() {
+  cluster_up 3
+  keep_leader
+  raftctl freeze
+  old=$(leader)
+}
+teardown() { cluster_down; }
+
+# assert_recorded TEXT COMMAND..: the command succeeds silently, and records a warning with this text.
+assert_recorded() {
+  run -0 raftctl "${@:2}"
+  assert_output ''
+  run -0 cat "$RAFTCTL_TEST_WARNINGS"
+  assert_output --partial "$1"
+  rm "$RAFTCTL_TEST_WARNINGS"
+}
+
+@test "a condition that depends on an isolated leader records a warning, and prints it only on a terminal" {
+  raftctl partition isolate "$old"
+  raftctl assert quorum 'leader | quorum' "state $old=leader"
+  assert_equal "$(leader)" "$old"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+
+  assert_recorded "$old is cut off from the majority; use \"new-leader\"" wait leader
+  assert_recorded 'raftctl: assert: warning: "leader" is still true' -q assert "leader=$old"
+  run -0 script -qec "'$RAFTCTL_BIN' wait leader" /dev/null < /dev/null
+  assert_output --partial 'warning: "leader" is still true'
+}
+
+@test "leader and quorum record a warning if no node reaches a running majority" {
+  mapfile -t others < <(followers)
+  raftctl partition n1 n2 n3
+  assert_recorded 'the condition is true, but no node can reach a running majority; use "healthy"' wait quorum
+
+  raftctl heal
+  raftctl kill "${others[0]}"
+  raftctl wait leader quorum
+  raftctl kill "${others[1]}"
+  raftctl wait not quorum
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  assert_recorded 'the condition is true, but no node can reach a running majority' wait leader
+}
+
+@test "healthy records a warning in a frozen cluster, unless the condition expects the freeze" {
+  raftctl step --until 'healthy & converged'
+  raftctl assert healthy frozen
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  assert_recorded '"healthy" is true, but the cluster is frozen' wait healthy converged
+}
+
+@test "a second wait for the same new leader records a warning" {
+  raftctl thaw
+  raftctl rate 1
+  raftctl kill "$(leader)"
+  raftctl wait new-leader
+  keep_leader
+  raftctl freeze
+  export RAFTCTL_TEST_WARNINGS=$RAFTCTL_HOME/since-the-freeze
+  raftctl wait new-leader
+  raftctl assert new-leader
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  assert_recorded 'this test has already waited for the election of' wait new-leader
+}

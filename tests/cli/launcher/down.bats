@@ -1,0 +1,70 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# bats file_tags=launcher,quick
+load ../cli.bash
+
+setup() { cluster_up 3; }
+teardown() { cluster_down; }
+
+@test "down stops everything and keeps the data" {
+  must_put key value
+  run -0 raftctl down
+  assert_output --regexp 'default is down  seq [0-9]+'
+  assert_equal "$(cluster_processes)" ""
+  run -3 raftctl status
+  raftctl up -d
+  assert_equal "$(raftctl get key)" value
+}
+
+@test "down of a stopped cluster is no error, of an unknown one it is" {
+  raftctl down
+  run -0 raftctl down
+  assert_output --partial "is not running"
+  run -0 --separate-stderr raftctl down --json
+  assert_equal "$(json '["verb"], value["seq"]' <<< "$output")" "('down', None)"
+  run -4 raftctl -c nosuch down
+  assert_output --partial "cluster nosuch does not exist"
+  run -4 raftctl -c nosuch down --wipe --yes
+}
+
+@test "down --wipe needs --yes in scripts and removes the data" {
+  run -5 raftctl down --wipe < /dev/null
+  assert_output --partial "--yes"
+  run -0 raftctl status
+  run -0 raftctl down --wipe --yes
+  run -4 raftctl status
+  refute [ -e "$RAFTCTL_HOME/data/default" ]
+}
+
+@test "down --all ends every cluster" {
+  raftctl -c other up 1 -d
+  run -0 raftctl down --all
+  run -3 raftctl status
+  run -3 raftctl -c other status
+}
+
+@test "down finds the nodes of a dead supervisor" {
+  kill -9 "$(supervisor_pid)"
+  run -0 raftctl down
+  assert_equal "$(cluster_processes)" ""
+}
+
+@test "down stops paused nodes too" {
+  raftctl pause n2
+  run -0 raftctl down
+  assert_equal "$(cluster_processes)" ""
+}
+
+@test "down and down --wipe work after everything was killed, also if no supervisor can start" {
+  # shellcheck disable=SC2046 # one word for each process
+  slay $(supervisor_pid) $(raftctl status -o pid)
+  run -0 raftctl down
+  assert_output "cluster default is not running"
+  refute [ -e "$RAFTCTL_HOME/run" ]
+  raftctl up -d
+  # shellcheck disable=SC2046
+  slay $(supervisor_pid) $(raftctl status -o pid)
+  chmod 644 "$RAFTCTL_HOME/data/default/key"
+  run -0 raftctl down --wipe --yes
+  assert_equal "$(ls "$RAFTCTL_HOME/data")" ""
+}

@@ -1,0 +1,112 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# bats file_tags=launcher,quick
+load ../cli.bash
+
+setup() { cluster_home; }
+teardown() { cluster_down; }
+
+@test "step processes one input and prints what has changed" {
+  raftctl up 3 --frozen -d
+  run -0 raftctl step
+  assert_line --index 0 --regexp '^n[1-3] ran its election timer$'
+  assert_line "  role follower -> candidate"
+  assert_line --regexp '^  sent vote to n[1-3]: term 1 pre'
+  run -0 raftctl step
+  assert_line --index 0 --regexp '^n[1-3] processed vote from n[1-3]: term 1 pre'
+  run -0 raftctl assert no-leader "frozen all"
+}
+
+@test "step --until stops when the condition is true" {
+  raftctl up 3 --frozen -d
+  run -0 raftctl step --until leader
+  assert_line "  role candidate -> leader"
+  run -0 raftctl step --until leader
+  assert_output ""
+  run -1 raftctl step --until "term>=9" --count 3
+  assert_line "raftctl: step: the condition is not true after 3 steps"
+  run -1 raftctl step --until "term>=9"
+  assert_line --regexp '^raftctl: step: the condition is not true after [0-9]+ steps, and the last steps changed nothing; '
+  run -2 raftctl step --until "moon is full"
+  assert_output --partial "raftctl help wait lists the conditions"
+}
+
+@test "step of one node, of several steps, and as JSON" {
+  raftctl up 3 --frozen -d
+  run -0 raftctl step n2
+  assert_line --index 0 "n2 ran its election timer"
+  run -0 raftctl step n3
+  assert_line --index 0 --partial "n3 processed vote from n2"
+  run -0 raftctl step n1 --json
+  assert_equal "$(json '["node"], value["input"]["text"][:22], len(value["sent"])' <<< "$output")" "('n1', 'processed vote from n2', 1)"
+  run -0 raftctl step -n 3 --json
+  assert_equal "${#lines[@]}" 3
+  is_json_lines <<< "$output"
+  assert_equal "$(json "['schema']" <<< "${lines[0]}")" raftctl.step/1
+}
+
+@test "step needs a frozen node" {
+  run -4 raftctl step
+  cluster_up 3
+  run -1 raftctl step
+  assert_output "raftctl: step: the cluster is not frozen; run raftctl freeze first"
+  run -1 raftctl step n1
+  assert_output "raftctl: step: n1 is not frozen; run raftctl freeze first"
+  run -2 raftctl step forward
+  run -2 raftctl step --count 0
+}
+
+@test "step --all processes all that waits, and no timer" {
+  raftctl up 3 --frozen -d
+  run -0 raftctl step --all
+  assert_output ""
+  raftctl campaign n1
+  run -1 raftctl step --all --count 1
+  assert_line --partial "inputs are still waiting"
+  run -0 raftctl step --all
+  assert_line "  role candidate -> leader"
+  run -0 raftctl held
+  refute_output --partial append
+  run -0 raftctl assert leader=n1 "commit>=1"
+  run -2 raftctl step --all --until leader
+  assert_output "raftctl: step: --all and --until cannot be used together"
+}
+
+@test "step --message passes what clients have sent, and says so in one line" {
+  raftctl up 3 -d
+  raftctl wait leader
+  raftctl freeze
+  raftctl step --all
+  leader=$(raftctl status --json | json "['leader']")
+  raftctl put colour blue 3>&- &
+  until [[ $(raftctl held "$leader") == *"put colour blue"* ]]; do poll_pause; done
+  run -0 raftctl step --message
+  assert_line --index 0 --regexp "^passed [0-9]+ inputs? of clients: put colour blue at $leader\$"
+  assert_line --index 1 --regexp "^n[1-3] processed append from $leader: "
+  raftctl thaw
+  wait $!
+  run -2 raftctl step --message --all
+  assert_output "raftctl: step: --message cannot be used with --all or --until"
+}
+
+@test "step moves the clock to a message that a breakpoint has delayed" {
+  raftctl up 3 --frozen -d
+  raftctl break add before-send --then delay=1us
+  raftctl step
+  run -0 raftctl step --count 4
+  assert_line --regexp '^n[1-3] sent vote to '
+}
+
+@test "step tells what a breakpoint has done with a message" {
+  raftctl up 3 --frozen -d
+  raftctl break add before-send --type vote --peer n2 --then hold
+  run -0 raftctl step n1
+  assert_line --partial "  sent vote to n3"
+  assert_line --partial "  held vote to n2"
+  refute_output --partial "sent vote to n2"
+  raftctl break add before-process --then drop
+  run -0 raftctl held deliver n3.1
+  assert_output --regexp '^n3 lost vote from n1'
+  run -0 raftctl held deliver n1
+  assert_equal "$(grep -c "sent vote to n2" <<< "$output")" 1
+}

@@ -1,0 +1,67 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# A fault that misses a client says so.
+# bats file_tags=tester
+load ../cli.bash
+
+setup() { require_pidfd_getfd && cluster_home && cd "$BATS_TEST_TMPDIR" && cluster_up 2; }
+teardown() { cluster_down; }
+
+@test "a refused fault for clients says how to cut one off" {
+  run -2 raftctl pause client
+  assert_line '  To cut a client off, run it with raftctl exec NAME -- COMMAND.'
+}
+
+@test "a partition warns if it shows two clients apart" {
+  for name in a b c; do raftctl exec "$name" -- curl -s --noproxy '*' "http://$(raftctl port n1)/health"; done
+  for partition in 'a,n1 b,n2' 'isolate a,b'; do
+    # shellcheck disable=SC2086 # several arguments
+    run -0 raftctl partition $partition
+    assert_line 'raftctl: partition: warning: the clients a, b can still reach each other, because faults affect only their connections to nodes'
+  done
+  for partition in 'a,b,n1 n2' 'isolate a'; do
+    # shellcheck disable=SC2086 # several arguments
+    run -0 raftctl partition $partition
+    refute_output --partial warning
+  done
+}
+
+@test "heal warns of a client that has never tried to connect to a node" {
+  for name in idle busy other; do raftctl exec "$name" -- true; done
+  raftctl exec busy -- curl -s --noproxy '*' "http://$(raftctl port n1)/health"
+  raftctl partition isolate idle
+  raftctl partition --add isolate busy
+  run -0 raftctl heal busy
+  refute_output --partial warning
+  run -0 raftctl heal
+  assert_line --partial 'warning: client idle has never tried to connect to a node, so the fault had no effect on it'
+  refute_output --partial other
+}
+
+@test "exec warns if it kills what the command has left running" {
+  # shellcheck disable=SC2016 # for the other shell
+  run -3 raftctl exec app -- sh -c 'tail -f /dev/null & until grep -q tail /proc/$!/comm; do :; done; exit 3'
+  assert_output 'raftctl: exec: warning: sh exited, so exec killed the processes that it left running: tail. Run daemons in the foreground'
+  run -0 raftctl exec app -- sh -c 'for i in 1 2 3; do setsid tail -f /dev/null & done'
+  assert_output --regexp 'left running: [a-z]+ and 2 more\.'
+  run -0 raftctl exec app -- sh -c 'true & wait'
+  assert_output ''
+}
+
+@test "heal warns of a client whose UDP traffic has passed the cut" {
+  cat > echo.py << 'END'
+import socket, sys
+server = socket.socket(type=socket.SOCK_DGRAM)
+server.bind(("127.0.0.1", int(sys.argv[1])))
+while True:
+    server.sendto(*server.recvfrom(9))
+END
+  printf '%s\n' "run: python3 $PWD/echo.py {port}" 'wire: bytes' 'udp: true' > udp.yaml
+  export RAFTCTL_CLUSTER=udp
+  raftctl up 1 -d -f udp.yaml
+  raftctl exec app -- true
+  raftctl partition isolate app
+  run -0 raftctl exec app -- bash -c "{ printf x >&0 && head -c 1; } <> /dev/udp/$(raftctl port --format '{host}/{port}')"
+  run -0 raftctl heal
+  assert_line --partial 'warning: f1 did not affect the UDP traffic from client app to n1'
+}

@@ -1,0 +1,146 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Recipes, with Debian's etcd and with a web server of Python. bin/soak servers runs all installed recipes.
+# bats file_tags=tester,needs:etcd
+load ../cli.bash
+
+setup() {
+  cluster_home
+  cd "$RAFTCTL_HOME" || return
+  export ETCDCTL_API=3 ETCDCTL_DIAL_TIMEOUT=60s
+}
+
+teardown() { cluster_down; }
+
+# The role and the term of each node, as etcdctl sees them.
+ask_etcdctl() {
+  etcdctl --endpoints "$(raftctl port)" endpoint status |
+    awk -F', ' '{ print ($5 == "true" ? "leader" : "follower"), $7 }'
+}
+
+# A busy machine may cause an election between the two questions.
+agrees_with_etcdctl() {
+  for _ in {1..10}; do
+    wait_for converged
+    [[ $(ask_etcdctl) != "$(raftctl status -o state,term | tr 'A-Z\t' 'a-z ')" ]] || return 0
+  done
+  return 1
+}
+
+@test "etcdctl agrees with raftctl about roles and data, also after a restart of all" {
+  cluster_up 3 --like etcd
+  local value=$'a "b"\\ {id} $HOME\r\nü' ports
+  raftctl put 'a key' "$value"
+  assert_equal "$(etcdctl --endpoints "$(raftctl port)" get 'a key' --print-value-only)" "$value"
+  etcdctl --endpoints "$(raftctl port)" --command-timeout 60s put colour green
+  run -1 raftctl cas colour red blue
+  run -1 raftctl cas other red blue
+  run -1 raftctl get other
+  raftctl cas colour green blue
+  agrees_with_etcdctl
+  ports=$(raftctl port)
+  raftctl down
+  raftctl up -d
+  assert_equal "$(raftctl port)" "$ports"
+  assert_equal "$(raftctl get colour)" blue
+}
+
+# Each node serves its own folder.
+write_recipe() {
+  cat > web.yaml << 'END'
+run: python3 -S -m http.server -b {host} {port2}
+client: http://{host}:{port2}/d/n
+files: {d/n: '{"id":{id}} {peers} ${port}'}
+each: n{id}
+wire: bytes
+END
+}
+
+fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
+
+@test "a server gets its words and files, and keeps its ports until it is deleted" {
+  write_recipe
+  run -0 raftctl up 2 -d -f web.yaml
+  assert_line "the roles are not known, because there is no probe (raftctl help servers)"
+  run -0 raftctl config web.yaml
+  refute_output --partial "no new response"
+  local address
+  address=$(raftctl port n2)
+  # shellcheck disable=SC2016 # it is text
+  assert_equal "$(fetch port n2)" '{"id":2} n1 ${port}'
+  raftctl -c other up 1 -d -f web.yaml
+  raftctl kill n2
+  raftctl start n2
+  raftctl restart all
+  assert_equal "$(raftctl port n2)" "$address"
+  fetch port n2
+  fetch -c other port
+  raftctl down
+  run -5 raftctl up -d --base-port 2000
+  assert_output --partial "servers store the addresses of their peers"
+  echo "udp: true" >> web.yaml
+  run -2 raftctl up -d -f web.yaml
+  assert_output --partial "cluster default has a different recipe"
+  raftctl down --wipe --yes
+  raftctl up 1 -d -f web.yaml
+}
+
+@test "--each and --join make a command a server, and the error without them names them" {
+  # shellcheck disable=SC2016 # for the node's shell
+  local server=(sh -c 'echo "$# $0" >index.html; shift "$0"; exec python3 -S -m http.server -b 127.0.0.1 "$1"' '{index}' '{all}')
+  run -1 raftctl up 2 -d -- sh -c 'exit 3' '{index}'
+  assert_output --partial "{index} was not replaced"
+  assert_output --partial "{port}, --each, --join or a recipe"
+  raftctl down --wipe --yes
+  raftctl up 2 -d --timing fast --each '{port}' --join ' ' -- "${server[@]}"
+  assert_equal "$(fetch port n2)" "2 1"
+  run -2 raftctl up 2 -d --join + -- "${server[@]}"
+  assert_output --partial "--join ' ', not +"
+  run -2 raftctl up 2 --each '{prot}' -- "${server[@]}"
+  assert_output --partial "--each: unknown placeholder {prot}"
+  run -2 raftctl up 2 --join +
+  assert_output --partial "--join requires a server command"
+}
+
+@test "what a server cannot do is refused" {
+  require_pidfd_getfd
+  # shellcheck disable=SC2016 # for the node's shell
+  raftctl up 2 -d --timing fast -- sh -c 'port={port}; exec python3 -S -m http.server -b {host} ${port}'
+  local command
+  for command in "member add" "poke n1 term=3" "transfer n1" "snapshot n1" "del a" "export compose -o out"; do
+    # shellcheck disable=SC2086 # words
+    run -2 raftctl $command
+    assert_output --partial "cluster default runs socket servers"
+  done
+  run -2 raftctl link all delay=5ms loss=5%
+  assert_output --partial "not possible on TCP streams"
+  raftctl link all delay=5ms
+  run -1 raftctl -c other up 1 -d --base-port "$(raftctl port n1 --format '{port}')" -- env '{port}'
+  assert_output --regexp "n1: port [0-9]+ is in use"
+}
+
+@test "a missing server is named with its package, and a wrong recipe starts nothing" {
+  PATH=/nowhere run -2 "$RAFTCTL_BIN" up 3 --like consul
+  assert_output --partial 'cannot find the program "consul"; install it: micromamba install -c conda-forge consul'
+  run -2 raftctl up 3 --like ectd
+  assert_output --partial 'no recipe "ectd" is installed'
+  run -2 raftctl up 3 -- env '{port}' '{peer}'
+  assert_output "raftctl: up: unknown placeholder {peer}; did you mean {peers}?"
+  run -2 raftctl up -f - <<< "each: a"
+  assert_output --partial "run is missing"
+  run -2 raftctl up -f - <<< $'run: env\nfaults: [{link: all, loss: 5%}]'
+  assert_output --partial "faults[0]: loss, dup, reorder and corrupt are not possible on TCP streams"
+  run -2 raftctl up 3 --like etcd --paper
+  assert_output --partial "raftctl cannot configure pre-vote"
+  run -4 raftctl status
+}
+
+@test "each installed recipe is valid, says how it reads, and has at most 13 lines before cas and setup" {
+  local file
+  for file in "$CHECKOUT"/clusters/recipes/*.yaml; do
+    sed 's/^run: [^ ]*/run: env/; /^package:/d' "$file" | raftctl config -
+    grep -qE '^reads: (linearizable|stale)$' "$file"
+    [[ $file != */vault.yaml ]] || continue # It has a long file of settings.
+    assert [ "$(sed -E '/^(#|tuning:|notice:)/d; /^(cas|setup):/,$d' "$file" | wc -l)" -le 13 ]
+  done
+}
