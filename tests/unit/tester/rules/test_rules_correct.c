@@ -3,8 +3,8 @@
  * A correct program breaks no rule, whatever happens to it. The programs here are our own nodes in
  * simulated worlds: their messages become JSON lines, which are printed late and in another order.
  *
- *   SEED=17 test_program_correct               runs one world and prints its messages
- *   SEEDS=5000 FIRST=1 test_program_correct    runs that many
+ *   SEED=17 test_rules_correct               runs one world and prints its messages
+ *   SEEDS=5000 FIRST=1 test_rules_correct    runs that many
  */
 #include <setjmp.h>
 #include <stdarg.h>
