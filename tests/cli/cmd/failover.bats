@@ -146,6 +146,8 @@ holds() { [[ $(json " and (lambda r, w: $1)(value['rounds'][0], value['writes'])
   assert_line 'new leader with after/result: not compared with before/result: each needs 6 rounds'
   run -0 raftctl bench failover --times 0 --compare before/result.json --compare before/result.json
   refute_output --partial 'was timed'
+  run -0 raftctl bench failover --times 0 --compare "$CHECKOUT/tests/compat/data/0.8/failover.json"
+  assert_line --partial 'new leader'
   run -0 raftctl bench failover --times 0 --compare "$CHECKOUT/tests/compat/data/0.7/failover.json"
   assert_line --partial 'new leader'
   run -0 raftctl bench failover --times 0 --compare "$CHECKOUT/tests/compat/data/0.6/failover.json"
