@@ -5,9 +5,8 @@
  * that stays behind, a former leader would trust a lease that has ended.
  */
 #include "adapter.h"
+#include "base/units.h"
 #include "shm/gate.h"
-
-enum { NS_PER_US = 1000 };
 
 bool adapter_is_frozen(void)
 {

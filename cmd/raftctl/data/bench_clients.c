@@ -15,10 +15,11 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/units.h"
 #include "data/client_pool.h"
 #include "data/workload.h"
 
-enum { SECOND_US = 1000000, ERROR_PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
+enum { ERROR_PAUSE_US = 10000, NAME_BYTES = 24, OTHER_FILES = 64 };
 
 struct bench_worker {
     struct bench *bench;
@@ -56,8 +57,8 @@ static void sleep_until(const struct bench *bench, uint64_t due_us)
     int ready = 0;
     for (uint64_t now = workload_now_us(); now < due_us && ready <= 0; now = workload_now_us()) {
         uint64_t left_us = due_us - now;
-        struct timespec left = {.tv_sec = (time_t)(left_us / SECOND_US),
-                                .tv_nsec = (long)(left_us % SECOND_US) * 1000};
+        struct timespec left = {.tv_sec = (time_t)(left_us / US_PER_S),
+                                .tv_nsec = (long)(left_us % US_PER_S) * 1000};
         ready = ppoll(&stop, 1, &left, NULL);
     }
 }
@@ -72,7 +73,7 @@ static bool wait_until_due(struct bench *bench, uint64_t *due_us)
 
     if (bench->plan.rate > 0) {
         uint64_t number = atomic_fetch_add(&bench->next_number, 1);
-        *due_us = bench->begin_us + number * SECOND_US / bench->plan.rate;
+        *due_us = bench->begin_us + number * US_PER_S / bench->plan.rate;
         sleep_until(bench, *due_us);
     }
 
@@ -316,7 +317,7 @@ uint64_t bench_stop(struct bench *bench)
 
     /* The first request is due at the start, so the count is rounded up. A closed loop has rate
      * 0. */
-    uint64_t due = ((end_us - bench->begin_us) * bench->plan.rate + SECOND_US - 1) / SECOND_US;
+    uint64_t due = ((end_us - bench->begin_us) * bench->plan.rate + US_PER_S - 1) / US_PER_S;
     uint64_t sent = atomic_load(&bench->sent);
     return due > sent ? due - sent : 0;
 }

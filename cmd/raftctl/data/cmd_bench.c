@@ -15,6 +15,7 @@
 #include "app/kv.h"
 #include "base/clock.h"
 #include "base/process.h"
+#include "base/units.h"
 #include "common/exit_watcher.h"
 #include "common/print.h"
 #include "data/bench_clients.h"
@@ -29,7 +30,6 @@ enum {
     TIMEOUT_MS = 2000,
     IN_FLIGHT_BYTES_MAX = 64 << 20, /* of the values, when --rate adds outstanding requests */
     RATE_MAX = 1000000,
-    SECOND_US = 1000000
 };
 
 static int run_bench(struct call *call);
@@ -326,14 +326,14 @@ static void follow_bench(struct call *call, struct bench *bench, int signals, st
     uint64_t end_us = last_us + result->plan->for_ms * 1000;
     while (last_us < end_us && !result->is_cluster_down) {
         struct bench_stats stats;
-        uint64_t next_us = last_us + SECOND_US < end_us ? last_us + SECOND_US : end_us;
+        uint64_t next_us = last_us + US_PER_S < end_us ? last_us + US_PER_S : end_us;
         if (!wait_until(bench, signals, next_us, result)) {
             return;
         }
 
         uint64_t now = workload_now_us();
         bench_take(bench, &stats);
-        print_second(call, &stats, (double)(now - last_us) / SECOND_US);
+        print_second(call, &stats, (double)(now - last_us) / US_PER_S);
         add_stats(&result->stats, &stats);
         last_us = now;
 
@@ -385,7 +385,7 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
     (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
 
     uint64_t elapsed_us = workload_now_us() - bench_begin_us(bench);
-    result.seconds = (double)elapsed_us / SECOND_US;
+    result.seconds = (double)elapsed_us / US_PER_S;
     result.unsent = bench_stop(bench);
     result.outstanding = bench_outstanding(bench);
     bench_take(bench, &stats);

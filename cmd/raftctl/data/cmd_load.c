@@ -7,13 +7,14 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "common/exit_watcher.h"
 #include "data/ask.h"
 #include "data/down_watcher.h"
 #include "data/workload.h"
 
 enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
-enum { SECOND_US = 1000000, ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
+enum { ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
 
 static int run_load(struct call *call);
 
@@ -133,7 +134,7 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
 
 static void print_tally(const struct call *call, const struct load_tally *tally)
 {
-    double seconds = (double)(workload_now_us() - tally->begun_us) / SECOND_US;
+    double seconds = (double)(workload_now_us() - tally->begun_us) / US_PER_S;
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
 
     if (call->json) {
@@ -169,17 +170,17 @@ static void check_rate(const struct call *call, const struct load_tally *tally,
     /* A period that was short, was ended by the user or had a failure says nothing about the rate
      * that the cluster can reach. */
     if (sum->has_warned_of_rate || call->json || is_ended() || tally->failed > 0 ||
-        duration_us < SECOND_US) {
+        duration_us < US_PER_S) {
         return;
     }
 
-    double due = (double)wanted * (double)(duration_us - tally->slowest_us) / SECOND_US;
+    double due = (double)wanted * (double)(duration_us - tally->slowest_us) / US_PER_S;
     if ((double)tally->written < 0.9 * due) {
         sum->has_warned_of_rate = true;
         call_warn(call,
                   "the rate is %.1f/s, not %" PRIu64
                   "/s: load waits for each response (bench --rate sends several writes at once)",
-                  (double)tally->written * SECOND_US / (double)duration_us, wanted);
+                  (double)tally->written * US_PER_S / (double)duration_us, wanted);
     }
 }
 
@@ -212,14 +213,14 @@ static void print_sum(const struct call *call, const struct load_tally *sum)
         append(unknown, sizeof unknown, " (%" PRIu64 " may have been applied)", sum->unknown);
     }
     say(call, "%" PRIu64 " written in %.1f s, %" PRIu64 " failed%s; longest stall %.1f ms",
-        sum->written, (double)(workload_now_us() - sum->begun_us) / SECOND_US, sum->failed, unknown,
+        sum->written, (double)(workload_now_us() - sum->begun_us) / US_PER_S, sum->failed, unknown,
         (double)sum->longest_stall_us / 1000);
 }
 
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
 static struct load_tally write_entries(const struct call *call, const struct asking *asking)
 {
-    uint64_t period_us = SECOND_US / options_number(&call->options, "rate", RATE_DEFAULT);
+    uint64_t period_us = US_PER_S / options_number(&call->options, "rate", RATE_DEFAULT);
     uint64_t for_ms = call_duration(call);
     uint64_t next_us = workload_now_us();
     uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
@@ -238,10 +239,10 @@ static struct load_tally write_entries(const struct call *call, const struct ask
         }
 
         write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
-        bool has_stalled = next_us + SECOND_US < now; /* The missed requests are left out. */
+        bool has_stalled = next_us + US_PER_S < now; /* The missed requests are left out. */
         next_us = has_stalled ? now : next_us + period_us;
 
-        if (workload_now_us() >= tally.begun_us + SECOND_US) {
+        if (workload_now_us() >= tally.begun_us + US_PER_S) {
             end_tally(call, &tally, &sum);
         }
     }

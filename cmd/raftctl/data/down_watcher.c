@@ -12,8 +12,9 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/units.h"
 
-enum { PERIOD_NS = 100000000, SECOND_NS = 1000000000 };
+enum { PERIOD_NS = 100000000 };
 
 struct down_watcher {
     const struct raft_shm *shm;
@@ -29,8 +30,8 @@ static bool await_period(struct down_watcher *watcher)
 {
     struct timespec until;
     (void)clock_gettime(CLOCK_REALTIME, &until); /* Valid: cannot fail. */
-    until.tv_sec += (until.tv_nsec + PERIOD_NS) / SECOND_NS;
-    until.tv_nsec = (until.tv_nsec + PERIOD_NS) % SECOND_NS;
+    until.tv_sec += (until.tv_nsec + PERIOD_NS) / NS_PER_S;
+    until.tv_nsec = (until.tv_nsec + PERIOD_NS) % NS_PER_S;
     return sem_timedwait(&watcher->stop, &until) != 0;
 }
 

@@ -19,6 +19,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/units.h"
 #include "chaos/setup.h"
 #include "common/explain.h"
 #include "data/read_back.h"
@@ -42,7 +43,6 @@ enum {
     STALE_MS = 2000,        /* a stale read may miss a write for so long */
     AFTER_SIGNAL_MS = 2000  /* for reading the keys back */
 };
-enum { MS_NS = 1000000 };
 
 static const struct failover_fault faults[] = {
     {.name = "kill", .command = "kill", .ends_process = true},
@@ -407,7 +407,7 @@ static void count_runs(struct experiment *run, uint64_t fault_at)
         } else if (!one->has_succeeded) {
             runs->failed_before++;
         } else if (one->ended <= fault_at) {
-            normal_ms = (double)(one->ended - one->begun) / MS_NS;
+            normal_ms = (double)(one->ended - one->begun) / NS_PER_MS;
         }
     }
 
@@ -423,7 +423,7 @@ static void keep_fault(struct experiment *run, const struct failover_election *e
         return;
     }
 
-    uint64_t end = election->leader_at + run->plan.keep_ms * MS_NS;
+    uint64_t end = election->leader_at + run->plan.keep_ms * NS_PER_MS;
     while (raft_shm_wall(run->call->shm) < end && look(run)) {
     }
 }
@@ -434,8 +434,8 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
 {
     const struct failover_repeater *repeater = &run->repeater;
     uint64_t recovered_at = raft_shm_wall(run->call->shm);
-    uint64_t limit = run->plan.timeout_ms * MS_NS;
-    uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * MS_NS / 4;
+    uint64_t limit = run->plan.timeout_ms * NS_PER_MS;
+    uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * NS_PER_MS / 4;
 
     while (look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
@@ -444,7 +444,7 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
         if (outage.last_seen > recovered_at || now > fault_at + limit) {
             /* A command that only reads may succeed without a leader. */
             bool works = outage.last_seen > MIN(recovered_at, now - quarter);
-            return works && outage.longest <= limit ? (double)outage.longest / MS_NS : INFINITY;
+            return works && outage.longest <= limit ? (double)outage.longest / NS_PER_MS : INFINITY;
         }
     }
     return NAN;
@@ -668,7 +668,7 @@ static void play_round(struct experiment *run)
             round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
             count_runs(run, election.hit_at);
         }
-        round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / MS_NS;
+        round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / NS_PER_MS;
         show_round(run, round);
     }
 }

@@ -10,10 +10,11 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/units.h"
 #include "data/client_request.h"
 #include "data/workload.h"
 
-enum { PERIOD_MS = 10, ANSWER_MS = 5000, COMMAND_BYTES = 1100, NUMBER_BYTES = 24, MS_NS = 1000000 };
+enum { PERIOD_MS = 10, ANSWER_MS = 5000, COMMAND_BYTES = 1100, NUMBER_BYTES = 24 };
 enum { HELD_ANSWER_MS = 50 };
 
 void failover_writer_open(struct call *call, struct failover_writer *writer)
@@ -70,7 +71,7 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
      * failure. */
     if (answer.outcome == RAFT_CLIENT_OK) {
         write.node = answer.node;
-        write.ms = (span.ended - writer->opened) / MS_NS;
+        write.ms = (span.ended - writer->opened) / NS_PER_MS;
         raft_acked_add(&writer->acked, &write);
         writer->spans = raft_array_reserve(writer->spans, &writer->spans_room, writer->acked.count,
                                            sizeof span);
@@ -128,7 +129,7 @@ static void write_to_successor(const struct client_thread *thread)
             write_once(thread,
                        (struct raft_client_target){.hint = successor, .timeout_ms = ANSWER_MS});
         } else { /* The loop looks again in any case. */
-            (void)raft_shm_bell_wait(writer->shm, bell, (uint64_t)PERIOD_MS * MS_NS);
+            (void)raft_shm_bell_wait(writer->shm, bell, (uint64_t)PERIOD_MS * NS_PER_MS);
         }
     }
 }
@@ -140,7 +141,7 @@ static uint32_t last_write_ms(struct failover_writer *writer)
     size_t count = writer->acked.count;
     uint64_t ns = count > 0 ? writer->spans[count - 1].ended - writer->spans[count - 1].begun : 0;
     pthread_mutex_unlock(&writer->lock);
-    return (uint32_t)(ns / MS_NS);
+    return (uint32_t)(ns / NS_PER_MS);
 }
 
 /* Writes to the leader whose disk is held, until another node leads. A write may never be answered,

@@ -6,12 +6,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/units.h"
 #include "common/command.h"
 #include "record/elections_json.h"
 #include "timeline/reasons.h"
 #include "view/checks.h"
 
-enum { NS_PER_MS = 1000000, TEXT_BYTES = 320 };
+enum { TEXT_BYTES = 320 };
 
 /* Adds a time as milliseconds since `begin`. The time 0 means "never", and becomes null. */
 static void add_ms(struct raft_json *json, const char *key, uint64_t time, uint64_t begin)

@@ -15,6 +15,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "common/print.h"
 #include "record/elections_json.h"
 #include "record/incident_table.h"
@@ -22,7 +23,7 @@
 #include "shm/event_text.h"
 #include "top/eventlog.h"
 
-enum { NS_PER_MS = 1000000, INTERVAL_NS = NS_PER_MS /* between samples, until thin_out() */ };
+enum { INTERVAL_NS = NS_PER_MS /* between samples, until thin_out() */ };
 
 /* -- collecting ---------------------------------------------------------------------------------*/
 

@@ -8,10 +8,10 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/units.h"
 #include "simulate/sim_search.h"
 
-enum { MS = 1000 };
-enum { FALLBACK_US = 1000 * MS, SAMPLES = 4 }; /* for measure_timeout() */
+enum { FALLBACK_US = 1000 * US_PER_MS, SAMPLES = 4 }; /* for measure_timeout() */
 /* A flood has so many times the messages of a second without faults. A burst of requests may cause
  * some hundreds for each follower, however rare the heartbeats are. */
 enum { FLOOD_FACTOR = 25, FLOOD_PER_PEER_MIN = 1000 };
@@ -127,7 +127,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     uint64_t ms = options_number(&search->call->options, "for", 0);
     const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
     sigaction(SIGALRM, &action, NULL);
-    alarm((unsigned)((ms > SIM_FOR_DEFAULT_MS && ms < INT_MAX ? ms : SIM_FOR_DEFAULT_MS) / MS));
+    alarm(
+        (unsigned)((ms > SIM_FOR_DEFAULT_MS && ms < INT_MAX ? ms : SIM_FOR_DEFAULT_MS) / MS_PER_S));
 
     /* A run that holds must repeat exactly. One that fails may only lack what virtual time
      * hides. */
@@ -172,8 +173,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         return false;
     }
 
-    if (report->heartbeat >= MS) {
-        plan->heartbeat = report->heartbeat / MS * MS;
+    if (report->heartbeat >= US_PER_MS) {
+        plan->heartbeat = report->heartbeat / US_PER_MS * US_PER_MS;
     }
     if (plan->nodes > 1) {
         plan->flood_per_peer =
@@ -192,7 +193,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
 
     if (search->call->verbose) {
         say(search->call, "%s: election timeout %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
-            has_votes ? "measured" : "assumed", plan->election_timeout / MS, plan->heartbeat / MS);
+            has_votes ? "measured" : "assumed", plan->election_timeout / US_PER_MS,
+            plan->heartbeat / US_PER_MS);
     }
     return true;
 }

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/random.h"
+#include "base/units.h"
 #include "check/audit.h"
 #include "cluster/lab.h"
 #include "sim/fault_list.h"
@@ -17,8 +18,8 @@
 #include "simulate/sim_search.h"
 #include "simulate/sim_stories.h"
 
-enum { NODES_DEFAULT = 3, MS = 1000 };
-enum { TIMEOUT_US = 100 * MS, HEARTBEAT_US = 20 * MS }; /* of raftctl's own nodes */
+enum { NODES_DEFAULT = 3 };
+enum { TIMEOUT_US = 100 * US_PER_MS, HEARTBEAT_US = 20 * US_PER_MS }; /* of raftctl's own nodes */
 
 /* Whether --lab is given, or a word after `--` that is no story. */
 static bool has_program(const struct call *call)
@@ -188,7 +189,7 @@ static int read_plan(struct sim_search *search)
 
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
-    search->time = options_number(&call->options, "time", 0) * MS;
+    search->time = options_number(&call->options, "time", 0) * US_PER_MS;
 
     search->named_faults = list.named.simulated;
     const struct raft_fault_set possible = {SEARCH_KINDS, RAFT_HUNT_FAULTS};
@@ -415,7 +416,7 @@ static int run_seeds(struct sim_search *search)
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : SIM_FOR_DEFAULT_MS);
     /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
     sim_play_seeds(search, first, last - first + 1,
-                   range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS);
+                   range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS_PER_S);
     return sim_conclude(search, NULL);
 }
 

@@ -6,7 +6,9 @@
 #include <string.h>
 #include <time.h>
 
-enum { SEARCHED_BYTES = 40, SECOND_US = 1000000 };
+#include "base/units.h"
+
+enum { SEARCHED_BYTES = 40 };
 
 /* Reads what follows the seconds: a fraction and a zone. */
 static int64_t complete_time(const char *at, struct tm *date)
@@ -14,13 +16,13 @@ static int64_t complete_time(const char *at, struct tm *date)
     int64_t us = 0;
     struct tm zone = {0};
     if (*at == '.' || *at == ',') {
-        for (int64_t unit = SECOND_US / 10; isdigit((unsigned char)*++at); unit /= 10) {
+        for (int64_t unit = US_PER_S / 10; isdigit((unsigned char)*++at); unit /= 10) {
             us += (*at - '0') * unit;
         }
     }
 
     bool has_zone = (*at == 'Z' || *at == '+' || *at == '-') && strptime(at, "%z", &zone) != NULL;
-    return (int64_t)(has_zone ? timegm(date) - zone.tm_gmtoff : mktime(date)) * SECOND_US + us;
+    return (int64_t)(has_zone ? timegm(date) - zone.tm_gmtoff : mktime(date)) * US_PER_S + us;
 }
 
 bool line_time(const char *line, int64_t *us)

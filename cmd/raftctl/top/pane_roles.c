@@ -9,10 +9,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { NS_PER_MS = 1000000, SIMULATED_COLUMN_MS = 5, ZOOM_MAX = 4 };
+enum { SIMULATED_COLUMN_MS = 5, ZOOM_MAX = 4 };
 enum { LEGEND_EXTRA = 4 }; /* An item of the legend has a name, a symbol and three blanks. */
 
 static int count_columns(const struct top_model *model, const struct top_box *box)

@@ -7,11 +7,12 @@
 #include <string.h>
 
 #include "app/apps.h"
+#include "base/units.h"
 #include "spec/paths.h"
 #include "spec/spec_reading.h"
 #include "spec/timing.h"
 
-enum { IN_ALL = 0, US_PER_MS = 1000 };
+enum { IN_ALL = 0 };
 
 /* Parts of a row. SPEC names the member of struct raft_spec, LIST an array with its count. */
 #define SPEC(member) RAFT_FIELD_MEMBER(raft_spec, member)

@@ -7,8 +7,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
 
-enum { MS = 1000, TIME_MS_MAX = 600000 };
+enum { TIME_MS_MAX = 600000 };
 
 /* Reads milliseconds and the blanks around them. */
 static bool take_time(const char **at, raft_time *time)
@@ -20,7 +21,7 @@ static bool take_time(const char **at, raft_time *time)
     }
 
     *at += strspn(*at, " ");
-    *time = ms * MS;
+    *time = ms * US_PER_MS;
     return true;
 }
 
@@ -85,8 +86,8 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
 
 raft_time raft_timing_default_heartbeat(raft_time election_timeout)
 {
-    raft_time tenth = election_timeout / MS / 10 * MS; /* in whole milliseconds */
-    return tenth > 0 ? tenth : MS;
+    raft_time tenth = election_timeout / US_PER_MS / 10 * US_PER_MS; /* in whole milliseconds */
+    return tenth > 0 ? tenth : US_PER_MS;
 }
 
 raft_time raft_timing_longest(const struct raft_spec *spec)
@@ -98,11 +99,12 @@ raft_time raft_timing_longest(const struct raft_spec *spec)
 
 const char *raft_timing_numbers(const struct raft_spec *spec, char text[RAFT_TIMING_TEXT])
 {
-    snprintf(text, RAFT_TIMING_TEXT, "%" PRIu64, spec->election_timeout / MS);
+    snprintf(text, RAFT_TIMING_TEXT, "%" PRIu64, spec->election_timeout / US_PER_MS);
     if (spec->election_timeout_max != 0) {
-        raft_text_append(text, RAFT_TIMING_TEXT, "-%" PRIu64, spec->election_timeout_max / MS);
+        raft_text_append(text, RAFT_TIMING_TEXT, "-%" PRIu64,
+                         spec->election_timeout_max / US_PER_MS);
     }
-    raft_text_append(text, RAFT_TIMING_TEXT, "/%" PRIu64, spec->heartbeat_interval / MS);
+    raft_text_append(text, RAFT_TIMING_TEXT, "/%" PRIu64, spec->heartbeat_interval / US_PER_MS);
     return text;
 }
 

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "base/array.h"
+#include "base/units.h"
 #include "faults/split.h"
 
 enum {
@@ -210,7 +211,7 @@ bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_m
 bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_message *message,
                            const struct raft_view *view, uint64_t now)
 {
-    enum { NS_PER_US = 1000, REAL_RATE = 1000000 };
+    enum { REAL_RATE = 1000000 };
     struct raft_link link;
 
     /* The delay of a link is in cluster time, and `now` is real time. The rate converts between

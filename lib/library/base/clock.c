@@ -6,8 +6,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
-
-enum { NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+#include "base/units.h"
 
 uint64_t raft_clock_read(clockid_t clock)
 {

@@ -9,10 +9,11 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 
-enum { US_PER_S = 1000000, LIMIT_US = US_PER_S };
+enum { LIMIT_US = US_PER_S };
 
 /* A peer has returned if it responds after a silence of this many heartbeat intervals. */
 enum { SILENT_HEARTBEATS = 3 };

@@ -19,6 +19,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/units.h"
 #include "comms/family.h"
 #include "server/http/http.h"
 #include "server/mailbox.h"

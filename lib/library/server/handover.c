@@ -7,11 +7,10 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/units.h"
 #include "node/drain.h"
 #include "server/internal.h"
 #include "shm/limits.h"
-
-enum { NS_PER_US = 1000, NS_PER_MS = 1000000 };
 
 enum { DRAIN_MS_MAX = 3000 };
 _Static_assert(2 * (DRAIN_MS_MAX + RAFT_HANDOVER_MS) <= RAFT_STOP_MS, "it ends before SIGKILL");

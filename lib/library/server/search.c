@@ -21,6 +21,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/units.h"
 #include "server/discovery.h"
 
 #define FIRST_TRY_NS_MAX UINT64_C(3000000000) /* the longest retry_ns with delays_bootstrap */

@@ -12,7 +12,7 @@
 
 /* A peer that is silent for so many election timeouts, or up to twice as long, is tried at its next
  * address. The time is random, so that two searching nodes do not keep missing each other. */
-enum { SILENT_TIMEOUTS = 4, NS_PER_US = 1000 };
+enum { SILENT_TIMEOUTS = 4 };
 
 struct known_node {
     raft_id id;                      /* 0 = free; this node has an entry too */

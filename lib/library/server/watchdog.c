@@ -8,8 +8,8 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/units.h"
 
-enum { NS_PER_MS = 1000000 };
 enum { DEFAULT_BOUND_MS = 50 }; /* The bound limits the time of one callback. */
 
 /* For a bound of at least this, the coarse clock is exact enough: it is at most 10 ms late. */

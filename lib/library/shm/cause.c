@@ -11,14 +11,14 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "raft/known.h"
 #include "raft/persist.h"
 #include "shm/layout.h"
 #include "shm/notes.h"
 
 enum {
-    PPM = 1000000, /* the unit of the clock's rate */
-    US_PER_S = 1000000,
+    PPM = 1000000,              /* the unit of the clock's rate */
     WRITE_RECENT_US = 10000000, /* older writes are ignored */
     OVERLOAD_US = 10000000,     /* a refused write counts as a cause for this long */
     COMMIT_WAIT_US = 2000000,   /* a commit may take this long on a busy machine */

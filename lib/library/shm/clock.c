@@ -14,13 +14,13 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/units.h"
 #include "shm/layout.h"
 
 /* The rate is a fixed-point number with 32 fraction bits. Its product with ns needs 128 bits. */
 __extension__ typedef unsigned __int128 wide;
 
 enum {
-    NS_PER_US = 1000,
     RATE_SHIFT = 32,
     TRIES_MAX = 1000, /* of a read that a writer disturbs */
     OFFSET_TRIES = 5

@@ -4,11 +4,10 @@
 
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "shm/reach.h"
-
-enum { US_PER_MS = 1000 };
 
 /* Reads the record of another voter that runs and may become a candidate. */
 static bool read_other_voter(const struct raft_shm *shm, uint32_t slot,

@@ -12,8 +12,9 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "base/units.h"
 
-enum { MS = 1000, SECOND = 1000 * 1000, SLOW_CLIENT_PAUSE_US = 300 * 1000, SPARE_NODES = 6 };
+enum { SLOW_CLIENT_PAUSE_US = 300 * 1000, SPARE_NODES = 6 };
 
 #define BIT(fault) (UINT64_C(1) << RAFT_SIM_FAULT_##fault)
 
@@ -88,7 +89,7 @@ void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t 
     const struct raft_sim_options *options = &swarm->options;
     (void)snprintf(
         text, bytes, "T %u ms, net %u..%u us, disk ..%u us, %u clients%s%s%s%s%s, founding %s:",
-        (unsigned)(options->election_timeout / MS), (unsigned)options->delay_min,
+        (unsigned)(options->election_timeout / US_PER_MS), (unsigned)options->delay_min,
         (unsigned)options->delay_max, (unsigned)options->disk_max, swarm->workload.clients,
         options->pre_vote ? "" : ", no prevote", options->check_quorum ? "" : ", no checkquorum",
         options->lease_reads ? ", leases" : "",
@@ -155,7 +156,7 @@ static void draw_members(struct raft_sim_swarm *swarm, uint32_t nodes)
 static void draw_times(struct raft_sim_swarm *swarm)
 {
     struct raft_sim_options *options = &swarm->options;
-    options->election_timeout = UINT64_C(100) * MS << choose(swarm, 3);
+    options->election_timeout = UINT64_C(100) * US_PER_MS << choose(swarm, 3);
     options->heartbeat_interval = options->election_timeout / 10;
     options->pre_vote = choose(swarm, 4) != 3;
     options->check_quorum = choose(swarm, 4) != 3;
@@ -186,9 +187,9 @@ static void draw_lease(struct raft_sim_swarm *swarm)
  * limit: 2^32 or 2^31 milliseconds or microseconds, or the 53 bits of a double. */
 static raft_time draw_start(struct raft_sim_swarm *swarm)
 {
-    static const uint64_t overflows[] = {UINT64_C(4294967296) * MS, UINT64_C(2147483648) * MS,
-                                         UINT64_C(4294967296), UINT64_C(2147483648),
-                                         UINT64_C(1) << 53};
+    static const uint64_t overflows[] = {UINT64_C(4294967296) * US_PER_MS,
+                                         UINT64_C(2147483648) * US_PER_MS, UINT64_C(4294967296),
+                                         UINT64_C(2147483648), UINT64_C(1) << 53};
     uint64_t kind = choose(swarm, 8);
 
     if (kind == 0) {
@@ -196,7 +197,7 @@ static raft_time draw_start(struct raft_sim_swarm *swarm)
     }
 
     if (kind <= sizeof overflows / sizeof overflows[0]) {
-        return overflows[kind - 1] - choose(swarm, UINT64_C(60) * SECOND);
+        return overflows[kind - 1] - choose(swarm, UINT64_C(60) * US_PER_S);
     }
 
     return choose(swarm, UINT64_C(1) << 44);
@@ -253,7 +254,7 @@ static void draw_workload(struct raft_sim_swarm *swarm)
     *workload = (struct raft_sim_workload){.clients = 0};
     workload->clients = (uint32_t)(1 + choose(swarm, 6));
     workload->client_timeout = swarm->options.election_timeout * (16 - choose(swarm, 16)) / 2;
-    workload->client_pause = draw_spread_down(swarm, UINT64_C(4) * MS, 6);
+    workload->client_pause = draw_spread_down(swarm, UINT64_C(4) * US_PER_MS, 6);
 
     if (swarm->limits.batch_max < raft_limits_default().batch_max) {
         slow_down_clients(swarm);
@@ -261,7 +262,7 @@ static void draw_workload(struct raft_sim_swarm *swarm)
 
     /* The period is drawn also for a fault that is left out, so the later draws stay the same. */
     for (uint32_t fault = FIRST_PERIODIC; fault < FIRST_EXTRA; fault++) {
-        raft_time period = draw_spread_down(swarm, UINT64_C(300) * MS, 6);
+        raft_time period = draw_spread_down(swarm, UINT64_C(300) * US_PER_MS, 6);
         if (has_fault(swarm, (enum raft_sim_fault)fault)) {
             swarm->workload.periods[fault] = period;
         }
@@ -295,7 +296,7 @@ static void draw_extra_fault(struct raft_sim_swarm *swarm, enum raft_sim_fault f
 
     if (is_drawn && (faults >> fault & 1) != 0) {
         swarm->faults |= UINT64_C(1) << fault;
-        swarm->workload.periods[fault] = UINT64_C(12) * SECOND >> scale;
+        swarm->workload.periods[fault] = UINT64_C(12) * US_PER_S >> scale;
     }
 }
 
@@ -326,7 +327,7 @@ static void draw_figure8(struct raft_sim_swarm *swarm)
     swarm->options.lease_reads = false;
     swarm->workload.bursts_permille = 0;
 
-    swarm->options.delay_max = draw_spread(swarm, UINT64_C(5) * MS, 2);
+    swarm->options.delay_max = draw_spread(swarm, UINT64_C(5) * US_PER_MS, 2);
     swarm->limits.batch_max = 1;
     slow_down_clients(swarm);
     swarm->workload.short_leaders_permille = 800;

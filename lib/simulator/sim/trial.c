@@ -11,11 +11,12 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "check/audit.h"
 #include "sim/internal.h"
 #include "sim/play.h"
 
-enum { US_PER_MS = 1000, NODES_MAX = 16, COMMAND_BYTES = 1000 };
+enum { NODES_MAX = 16, COMMAND_BYTES = 1000 };
 
 static bool read_field(struct raft_sim_trial *trial, const char *name, const char *value,
                        char *message, size_t message_bytes);

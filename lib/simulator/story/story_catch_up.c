@@ -11,10 +11,11 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "check/check.h"
 #include "story/story.h"
 
-enum { SECOND = 1000 * 1000, PATIENCE_US = 30 * SECOND };
+enum { PATIENCE_US = 30 * US_PER_S };
 
 struct catch_up {
     struct raft_sim_progress progress;
@@ -74,7 +75,7 @@ static bool has_caught_up(struct raft_sim *sim, struct catch_up *state)
 static void report(struct raft_sim *sim, struct catch_up *state)
 {
     raft_id id = find_behind(sim, state);
-    double seconds = (double)(sim->now - state->moved) / SECOND;
+    double seconds = (double)(sim->now - state->moved) / US_PER_S;
     uint32_t arrived = 0;
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
         if (state->reached[i] >= state->target) {
@@ -117,7 +118,7 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
     }
 
     for (uint32_t i = 0; state.target > 0 && raft_sim_failure(sim) == NULL; i++) {
-        raft_time next = sim->now + pause + (i < quick_writes ? 0 : SECOND);
+        raft_time next = sim->now + pause + (i < quick_writes ? 0 : US_PER_S);
         while (!has_caught_up(sim, &state) && raft_story_step(story, next)) {
         }
 

@@ -13,11 +13,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "check/check.h"
 #include "guest/internal.h"
 
-enum { SECOND = 1000 * 1000 };
-enum { REFUSALS_US = 8 * SECOND }; /* Heartbeats alone cause far too few refusals in this time. */
+enum { REFUSALS_US = 8 * US_PER_S }; /* Heartbeats alone cause far too few refusals in this time. */
 enum { FLOOD_PER_PEER = 5000 };    /* the default; heartbeats each millisecond make 2000 */
 
 void raft_guest_note_progress(struct raft_guest *guest)
@@ -93,14 +93,14 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
 
     /* A burst of requests may cause many refusals, but not for a second. If no reply was ever read
      * as an acceptance, the results may be unread and only look like refusals. */
-    if (++refusals->count >= limit && sim->now - refusals->since >= SECOND &&
+    if (++refusals->count >= limit && sim->now - refusals->since >= US_PER_S &&
         flood->has_acceptance) {
         flood->is_found = true;
         sim->suspect = reply->from;
         raft_sim_fail(sim, &raft_check_liveness,
                       "the nodes flood each other: n%u has refused %u appends in a row in %.1f s, "
                       "and n%u does not retry with a lower index",
-                      reply->from, refusals->count, (double)(sim->now - refusals->since) / SECOND,
+                      reply->from, refusals->count, (double)(sim->now - refusals->since) / US_PER_S,
                       reply->to);
     }
 }
@@ -115,7 +115,7 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
         limit = FLOOD_PER_PEER * (raft_sim_nodes(sim) - 1);
     }
 
-    if (sim->now - flood->second >= SECOND) {
+    if (sim->now - flood->second >= US_PER_S) {
         flood->second = sim->now;
         memset(flood->has_place, 0, raft_sim_nodes(sim) * sizeof flood->has_place[0]);
         raft_guest_note_progress(guest);

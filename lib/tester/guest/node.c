@@ -15,10 +15,11 @@
 #include "base/array.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "guest/internal.h"
 #include "guest/stacks.h"
 
-enum { NS_PER_US = 1000, INIT_US = 10 * 1000 * 1000, WAITING_MAX = 16 << 20, SHOWN_BYTES = 240 };
+enum { INIT_US = 10 * 1000 * 1000, WAITING_MAX = 16 << 20, SHOWN_BYTES = 240 };
 /* In one turn a program may advance its clock so far, because runtimes have many short timers. */
 enum { HORIZON_US = 1000 };
 /* In one of SWITCH_SHARE runs, threads also change at 1 of SWITCH_ODDS system calls. */

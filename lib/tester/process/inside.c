@@ -8,12 +8,12 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 
+#include "base/units.h"
+
 #ifdef __x86_64__
 
 #define COPIED  __attribute__((section("inside"), used))
 #define INLINED static inline __attribute__((always_inline))
-
-#define SECOND UINT64_C(1000000000)
 
 /* The linker defines them for a section with such a name. */
 extern const char __start_inside[] __attribute__((visibility("hidden")));
@@ -64,14 +64,14 @@ INLINED long read_clock(int id, struct timespec *time)
         __asm__ volatile("" ::: "memory");
         read_real(clock, is_cpu_time ? id : CLOCK_BOOTTIME, time);
         raft_inside_offset(clock, id, &ahead);
-        uint64_t real = (uint64_t)time->tv_sec * SECOND + (uint64_t)time->tv_nsec;
+        uint64_t real = (uint64_t)time->tv_sec * NS_PER_S + (uint64_t)time->tv_nsec;
         shown = is_cpu_time ? raft_inside_used(clock->used, clock->rate, real) + clock->steps
                             : raft_inside_shown(clock, real) + ahead;
         __asm__ volatile("" ::: "memory");
     } while (*(const volatile uint64_t *)&clock->begin != version);
 
-    time->tv_sec = (time_t)(shown / SECOND);
-    time->tv_nsec = (long)(shown % SECOND);
+    time->tv_sec = (time_t)(shown / NS_PER_S);
+    time->tv_nsec = (long)(shown % NS_PER_S);
     return 0;
 }
 

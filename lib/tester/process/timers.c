@@ -17,10 +17,10 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/units.h"
 
 enum { RATE_SHIFT = 32, INFO_BYTES = 1024 };
 
-#define SECOND     UINT64_C(1000000000)
 #define REAL_SPEED (UINT64_C(1) << RATE_SHIFT)
 
 #define SET_TICKS _IOW('T', 0, uint64_t) /* TFD_IOC_SET_TICKS */
@@ -29,12 +29,12 @@ uint64_t raft_timers_read_clock(int id)
 {
     struct timespec now = {.tv_sec = 0};
     clock_gettime(id, &now);
-    return (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
+    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
 }
 
 static struct timespec timespec_of(uint64_t ns)
 {
-    return (struct timespec){.tv_sec = (time_t)(ns / SECOND), .tv_nsec = (long)(ns % SECOND)};
+    return (struct timespec){.tv_sec = (time_t)(ns / NS_PER_S), .tv_nsec = (long)(ns % NS_PER_S)};
 }
 
 uint64_t raft_timers_left(const struct raft_inside *clock, uint64_t real, uint64_t shown)
@@ -123,7 +123,7 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     }
 
     *ticks = strtoull(count + strlen(ticks_name), NULL, 10);
-    *left = strtoull(value + strlen(left_name), &end, 10) * SECOND;
+    *left = strtoull(value + strlen(left_name), &end, 10) * NS_PER_S;
     *left += strtoull(end + 1, NULL, 10); /* "(seconds, ns)" */
     return *left > 0 || *ticks > 0;
 }

@@ -32,14 +32,13 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/units.h"
 #include "process/calls.h"
 #include "process/family.h"
 
 enum {
     VDSO_BYTES = 16384,
     STATUS_BYTES = 4096,
-    NS_PER_MS = 1000000,
-    NS_PER_US = 1000,
     SHORT_NS = 100000, /* see is_short_sleep() */
     CALL_BYTES = 2,    /* of the syscall instruction */
     TIMER_VALUE = 2,   /* argument of timerfd_settime() and timer_settime() */
@@ -51,10 +50,8 @@ enum {
 
 enum { NO_CLOCK = -1 }; /* an id for which raft_inside_offset() fails, so the call stays as it is */
 
-#define SECOND UINT64_C(1000000000)
-
 /* Longer timeouts are cut to this, 300 years. */
-#define LONGEST (SECOND * 10000000000)
+#define LONGEST (NS_PER_S * UINT64_C(10000000000))
 
 /* A timeout as the program passed it. */
 struct wait {
@@ -67,10 +64,10 @@ struct wait {
 /* Converts seconds and their fraction to ns. False: invalid, so the kernel refuses them. */
 static bool convert_to_ns(int64_t seconds, int64_t fraction, uint64_t unit_ns, uint64_t *ns)
 {
-    *ns = seconds < (int64_t)(LONGEST / SECOND)
-              ? (uint64_t)seconds * SECOND + (uint64_t)fraction * unit_ns
+    *ns = seconds < (int64_t)(LONGEST / NS_PER_S)
+              ? (uint64_t)seconds * NS_PER_S + (uint64_t)fraction * unit_ns
               : LONGEST;
-    return seconds >= 0 && fraction >= 0 && (uint64_t)fraction * unit_ns < SECOND;
+    return seconds >= 0 && fraction >= 0 && (uint64_t)fraction * unit_ns < NS_PER_S;
 }
 
 /* Reads the clock of a timer from /proc. Returns NO_CLOCK if it is not there. */
@@ -152,7 +149,7 @@ static void write_time(const struct raft_tracee *thread, const struct raft_calls
 {
     uint64_t unit_ns = call->kind == RAFT_CALLS_TIMEVAL ? NS_PER_US : 1;
     ns += unit_ns - 1;
-    const int64_t times[2] = {(int64_t)(ns / SECOND), (int64_t)(ns % SECOND / unit_ns)};
+    const int64_t times[2] = {(int64_t)(ns / NS_PER_S), (int64_t)(ns % NS_PER_S / unit_ns)};
     raft_tracee_write(thread, to, times, sizeof times);
 }
 
@@ -211,7 +208,7 @@ static void emulate_clock_read(struct raft_tracee *thread, const struct raft_ins
 
     uint64_t now = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME)) + ahead;
     uint64_t unit_ns = registers->orig_rax == SYS_gettimeofday ? NS_PER_US : 1;
-    const uint64_t answer[2] = {now / SECOND, now % SECOND / unit_ns};
+    const uint64_t answer[2] = {now / NS_PER_S, now % NS_PER_S / unit_ns};
     bool is_written = to == 0 || raft_tracee_write(thread, to, answer,
                                                    is_time ? sizeof answer[0] : sizeof answer);
 

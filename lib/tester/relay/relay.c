@@ -16,9 +16,10 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "relay/internal.h"
 
-enum { EVENTS_MAX = 64, CHECK_MS = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+enum { EVENTS_MAX = 64, CHECK_MS = 1000 };
 
 static void on_timer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
 {

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Factors between units of time. They have the type int, so widen the other operand of a product.
+ */
+#ifndef RAFT_BASE_UNITS_H
+#define RAFT_BASE_UNITS_H
+
+enum { MS_PER_S = 1000, US_PER_MS = 1000, US_PER_S = 1000000 };
+enum { NS_PER_US = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+
+#endif
