@@ -599,7 +599,7 @@ static void announce(const struct chaos *chaos)
     if (!chaos->plays_only_situations) {
         (void)snprintf(what, sizeof what, "seed %" PRIu64, chaos->seed);
     }
-    say(call, "%s, %u node%s%s", what, chaos->plan.count, chaos->plan.count == 1 ? "" : "s",
+    say(call, "%s, %u node%s%s", what, chaos->plan.count, raft_plural(chaos->plan.count),
         chaos->plan.count < call->view->nodes_count
             ? "; the others are not running and will not be started"
             : "");

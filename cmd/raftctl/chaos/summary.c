@@ -67,7 +67,7 @@ static void warn_of_short_run(const struct chaos *chaos)
 
     if (chaos->planned + chaos->drawn < FAULTS_ENOUGH ||
         (chaos->leader != 0 && chaos->leader_changes < CHANGES_ENOUGH)) {
-        printf("  but little was tried: %" PRIu64 " fault%s", all, all == 1 ? "" : "s");
+        printf("  but little was tried: %" PRIu64 " fault%s", all, raft_plural(all));
 
         uint64_t last = all - chaos->drawn - chaos->planned;
         if (chaos->planned > 0) {
@@ -79,7 +79,7 @@ static void warn_of_short_run(const struct chaos *chaos)
 
         if (chaos->leader != 0) {
             printf(", %u change%s of the leader or its term before the last tests",
-                   chaos->leader_changes, chaos->leader_changes == 1 ? "" : "s");
+                   chaos->leader_changes, raft_plural(chaos->leader_changes));
         }
         printf(". Use a longer --for to inject more faults\n");
     }

@@ -194,7 +194,7 @@ static void print_cluster(const struct call *call, const char *path,
     char timing[RAFT_TIMING_TEXT];
     printf("%s: cluster %s, %u node%s, app %s, timing %s (%s ms)", path,
            find_name(file) != NULL ? spec->name : "of any name", spec->nodes_count,
-           spec->nodes_count == 1 ? "" : "s", spec->app, spec->timing,
+           raft_plural(spec->nodes_count), spec->app, spec->timing,
            raft_timing_numbers(spec, timing));
     print_settings(spec);
 
@@ -213,9 +213,8 @@ static void print_recipe(const struct call *call, const char *path, const struct
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
 
     printf("%s: a recipe for %u server%s with %u probe%s%s%s%s; reads %s\nrun: %s\n", path,
-           spec->nodes_count, spec->nodes_count == 1 ? "" : "s", recipe.probes_count,
-           recipe.probes_count == 1 ? "" : "s",
-           recipe.put.source != RAFT_RECIPE_NONE ? ", put" : "",
+           spec->nodes_count, raft_plural(spec->nodes_count), recipe.probes_count,
+           raft_plural(recipe.probes_count), recipe.put.source != RAFT_RECIPE_NONE ? ", put" : "",
            recipe.get.source != RAFT_RECIPE_NONE ? ", get" : "",
            recipe.cas.source != RAFT_RECIPE_NONE ? ", cas" : "",
            recipe.is_linearizable ? "are linearizable" : "may be stale",

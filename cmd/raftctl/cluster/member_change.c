@@ -138,7 +138,7 @@ static int refuse_for_quorum(const struct member_change *change)
     return complain(change->call, EXIT_REFUSED,
                     "too few of the %u remaining voter%s would be up for a quorum of %u; start "
                     "more nodes, or use --force",
-                    voters, voters == 1 ? "" : "s", voters / 2 + 1);
+                    voters, raft_plural(voters), voters / 2 + 1);
 }
 
 /* Returns an exit code for the leader's answer, or PENDING. RAFT_REFUSAL_NONE means that the leader

@@ -75,7 +75,7 @@ static void print_headline(const struct call *call, const struct raft_spec *spec
         return;
     }
 
-    printf("%s: %u voter%s, quorum %u%s", spec->name, view->voters, view->voters == 1 ? "" : "s",
+    printf("%s: %u voter%s, quorum %u%s", spec->name, view->voters, raft_plural(view->voters),
            view->quorum, view->joint ? " of both halves (joint)" : "");
     if (view->config_index > 0) {
         printf(", %s entry %" PRIu64,

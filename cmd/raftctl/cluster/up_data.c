@@ -297,7 +297,7 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
     const struct options *options = &up->call->options;
     if (up->nodes != 0 && up->nodes != spec->nodes_count) {
         snprintf(text, bytes, "%u node%s, not %llu", spec->nodes_count,
-                 spec->nodes_count == 1 ? "" : "s", (unsigned long long)up->nodes);
+                 raft_plural(spec->nodes_count), (unsigned long long)up->nodes);
         return true;
     }
 

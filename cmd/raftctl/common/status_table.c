@@ -51,7 +51,7 @@ static void print_modes(const struct call *call)
         }
     }
     if (breaks > 0) {
-        printf(", %u breakpoint%s", breaks, breaks == 1 ? "" : "s");
+        printf(", %u breakpoint%s", breaks, raft_plural(breaks));
     }
 
     printf("%s", view->edited ? ", edited" : "");

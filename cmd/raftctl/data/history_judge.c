@@ -419,8 +419,8 @@ static int print_verdict(const struct call *call, struct totals totals)
         print_object(json);
     } else {
         printf("%s: %u operation%s on %u %s%s, %u with an unknown outcome\n", verdict,
-               totals.operations, totals.operations == 1 ? "" : "s", all,
-               totals.accounts == all && all > 0 ? "account" : "key", all == 1 ? "" : "s",
+               totals.operations, raft_plural(totals.operations), all,
+               totals.accounts == all && all > 0 ? "account" : "key", raft_plural(all),
                totals.unknown);
 
         if (totals.foreign > 0) {

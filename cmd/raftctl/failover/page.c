@@ -56,7 +56,7 @@ static void write_findings(FILE *file, const struct failover_comparison *all)
             append(text, sizeof text, " %g s", (double)result->timeout_ms / 1000);
         }
         fprintf(file, "median %s</span> in %u round%s", text, figures.count,
-                figures.count == 1 ? "" : "s");
+                raft_plural(figures.count));
 
         if (i >= failover_first_with_previous(all)) {
             write_between(file, "; ", failover_compare_text(all, failover_with_previous(i), text),

@@ -129,7 +129,7 @@ static void write_line(FILE *file, const struct time_axis *axis,
 
     fprintf(file, "<text x='%d' y='%u'>", LEFT + 30, legend_y + 4);
     failover_write_text(file, name);
-    fprintf(file, " (%u round%s)</text>\n", count, count == 1 ? "" : "s");
+    fprintf(file, " (%u round%s)</text>\n", count, raft_plural(count));
     if (count == 0) {
         return;
     }

@@ -194,7 +194,7 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
 
     snprintf(text, FAILOVER_TEXT, "%u %s%s", result->count,
              strcmp(result->by, "disk") == 0 ? "disk fault" : result->by,
-             result->count == 1 ? "" : "s");
+             raft_plural(result->count));
 
     double limit_s = (double)result->timeout_ms / 1000;
     if (over > 0 && over == result->count && kept_writing == 0) {
@@ -212,7 +212,7 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
     }
     if (knows_votes) {
         append(text, FAILOVER_TEXT, ", %" PRIu64 " split vote%s", split_votes,
-               split_votes == 1 ? "" : "s");
+               raft_plural(split_votes));
     }
 
     append(text, FAILOVER_TEXT, "; ");

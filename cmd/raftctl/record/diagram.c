@@ -251,7 +251,7 @@ int diagram_save(const struct call *call, struct diagram *diagram, const char *p
 
     if (file != stdout) {
         say(call, "%u message%s drawn in %s", diagram->arrows_count,
-            diagram->arrows_count == 1 ? "" : "s", path);
+            raft_plural(diagram->arrows_count), path);
     }
     return EXIT_DONE;
 }

@@ -124,7 +124,7 @@ static void write_counts(const struct raft_round *round, bool has_unread, char *
         if (has_requested_votes && candidacy->has_requested_votes) {
             append(text, bytes, "%sn%u got %s%u vote%s", comma, candidacy->id,
                    has_unread && votes != round->voters ? "at least " : "", votes,
-                   votes == 1 ? "" : "s");
+                   raft_plural(votes));
         } else if (!has_requested_votes) {
             append(text, bytes, "%s%u would vote for n%u", comma, votes, candidacy->id);
         }

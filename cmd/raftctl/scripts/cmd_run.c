@@ -369,8 +369,8 @@ static int run_script(struct call *call)
 
     if (!call->json) {
         printf("%s: passed, %llu command%s and %llu expectation%s\n", run.script.file,
-               (unsigned long long)run.commands, run.commands == 1 ? "" : "s",
-               (unsigned long long)run.expectations, run.expectations == 1 ? "" : "s");
+               (unsigned long long)run.commands, raft_plural(run.commands),
+               (unsigned long long)run.expectations, raft_plural(run.expectations));
     }
 
     script_child_close(&run.child);

@@ -150,9 +150,8 @@ static bool judge(const struct script_expectation *expectation, const struct scr
         /* An empty output has no lines, not one empty line. */
         uint64_t count = text[0] == 0 ? 0 : count_lines(&expectation->pattern, text);
         holds = count == expectation->times;
-        snprintf(message, message_bytes, "%" PRIu64 " line%s %s \"%s\"", count,
-                 count == 1 ? "" : "s", name_relation(expectation->pattern.kind, count == 1),
-                 wanted);
+        snprintf(message, message_bytes, "%" PRIu64 " line%s %s \"%s\"", count, raft_plural(count),
+                 name_relation(expectation->pattern.kind, count == 1), wanted);
     } else {
         holds = matches(&expectation->pattern, text);
         snprintf(message, message_bytes, "the output does not %s \"%s\"",

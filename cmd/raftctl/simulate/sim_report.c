@@ -52,8 +52,8 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
     printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx), %" PRIu64
            " operation%s, %" PRIu64 " election%s, %" PRIu64 " crash%s, hash %016" PRIx64 "\n",
            trial->seed, raft_sim_verdict_name(result->verdict), (unsigned)trial->nodes,
-           trial->nodes == 1 ? "" : "s", virtual_s, real_s, virtual_s / real_s, counts->answered,
-           counts->answered == 1 ? "" : "s", counts->elections, counts->elections == 1 ? "" : "s",
+           raft_plural(trial->nodes), virtual_s, real_s, virtual_s / real_s, counts->answered,
+           raft_plural(counts->answered), counts->elections, raft_plural(counts->elections),
            counts->crashes, counts->crashes == 1 ? "" : "es", result->hash);
 
     if (call->verbose) {
@@ -119,8 +119,8 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
            sum->virtual_s / sum->real_s);
     printf("%" PRIu64 " operation%s answered, %" PRIu64 " election%s, %" PRIu64
            " crash%s, hash %016" PRIx64 "\n",
-           sum->counts.answered, sum->counts.answered == 1 ? "" : "s", sum->counts.elections,
-           sum->counts.elections == 1 ? "" : "s", sum->counts.crashes,
+           sum->counts.answered, raft_plural(sum->counts.answered), sum->counts.elections,
+           raft_plural(sum->counts.elections), sum->counts.crashes,
            sum->counts.crashes == 1 ? "" : "es", sum->hash);
 
     struct raft_json *failures = sum->failures; /* With --json, print_object() frees them. */

@@ -162,7 +162,7 @@ static void print_finding(const struct sim_search *search, const struct sim_find
         sim_print_hints(&clues, finding->story);
     }
 
-    printf("%u step%s show%s it%s%s\n", finding->steps, finding->steps == 1 ? "" : "s",
+    printf("%u step%s show%s it%s%s\n", finding->steps, raft_plural(finding->steps),
            finding->steps == 1 ? "s" : "", finding->path[0] != '\0' ? ": " : "", finding->path);
     sim_print_lines(stdout, "    ", finding->story, UINT32_MAX);
     sim_print_lines(stdout, "Watch: ", finding->page, 1);
@@ -292,7 +292,7 @@ int sim_print_story_result(const struct sim_search *search, const char *name)
         say(search->call,
             "it passed with %" PRIu64
             " seed%s, but different timing can hide a bug; search again: raftctl sim%s",
-            search->counts.runs, search->counts.runs == 1 ? "" : "s", search->words);
+            search->counts.runs, raft_plural(search->counts.runs), search->words);
     }
 
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {

@@ -319,7 +319,7 @@ static void print_totals(const struct sim_search *search)
     const struct sim_counts *counts = &search->counts;
     printf(" with");
     print_sizes(search);
-    printf(" node%s: ", search->plan.nodes == 1 ? "" : "s");
+    printf(" node%s: ", raft_plural(search->plan.nodes));
 
     double minutes = (double)counts->time / 60e6;
     if (minutes < 2) {
@@ -368,7 +368,7 @@ void sim_print_summary(const struct sim_search *search)
     if (search->is_interrupted) {
         printf("Interrupted. ");
     }
-    printf("No finding in %" PRIu64 " run%s", runs, runs == 1 ? "" : "s");
+    printf("No finding in %" PRIu64 " run%s", runs, raft_plural(runs));
     print_totals(search);
     if (search->guest != NULL) {
         print_caveats(search);

@@ -130,7 +130,7 @@ static void step_message(struct call *call, const struct raft_target *nodes)
 
     if (passed.count > 0 && !call->json && !call->quiet) {
         printf("passed %llu input%s of clients%s\n", (unsigned long long)passed.count,
-               passed.count == 1 ? "" : "s", passed.text);
+               raft_plural(passed.count), passed.text);
     }
 
     /* Clients retry in real time, so their requests must not hold back the timers. The exception is
@@ -152,7 +152,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
         }
         if (i == steps_max) {
             return complain(call, EXIT_FALSE, "inputs are still waiting after %" PRIu64 " step%s",
-                            i, i == 1 ? "" : "s");
+                            i, raft_plural(i));
         }
         step_node(call, choice.id);
     }
@@ -163,7 +163,7 @@ static void print_silent_steps(uint64_t *count)
 {
     if (*count > 0) {
         printf("time passed: %llu timer step%s without an effect\n", (unsigned long long)*count,
-               *count == 1 ? "" : "s");
+               raft_plural(*count));
     }
     *count = 0;
 }
@@ -235,7 +235,7 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
             print_silent_steps(&counts.silent);
             (void)complain(
                 call, EXIT_FALSE, "the condition is not true after %" PRIu64 " step%s%s",
-                counts.steps, counts.steps == 1 ? "" : "s",
+                counts.steps, raft_plural(counts.steps),
                 is_idle ? ", and the last steps changed nothing; use --count to allow more" : "");
             raft_condition_explain(condition, call->view, stderr);
             end_program(EXIT_FALSE);

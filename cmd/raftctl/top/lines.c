@@ -181,8 +181,7 @@ static void add_settings(const struct top_model *model, struct summary *summary)
     add_piece(summary, RANK_SETTING, TOP_CYAN, "%s", model->readonly ? "readonly" : "");
     add_piece(summary, RANK_DETAIL, TOP_CYAN, "%s", model->has_load ? "load on" : "");
     if (breaks > 0) {
-        add_piece(summary, RANK_SETTING, TOP_CYAN, "%u breakpoint%s", breaks,
-                  breaks == 1 ? "" : "s");
+        add_piece(summary, RANK_SETTING, TOP_CYAN, "%u breakpoint%s", breaks, raft_plural(breaks));
     }
 
     add_piece(summary, RANK_SETTING, TOP_CYAN, "%s", view->edited ? "edited" : "");

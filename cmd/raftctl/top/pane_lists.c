@@ -96,12 +96,12 @@ uint32_t top_pane_messages_first(const struct top_model *model, const struct top
 static void write_held_title(const struct top_details *details, char *title, size_t bytes)
 {
     uint64_t count = details->held_count + details->held_more;
-    snprintf(title, bytes, "%" PRIu64 " message%s", count, count == 1 ? "" : "s");
+    snprintf(title, bytes, "%" PRIu64 " message%s", count, raft_plural(count));
 
     uint64_t others = details->held_others;
     if (others > 0) {
         raft_text_append(title, bytes, " and %" PRIu64 " other input%s wait", others,
-                         others == 1 ? "" : "s");
+                         raft_plural(others));
     } else {
         raft_text_append(title, bytes, " wait%s", count == 1 ? "s" : "");
     }

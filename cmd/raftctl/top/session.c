@@ -286,7 +286,7 @@ int top_session_save(const struct top_session *session, const char *cluster, con
     }
 
     snprintf(message, message_bytes, "%u command%s%s; raftctl run %s replays them", session->count,
-             session->count == 1 ? "" : "s",
-             session->is_full ? " (later commands did not fit)" : "", raft_quote_word(path).text);
+             raft_plural(session->count), session->is_full ? " (later commands did not fit)" : "",
+             raft_quote_word(path).text);
     return EXIT_DONE;
 }

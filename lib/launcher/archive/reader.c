@@ -346,7 +346,7 @@ void raft_archive_gap_text(const struct raft_archive_gap *gap, char text[RAFT_AR
 
     raft_text_format(text, RAFT_ARCHIVE_GAP_TEXT,
                      "the record is missing %" PRIu64 " event%s from seq %" PRIu64 " to %" PRIu64,
-                     gap->missing, gap->missing == 1 ? "" : "s", gap->first, gap->last);
+                     gap->missing, raft_plural(gap->missing), gap->first, gap->last);
     if (gap->begin != 0) {
         raft_text_append(text, RAFT_ARCHIVE_GAP_TEXT, ", between %s and %s", begin, end);
     }

@@ -182,7 +182,7 @@ static void add_loss(struct raft_disk_loss *loss, const struct unsynced_file *fi
     if (loss->files == 0) {
         raft_text_format(loss->text, sizeof loss->text,
                          "the power cut took %" PRIu64 " unsynced byte%s of %s", bytes,
-                         bytes == 1 ? "" : "s", shown);
+                         raft_plural(bytes), shown);
     } else if (loss->files < NAMED_MAX) {
         raft_text_append(loss->text, sizeof loss->text, ", %" PRIu64 " of %s", bytes, shown);
     }
@@ -337,7 +337,7 @@ bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
 
     if (cut.kept > 0) {
         raft_text_append(loss->text, sizeof loss->text, "; it kept %" PRIu64 " unsynced byte%s",
-                         cut.kept, cut.kept == 1 ? "" : "s");
+                         cut.kept, raft_plural(cut.kept));
     }
 
     if (loss->unchecked_files > 0) {

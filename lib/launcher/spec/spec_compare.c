@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "comms/endpoint.h"
 #include "spec/program.h"
 #include "spec/spec_faults.h"
@@ -223,7 +224,7 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
     text[0] = 0;
     if (spec->nodes_count != 0 && spec->nodes_count != stored->nodes_count) {
         snprintf(text, bytes, "%u node%s, not %u", stored->nodes_count,
-                 stored->nodes_count == 1 ? "" : "s", spec->nodes_count);
+                 raft_plural(stored->nodes_count), spec->nodes_count);
     }
 
     for (uint32_t i = 0; text[0] == 0 && i < spec->nodes_count; i++) {

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "spec/spec_reading.h"
 
 #define ROWS(rows) ((struct raft_fields_rows){rows, sizeof rows / sizeof rows[0]})
@@ -59,9 +60,9 @@ static void take_progress_list(struct raft_fields *fields, const struct raft_tre
     const struct raft_spec *spec = &reading->file->spec;
     const struct raft_tree *at = list->first;
     if (list->count != spec->nodes_count - 1) {
-        raft_fields_complain(fields, list,
-                             "expected %u number%s, one for each other node in order, got %u",
-                             spec->nodes_count - 1, spec->nodes_count == 2 ? "" : "s", list->count);
+        raft_fields_complain(
+            fields, list, "expected %u number%s, one for each other node in order, got %u",
+            spec->nodes_count - 1, raft_plural(spec->nodes_count - 1), list->count);
         return;
     }
 

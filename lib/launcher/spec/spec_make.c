@@ -48,7 +48,7 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
     } else if (lists_nodes(file) && options->nodes != 0 &&
                options->nodes != file->spec.nodes_count) {
         snprintf(message, message_bytes, "the file lists %u node%s; omit the node count %u",
-                 file->spec.nodes_count, file->spec.nodes_count == 1 ? "" : "s", options->nodes);
+                 file->spec.nodes_count, raft_plural(file->spec.nodes_count), options->nodes);
     } else if (file != NULL && file->has_starts && options->app != NULL &&
                strcmp(options->app, app) != 0) {
         snprintf(message, message_bytes, "the initial logs in the file are for the app %s, not %s",

@@ -297,7 +297,7 @@ static void write_candidate(const struct present *present, const struct raft_can
     reason->kind = RAFT_REASON_VOTES;
     if (sent > 0) {
         SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u response%s pending.", candidacy->id,
-            counted, view->quorum, pre, candidacy->term, sent, sent == 1 ? "" : "s");
+            counted, view->quorum, pre, candidacy->term, sent, raft_plural(sent));
     } else {
         SAY("n%u asks for %s term %" PRIu64 ": it has %u, %u needed.", candidacy->id,
             candidacy->has_requested_votes ? "votes in" : "pre-votes for", candidacy->term, counted,

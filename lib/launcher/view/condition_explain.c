@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "base/text.h"
 #include "view/condition_term.h"
 #include "view/fields.h"
 #include "view/target.h"
@@ -221,7 +222,7 @@ static void print_breaks(const struct raft_condition_term *term, const struct ra
         const struct raft_break *one = &view->breaks.list[i];
         if (one->id != 0 && (term->number == 0 || term->number == one->id)) {
             fprintf(file, "%sb%" PRIu64 " %s: %" PRIu64 " hit%s", count == 0 ? "" : ", ", one->id,
-                    one->text, view->hits[i], view->hits[i] == 1 ? "" : "s");
+                    one->text, view->hits[i], raft_plural(view->hits[i]));
             count++;
         }
     }

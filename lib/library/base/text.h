@@ -42,6 +42,12 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Returns the ending of a regular noun: printf("%u node%s", count, raft_plural(count)). */
+static inline const char *raft_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
 /* Ends a list of which `count` items are left out: adds the separator `joint` and "and 3 more".
  * Adds nothing if count is 0. */
 void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count);

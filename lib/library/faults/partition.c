@@ -113,7 +113,7 @@ enum raft_error raft_partition_with_clients(const struct raft_partition_spec *sp
     enum raft_error error = shapes[spec->kind](&plan);
     if (error == RAFT_OK && !plan.cuts_any_link) {
         return refuse(&plan, "it would cut no link between the %u node%s of this cluster",
-                      spec->slots_count, spec->slots_count == 1 ? "" : "s");
+                      spec->slots_count, raft_plural(spec->slots_count));
     }
     return error;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "comms/delayed.h"
 #include "control/control.h"
 #include "raft/known.h"
@@ -182,7 +183,7 @@ bool raft_step_next(const struct raft_server *server, uint32_t kinds,
 static void describe_delayed(char *text, size_t bytes, const char *verb, uint32_t count)
 {
     (void)snprintf(text, bytes, "%s %u message%s that a link had delayed", verb, count,
-                   count == 1 ? "" : "s");
+                   raft_plural(count));
 }
 
 struct raft_json *raft_step_send_delayed(struct raft_server *server)

@@ -311,7 +311,7 @@ void raft_relay_describe(const char *what, raft_id peer, size_t bytes, const cha
     message->content_at =
         (uint32_t)snprintf(message->text, sizeof message->text, "%s from n%u: ", what, peer);
     raft_text_append(message->text, sizeof message->text, "%zu byte%s%s%s", bytes,
-                     bytes == 1 ? "" : "s", bytes > 0 ? ", " : "", preview);
+                     raft_plural(bytes), bytes > 0 ? ", " : "", preview);
 }
 
 void raft_relay_note_delivered(struct raft_relay *relay)

@@ -287,7 +287,7 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
         uint32_t votes = raft_traffic_count_votes(witness->options.state);
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u leads term %llu with %u vote%s, its own included",
-                         witness->record->node, (ull)term, votes, votes == 1 ? "" : "s");
+                         witness->record->node, (ull)term, votes, raft_plural(votes));
         finding.clues = clues_of_missing_votes(witness);
         for (uint32_t i = 0; i < campaign->answers_count; i++) {
             finding.lines[count++] = campaign->answers[i];

@@ -7,6 +7,7 @@
  */
 #include <inttypes.h>
 
+#include "base/text.h"
 #include "raft/effect.h"
 #include "recording/sentences/describe.h"
 #include "timeline/reasons.h"
@@ -242,7 +243,7 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
         }
         if (votes > 0) {
             SAY("%sn%u gets %u vote%s", count++ > 0 ? ", " : "", candidate->id, votes,
-                votes == 1 ? "" : "s");
+                raft_plural(votes));
         }
     }
 
