@@ -195,28 +195,6 @@ void print_clock(uint64_t realtime_ns, char *text, size_t bytes)
     raft_clock_text(realtime_ns, false, text, bytes);
 }
 
-const char *print_duration(uint64_t us, char text[PRINT_DURATION_TEXT])
-{
-    double ms = (double)us / 1000;
-    if (ms < 10000) {
-        snprintf(text, PRINT_DURATION_TEXT, "%.*f ms", ms < 10 ? 1 : 0, ms);
-    } else {
-        snprintf(text, PRINT_DURATION_TEXT, "%.1f s", ms / 1000);
-    }
-    return text;
-}
-
-const char *print_outage_duration(uint64_t us, char text[PRINT_DURATION_TEXT])
-{
-    double seconds = (double)us / 1e6;
-    if (seconds < 1 || seconds >= 10) {
-        return print_duration(us, text);
-    }
-
-    snprintf(text, PRINT_DURATION_TEXT, "%.2f s", seconds);
-    return text;
-}
-
 void print_timestamp(uint64_t realtime_ns, char *text, size_t bytes)
 {
     raft_clock_text(realtime_ns, true, text, bytes);

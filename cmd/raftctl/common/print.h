@@ -56,12 +56,6 @@ void print_value(struct raft_span value, bool is_raw);
 /* "12:04:31.006", local time of nanoseconds since 1970. */
 void print_clock(uint64_t realtime_ns, char *text, size_t bytes);
 
-/* Writes "5.2 ms", "564 ms" or "12.3 s", and returns it. */
-enum { PRINT_DURATION_TEXT = 32 };
-const char *print_duration(uint64_t us, char text[PRINT_DURATION_TEXT]);
-/* The same, but in seconds from one on: "5.03 s". */
-const char *print_outage_duration(uint64_t us, char text[PRINT_DURATION_TEXT]);
-
 /* "2026-11-21T12:04:31.006Z". */
 void print_timestamp(uint64_t realtime_ns, char *text, size_t bytes);
 

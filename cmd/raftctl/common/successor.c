@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/duration.h"
 #include "common/explain.h"
 #include "common/print.h"
 #include "common/run.h"
@@ -192,11 +193,10 @@ static void print_successor(const struct watch *watch)
     bool is_timed = failover.timing != RAFT_FAILOVER_UNTIMED;
     bool is_approximate = failover.timing == RAFT_FAILOVER_APPROXIMATE || raft_view_is_polled(node);
 
-    char time[PRINT_DURATION_TEXT];
-    char ending[PRINT_DURATION_TEXT + 16] = "";
+    char ending[48] = "";
     if (is_timed) {
         snprintf(ending, sizeof ending, " after %s%s", is_approximate ? "~" : "",
-                 print_duration(failover.duration_us, time));
+                 raft_duration_show(failover.duration_us, RAFT_DURATION_ROUNDED).text);
     }
     print_leader(call, failover.new_leader, "leads", ending);
 

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "common/print.h"
 
@@ -40,8 +41,8 @@ static const char *const coverage_notes[] = {
 
 static void write_duration(uint64_t us, const char *mark, char text[CELL_TEXT])
 {
-    char time[PRINT_DURATION_TEXT];
-    raft_text_format(text, CELL_TEXT, "%s%s", mark, print_outage_duration(us, time));
+    raft_text_format(text, CELL_TEXT, "%s%s", mark,
+                     raft_duration_show(us, RAFT_DURATION_OUTAGE).text);
 }
 
 static struct cells make_cells(const struct raft_incident *incident)

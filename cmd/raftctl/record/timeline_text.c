@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/duration.h"
 #include "common/print.h"
 #include "top/words.h"
 
@@ -162,7 +163,6 @@ static void print_clocks(const struct raft_timeline *timeline, int name_columns)
 
 void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline)
 {
-    char time[PRINT_DURATION_TEXT];
     int name_columns = NAME_COLUMNS;
     uint32_t states = 0;
 
@@ -185,6 +185,8 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     print_legend(states);
     if (is_crowded(timeline)) {
         printf("Each column covers %s and shows the main role. Use --last T to zoom in.\n",
-               print_duration((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000, time));
+               raft_duration_show((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000,
+                                  RAFT_DURATION_ROUNDED)
+                   .text);
     }
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "top/panes.h"
 #include "top/words.h"
@@ -48,8 +49,9 @@ static void write_timer(const struct raft_view *view, const struct raft_view_nod
     bool runs = raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_TIMER);
     bool is_set = due != 0 && due < UINT64_MAX / 2; /* A huge time means "never". */
     if (runs && is_set && node->node.role != RAFT_ROLE_LEADER) {
-        top_words_duration(due > view->now ? (due - view->now) / 1000 : 0, text,
-                           RAFT_FIELD_TEXT_BYTES);
+        raft_time left = due > view->now ? due - view->now : 0;
+        snprintf(text, RAFT_FIELD_TEXT_BYTES, "%s",
+                 raft_duration_show(left, RAFT_DURATION_WHOLE).text);
     }
 }
 

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/duration.h"
+#include "base/text.h"
 #include "base/units.h"
 #include "top/panes.h"
 #include "top/words.h"
@@ -121,8 +123,8 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
 {
     char title[64] = "Roles, last ";
     uint64_t length = top_pane_column_ns(model, box);
-    top_words_duration((uint64_t)count_columns(model, box) * length / NS_PER_MS,
-                       title + strlen(title), sizeof title - strlen(title));
+    uint64_t us = (uint64_t)count_columns(model, box) * length / NS_PER_US;
+    raft_text_append(title, sizeof title, "%s", raft_duration_show(us, RAFT_DURATION_WHOLE).text);
 
     top_pane_border(frame, box, title, false);
     top_pane_note(frame, box, false, "now");

@@ -4,6 +4,7 @@
  */
 #include "top/usage.h"
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "view/usage.h"
 
@@ -39,7 +40,9 @@ struct top_usage_text top_usage_text(const struct top_usage *usage)
 {
     struct top_usage_text text = {"-", "-", "-"};
     if (usage->state != TOP_USAGE_UNKNOWN) {
-        raft_usage_uptime_text(usage->sample.uptime_ms, text.uptime, sizeof text.uptime);
+        raft_text_format(
+            text.uptime, sizeof text.uptime, "%s",
+            raft_duration_show(usage->sample.uptime_ms * 1000, RAFT_DURATION_UPTIME).text);
         raft_usage_memory_text(usage->sample.memory_bytes, text.memory, sizeof text.memory);
     }
     if (usage->state == TOP_USAGE_WITH_LOAD) {

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "common/print.h"
 #include "faults/kinds.h"
@@ -295,20 +296,6 @@ void top_words_number(uint64_t value, int width, char *text, size_t bytes)
     }
 }
 
-void top_words_duration(uint64_t ms, char *text, size_t bytes)
-{
-    static const struct {
-        uint64_t ms;
-        const char *name;
-    } units[] = {{3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
-
-    size_t i = 0;
-    while (units[i].ms > 1 && ms < 2 * units[i].ms) { /* "90 s" says more than "1 min". */
-        i++;
-    }
-    snprintf(text, bytes, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
-}
-
 /* A probe sees a change only some time after it. */
 static bool has_polled_node(const struct top_model *model)
 {
@@ -323,20 +310,18 @@ static bool has_polled_node(const struct top_model *model)
 const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,
                                char text[TOP_WORDS_TIME])
 {
-    char time[PRINT_DURATION_TEXT];
     raft_text_format(text, TOP_WORDS_TIME, "%s%s",
                      is_approximate || has_polled_node(model) ? "~" : "",
-                     print_outage_duration(us, time));
+                     raft_duration_show(us, RAFT_DURATION_OUTAGE).text);
     return text;
 }
 
 const char *top_words_outage(const struct top_model *model, const struct raft_outage *outage,
                              char text[TOP_WORDS_TIME])
 {
-    char time[PRINT_DURATION_TEXT];
     raft_text_format(text, TOP_WORDS_TIME, "%s%s",
                      outage->is_approximate || has_polled_node(model) ? "~" : "",
-                     print_outage_duration(raft_outage_us(outage), time));
+                     raft_duration_show(raft_outage_us(outage), RAFT_DURATION_OUTAGE).text);
     return text;
 }
 

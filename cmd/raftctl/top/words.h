@@ -35,9 +35,6 @@ const char *top_words_message(const struct raft_gate_message *message, char *tex
 /* Writes a number in at most `width` characters, if necessary with a unit: "48213k". */
 void top_words_number(uint64_t value, int width, char *text, size_t bytes);
 
-/* Writes "380 ms", "9 s", "12 min" or "3 h", rounded down. */
-void top_words_duration(uint64_t ms, char *text, size_t bytes);
-
 /* Writes and returns "612 ms" or "12.3 s". "~" stands before it if probes have seen the roles. */
 enum { TOP_WORDS_TIME = 32 };
 const char *top_words_failover(const struct top_model *model, uint64_t us, bool is_approximate,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "view/usage.h"
@@ -408,7 +409,8 @@ static void print_uptime(const struct raft_field_cell *cell)
 {
     struct raft_process_usage usage;
     if (raft_usage_read(cell->view, cell->node, &usage)) {
-        raft_usage_uptime_text(usage.uptime_ms, cell->text, cell->bytes);
+        write_text(cell, "%s",
+                   raft_duration_show(usage.uptime_ms * 1000, RAFT_DURATION_UPTIME).text);
     } else {
         write_text(cell, "-");
     }

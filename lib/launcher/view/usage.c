@@ -85,23 +85,6 @@ bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *
     return count > 0;
 }
 
-void raft_usage_uptime_text(uint64_t ms, char *text, size_t bytes)
-{
-    uint64_t seconds = ms / 1000;
-    uint64_t minutes = seconds / 60;
-    uint64_t hours = minutes / 60;
-
-    if (minutes == 0) {
-        raft_text_format(text, bytes, "%" PRIu64 "s", seconds);
-    } else if (hours == 0) {
-        raft_text_format(text, bytes, "%" PRIu64 "m%02" PRIu64 "s", minutes, seconds % 60);
-    } else if (hours < 24) {
-        raft_text_format(text, bytes, "%" PRIu64 "h%02" PRIu64 "m", hours, minutes % 60);
-    } else {
-        raft_text_format(text, bytes, "%" PRIu64 "d%02" PRIu64 "h", hours / 24, hours % 24);
-    }
-}
-
 void raft_usage_memory_text(uint64_t memory_bytes, char *text, size_t bytes)
 {
     double amount = (double)memory_bytes / (1024 * 1024);

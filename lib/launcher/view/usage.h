@@ -17,9 +17,6 @@
 bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *node,
                      struct raft_process_usage *usage);
 
-/* Writes "42s", "3m12s", "5h03m" or "12d04h". */
-void raft_usage_uptime_text(uint64_t ms, char *text, size_t bytes);
-
 /* Writes "4.2 MiB", "312 MiB" or "1.5 GiB". */
 void raft_usage_memory_text(uint64_t memory_bytes, char *text, size_t bytes);
 

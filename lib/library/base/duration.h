@@ -19,4 +19,14 @@ struct raft_duration_text {
 /* Returns "80ms" or "0.25ms". */
 struct raft_duration_text raft_duration_text(uint64_t us);
 
+enum raft_duration_style {
+    RAFT_DURATION_ROUNDED, /* "5.2 ms", "564 ms", "5030 ms", "12.3 s" */
+    RAFT_DURATION_OUTAGE,  /* the same, but in seconds from one second on: "5.03 s" */
+    RAFT_DURATION_WHOLE,   /* "1999 ms", "90 s", "2 min", "3 h" */
+    RAFT_DURATION_UPTIME   /* "59s", "1m05s", "2h00m", "3d04h" */
+};
+
+/* Returns a time for people to read. Unlike raft_duration_text(), it is not exact. */
+struct raft_duration_text raft_duration_show(uint64_t us, enum raft_duration_style style);
+
 #endif

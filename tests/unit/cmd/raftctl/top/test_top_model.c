@@ -2,6 +2,7 @@
  *
  * The dashboard's timeline, commit rates, layouts and short texts.
  */
+#include "base/duration.h"
 #include "top/panes.h"
 #include "top/words.h"
 #include "unit/cmd/raftctl/top/top_fixture.h"
@@ -195,9 +196,7 @@ static void check_number(uint64_t value, int width, const char *wanted)
 
 static void check_duration(uint64_t ms, const char *wanted)
 {
-    char text[32];
-    top_words_duration(ms, text, sizeof text);
-    assert_string_equal(text, wanted);
+    assert_string_equal(raft_duration_show(ms * 1000, RAFT_DURATION_WHOLE).text, wanted);
 }
 
 static void test_words(void **state)
