@@ -213,7 +213,6 @@ static void describe_change(const struct call *call, const struct raft_target *t
 {
     struct raft_target changed = {.count = 0};
     struct raft_target unchanged = {.count = 0};
-    char names[512];
     for (uint32_t i = 0; i < target->count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, target->ids[i]);
         struct raft_target *list =
@@ -223,14 +222,12 @@ static void describe_change(const struct call *call, const struct raft_target *t
 
     text[0] = '\0';
     if (changed.count > 0 || unchanged.count == 0) {
-        names_of(&changed, names, sizeof names);
-        raft_text_append(text, bytes, "%s %s", done, names);
+        raft_text_append(text, bytes, "%s %s", done, names_of(&changed).text);
     }
 
     if (unchanged.count > 0) {
-        names_of(&unchanged, names, sizeof names);
         raft_text_append(text, bytes, "%snothing to do for %s", changed.count > 0 ? "; " : "",
-                         names);
+                         names_of(&unchanged).text);
     }
 }
 

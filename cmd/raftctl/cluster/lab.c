@@ -165,7 +165,6 @@ void lab_restart_old(struct call *call)
 {
     char program[PATH_MAX];
     char folder[PATH_MAX];
-    char names[512];
     struct raft_target old = {.count = 0};
 
     uint64_t built = read_lab(call, program, folder) ? read_mtime_ns(program) : 0;
@@ -182,8 +181,7 @@ void lab_restart_old(struct call *call)
         return;
     }
 
-    names_of(&old, names, sizeof names);
-    say(call, "restarting %s with the new build; the data is kept", names);
+    say(call, "restarting %s with the new build; the data is kept", names_of(&old).text);
     struct raft_json *request = request_new(call, "restart");
     request_add_nodes(request, &old);
     (void)must_send_to_supervisor(call, request, RESTART_MS);

@@ -129,8 +129,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
         bool is_result = i == RAFT_PROGRAM_SUCCESS || i == RAFT_PROGRAM_VOTE_GRANTED;
         char *list = names.list[i];
         if ((missing >> i & 1) != 0) {
-            raft_text_append(list, sizeof names.list[i], "%sNAME%s", list[0] != '\0' ? "," : "",
-                             is_result ? ":VALUE_FOR_YES" : "");
+            raft_text_join(list, sizeof names.list[i], ",", "NAME%s",
+                           is_result ? ":VALUE_FOR_YES" : "");
         }
 
         if (list[0] != '\0') {
@@ -332,15 +332,13 @@ static uint64_t start_missing(struct call *call)
 {
     struct raft_target down = find_down(call->view);
     uint64_t seq = call->view->seq;
-    char names[512];
     if (down.count == 0) {
         say(call, "cluster %s is already running", call->paths.name);
         return seq;
     }
 
-    names_of(&down, names, sizeof names);
-    say(call, "cluster %s is already running; starting %s, which %s down", call->paths.name, names,
-        down.count == 1 ? "was" : "were");
+    say(call, "cluster %s is already running; starting %s, which %s down", call->paths.name,
+        names_of(&down).text, down.count == 1 ? "was" : "were");
 
     struct raft_json *request = request_new(call, "start");
     request_add_nodes(request, &down);

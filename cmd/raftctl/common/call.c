@@ -176,7 +176,7 @@ static bool list_clusters(const struct call *call, char *text, size_t bytes)
         char spec[NAME_MAX + sizeof "/cluster.json"];
         snprintf(spec, sizeof spec, "%s/cluster.json", name);
         if (raft_paths_is_name(name) && faccessat(dirfd(dir), spec, F_OK, 0) == 0) {
-            append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
+            raft_text_join(text, bytes, ", ", "%s", name);
         }
     }
 
@@ -507,9 +507,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
     bool prints_value = call->command == &command_status || call->command == &command_port ||
                         call->command->app != NULL;
     if (target->picked && (!prints_value || isatty(STDERR_FILENO))) {
-        char names[512];
-        names_of(target, names, sizeof names);
-        say(call, "picked %s", names);
+        say(call, "picked %s", names_of(target).text);
     }
 
     return EXIT_DONE;
@@ -614,10 +612,7 @@ void call_close(struct call *call)
     call->view = NULL;
 }
 
-void names_of(const struct raft_target *target, char *text, size_t bytes)
+struct raft_nodes_text names_of(const struct raft_target *target)
 {
-    text[0] = 0;
-    for (uint32_t i = 0; i < target->count; i++) {
-        append(text, bytes, "%sn%u", i == 0 ? "" : ", ", target->ids[i]);
-    }
+    return raft_text_nodes(target->ids, target->count, UINT64_MAX, RAFT_NODES_LIST);
 }

@@ -234,8 +234,8 @@ void call_warn_ignored(const struct call *call, const char *mode, const char *na
 
 void call_close(struct call *call);
 
-/* Writes the names of the nodes, such as "n1, n2". */
-void names_of(const struct raft_target *target, char *text, size_t bytes);
+/* Returns the names of the nodes, such as "n1, n2". */
+struct raft_nodes_text names_of(const struct raft_target *target);
 
 /* -- requests to the supervisor and to nodes (request.c) -- */
 

@@ -43,7 +43,7 @@ static void print_untried(const struct coverage *coverage, const char *title)
             continue;
         }
 
-        raft_text_append(list, sizeof list, "%s%s", list[0] != '\0' ? ", " : "", names[i]);
+        raft_text_join(list, sizeof list, ", ", "%s", names[i]);
         if (!is_untried(coverage, i + 1) ||
             strcmp(coverage->advice[i], coverage->advice[i + 1]) != 0) {
             printf("%s: %s (%s)\n", title, list, coverage->advice[i]);

@@ -12,13 +12,11 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
     }
 
     struct raft_target found = {.count = 0};
-    char argument[512] = "";
     uint32_t count = nodes != NULL ? nodes->count : view->nodes_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_view_node *node =
             nodes != NULL ? raft_view_find(view, nodes->ids[i]) : &view->nodes[i];
         if (node != NULL && node->process == state) {
-            append(argument, sizeof argument, "%sn%u", found.count > 0 ? "," : "", node->id);
             found.ids[found.count++] = node->id;
         }
     }
@@ -31,12 +29,11 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
         append(command, sizeof command, " -c %s", call->paths.name);
     }
 
-    char names[512];
-    names_of(&found, names, sizeof names);
     fflush(stdout); /* The result comes first, even if both streams go to one file. */
-    say(call, "%s %s %s; %s %s with: %s %s %s", names, found.count == 1 ? "is" : "are",
-        raft_shm_process_name(state), verb, found.count == 1 ? "it" : "them", command, verb,
-        argument);
+    say(call, "%s %s %s; %s %s with: %s %s %s", names_of(&found).text,
+        found.count == 1 ? "is" : "are", raft_shm_process_name(state), verb,
+        found.count == 1 ? "it" : "them", command, verb,
+        raft_text_nodes(found.ids, found.count, UINT64_MAX, RAFT_NODES_TARGET).text);
 }
 
 void say_paused_nodes(const struct call *call, const struct raft_target *nodes)

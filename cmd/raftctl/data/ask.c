@@ -226,7 +226,7 @@ static void list_app_commands(const struct raft_view *view, char *names, size_t 
             continue;
         }
 
-        append(names, bytes, "%s%s", names[0] == 0 ? "" : ", ", command->name);
+        raft_text_join(names, bytes, ", ", "%s", command->name);
         if (command->completes != NULL) { /* It has verbs. */
             append(names, bytes, " %s", command->usage);
         }

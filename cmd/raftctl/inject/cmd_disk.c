@@ -37,7 +37,6 @@ const struct command command_disk = {
 static void sync_disks(struct call *call)
 {
     struct raft_target nodes;
-    char names[512];
     char targets[ARGUMENTS_TEXT];
     if (!raft_target_join(call->argc - 1, call->argv, targets, sizeof targets)) {
         fatal(call, EXIT_USAGE, "too many targets");
@@ -49,9 +48,8 @@ static void sync_disks(struct call *call)
     struct raft_json *request = request_new(call, "sync");
     request_add_nodes(request, &nodes);
 
-    names_of(&nodes, names, sizeof names);
     print_change(call, must_send_to_supervisor(call, request, TIMEOUT_MS), &nodes, "synced %s",
-                 names);
+                 names_of(&nodes).text);
 }
 
 static int run_disk(struct call *call)

@@ -42,7 +42,7 @@ static void write_command(const struct raft_fault *fault, char *text, size_t byt
 
         /* A shell would take >, * and ! for its own, so a word with one of them gets quotes. */
         const char *quote = (int)strcspn(rule, ">*!") < length ? "'" : "";
-        append(text, bytes, "%s%s%.*s%s", text[0] != '\0' ? " " : "", quote, length, rule, quote);
+        raft_text_join(text, bytes, " ", "%s%.*s%s", quote, length, rule, quote);
         rule += length + (rule[length] == ' ' ? 1 : 0);
     }
 

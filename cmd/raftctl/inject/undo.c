@@ -69,12 +69,9 @@ int undo_run_command(struct call *call, struct script_child *child, const char *
 
 void undo_write_nodes(const struct undo_baseline *before, uint64_t nodes, char *text, size_t bytes)
 {
-    text[0] = 0;
-    for (uint32_t i = 0; i < before->nodes.count; i++) {
-        if ((nodes >> i & 1) != 0) {
-            append(text, bytes, "%sn%u", text[0] == 0 ? "" : ",", before->nodes.ids[i]);
-        }
-    }
+    const struct raft_target *all = &before->nodes;
+    (void)snprintf(text, bytes, "%s",
+                   raft_text_nodes(all->ids, all->count, nodes, RAFT_NODES_TARGET).text);
 }
 
 /* Runs `verb` for the nodes that ran at the start and now have the state `process`, if any. */

@@ -48,7 +48,7 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
             continue;
         }
 
-        append(text, sizeof text, "%s%s", text[0] != '\0' ? ", " : "", raft_live_name(check));
+        raft_text_join(text, sizeof text, ", ", "%s", raft_live_name(check));
         if (check + 1 == RAFT_LIVE_COUNT || strcmp(why, search->unchecked[check + 1]) != 0) {
             uint64_t runs = search->unread[check].runs;
             if (!list->has_reasons && runs > 0 && runs < search->counts.runs) {
@@ -96,7 +96,7 @@ static void add_skipped(const struct unchecked_list *list, const struct sim_sear
     char why[2 * SIM_SKIPPED_BYTES] = "";
     const char *end;
     for (const char *line = search->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
-        append(why, sizeof why, "%s%.*s", why[0] != '\0' ? "; " : "", (int)(end - line), line);
+        raft_text_join(why, sizeof why, "; ", "%.*s", (int)(end - line), line);
     }
 
     if (why[0] != '\0') {

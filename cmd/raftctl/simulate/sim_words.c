@@ -26,7 +26,7 @@ void sim_name_program(struct sim_search *search)
     char fields[sizeof search->words] = "";
     append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
     if (raft_program_from_zero(&search->names, "unknown")) { /* A replay may not learn it. */
-        append(fields, sizeof fields, "%sfrom_zero=unknown", fields[0] != '\0' ? " " : "");
+        raft_text_join(fields, sizeof fields, " ", "from_zero=unknown");
     }
 
     search->words[0] = '\0';

@@ -73,7 +73,7 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
         const struct raft_json *entry = raft_json_at(logs->entries[i], j);
         int64_t index = raft_json_integer(entry, "index", 0);
         for (; next < index; next++) {
-            append(text, TEXT_BYTES, "%s%*s", text[0] != 0 ? " " : "", logs->width, "-");
+            raft_text_join(text, TEXT_BYTES, " ", "%*s", logs->width, "-");
         }
         if (index == next) {
             append(text, TEXT_BYTES, "%s%*" PRId64, text[0] != 0 ? " " : "", logs->width,

@@ -51,7 +51,6 @@ static int run_freeze_or_thaw(struct call *call)
 {
     bool is_freeze = call->command == &command_freeze;
     struct raft_target nodes = {.count = 0}; /* none = the whole cluster */
-    char names[512];
 
     must(call_open(call, false));
     if (is_freeze) {
@@ -68,15 +67,15 @@ static int run_freeze_or_thaw(struct call *call)
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
 
     bool is_unchanged = raft_json_bool(answer, "already", false);
-    names_of(&nodes, names, sizeof names);
     if (is_freeze) {
         long long parked = (long long)raft_json_integer(answer, "parked", 0);
         print_change(call, answer, &nodes, "frozen%s%s%s: %lld node%s parked in %.1f ms",
-                     is_unchanged ? " already" : "", nodes.count > 0 ? " " : "", names, parked,
-                     raft_plural(parked), (double)raft_json_integer(answer, "us", 0) / 1000);
+                     is_unchanged ? " already" : "", nodes.count > 0 ? " " : "",
+                     names_of(&nodes).text, parked, raft_plural(parked),
+                     (double)raft_json_integer(answer, "us", 0) / 1000);
     } else {
         print_change(call, answer, &nodes, "%s%s%s", is_unchanged ? "not frozen" : "thawed",
-                     nodes.count > 0 ? ": " : "", names);
+                     nodes.count > 0 ? ": " : "", names_of(&nodes).text);
     }
     return EXIT_DONE;
 }

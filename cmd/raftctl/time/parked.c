@@ -10,17 +10,16 @@
 /* Ends the command, because none of these nodes is both frozen and up. */
 static _Noreturn void refuse(const struct call *call, const struct raft_target *nodes)
 {
-    char names[512];
     bool is_all = nodes->count == call->view->nodes_count;
-    names_of(nodes, names, sizeof names);
     if (!call->view->frozen) {
         fatal(call, EXIT_FALSE, "%s %s not frozen; run raftctl freeze first",
-              is_all ? "the cluster" : names, is_all || nodes->count == 1 ? "is" : "are");
+              is_all ? "the cluster" : names_of(nodes).text,
+              is_all || nodes->count == 1 ? "is" : "are");
     }
     fatal(call, EXIT_FALSE,
           "%s: not running; use raftctl start or raftctl resume, which also work while the cluster "
           "is frozen",
-          names);
+          names_of(nodes).text);
 }
 
 void parked_find(struct call *call, const char *target, bool or_holding, struct raft_target *nodes)

@@ -314,7 +314,7 @@ bool top_model_targets(const struct top_model *model, char *text, size_t bytes)
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         if (top_model_is_tagged(model, node)) {
-            raft_text_append(text, bytes, "%sn%u", text[0] != '\0' ? "," : "", node->id);
+            raft_text_join(text, bytes, ",", "n%u", node->id);
         }
     }
 
@@ -371,8 +371,7 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
         const struct raft_view_node *node = &model->view.nodes[i];
         bool is_newer = command[0] == '\0' || model->stopped_seq[node->slot] > newest;
         if (node->process == RAFT_SHM_PROCESS_PAUSED && is_newer) {
-            raft_text_append(paused, sizeof paused, "%sn%u", paused[0] != '\0' ? "," : "",
-                             node->id);
+            raft_text_join(paused, sizeof paused, ",", "n%u", node->id);
         }
     }
 

@@ -255,8 +255,7 @@ static void request_start_targets(const struct top_model *model, struct top_requ
         const struct raft_view_node *node = &model->view.nodes[i];
         if ((slots >> node->slot & 1) != 0) {
             char *list = is_paused(model, node) ? paused : others;
-            raft_text_append(list, TOP_COMMAND_BYTES, "%sn%u", list[0] != '\0' ? "," : "",
-                             node->id);
+            raft_text_join(list, TOP_COMMAND_BYTES, ",", "n%u", node->id);
         }
     }
 

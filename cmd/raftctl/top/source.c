@@ -65,8 +65,7 @@ static void join_lines(const char *output, struct top_prompt *prompt)
     prompt->result[0] = '\0';
     for (output += strspn(output, " \r\n"); *output != '\0'; output += strspn(output, " \r\n")) {
         size_t length = strcspn(output, "\r\n");
-        raft_text_append(prompt->result, sizeof prompt->result, "%s%.*s",
-                         prompt->result[0] != '\0' ? "; " : "", (int)length, output);
+        raft_text_join(prompt->result, sizeof prompt->result, "; ", "%.*s", (int)length, output);
         output += length;
     }
 }

@@ -52,8 +52,8 @@ struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_
     for (uint32_t i = 0; i < scene->count; i++) {
         if ((places >> i & 1) != 0) {
             const char *separator = places >> i == 1 ? " and " : ", "; /* "and" before the last */
-            const char *before = group.count++ == 0 ? "" : separator;
-            raft_text_append(group.names, sizeof group.names, "%sn%u", before, scene->nodes[i].id);
+            raft_text_join(group.names, sizeof group.names, separator, "n%u", scene->nodes[i].id);
+            group.count++;
         }
     }
     raft_text_mark_cut(group.names, sizeof group.names);

@@ -18,18 +18,12 @@ struct client_use {
     uint64_t bypassed; /* contacted with a protocol that faults do not affect */
 };
 
-struct node_names {
-    char text[128];
-};
-
-static struct node_names name_nodes(const raft_id ids[RAFT_NODES_MAX], uint64_t slots)
+/* Two such lists must fit into one message. */
+static struct raft_nodes_text name_nodes(const raft_id ids[RAFT_NODES_MAX], uint64_t slots)
 {
-    struct node_names names = {""};
-    for (uint64_t left = slots; left != 0; left &= left - 1) {
-        raft_text_append(names.text, sizeof names.text, "%sn%u", left == slots ? "" : ", ",
-                         ids[__builtin_ctzll(left)]);
-    }
-    raft_text_mark_cut(names.text, sizeof names.text);
+    enum { LIST_BYTES = 128 };
+    struct raft_nodes_text names = raft_text_nodes(ids, RAFT_NODES_MAX, slots, RAFT_NODES_LIST);
+    raft_text_mark_cut(names.text, LIST_BYTES);
     return names;
 }
 

@@ -197,7 +197,7 @@ static uint32_t count_done(struct raft_supervisor *supervisor,
 
         raft_child_poll(supervisor, child); /* If it is adopted, a pause sends no SIGCHLD. */
         if (child->state == RAFT_SHM_PROCESS_UP) {
-            raft_text_append(late, RAFT_CHILD_TEXT, "%sn%u", late[0] != 0 ? ", " : "", child->id);
+            raft_text_join(late, RAFT_CHILD_TEXT, ", ", "n%u", child->id);
         }
     }
     return count;

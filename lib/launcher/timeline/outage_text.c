@@ -36,12 +36,9 @@ static void write_names(const raft_id *ids, uint32_t count, char text[NAMES_TEXT
 {
     if (count > RAFT_ABSENCE_NAMES) {
         raft_text_format(text, NAMES_TEXT, "%u nodes", count);
-        return;
-    }
-
-    raft_text_format(text, NAMES_TEXT, "n%u", ids[0]);
-    for (uint32_t i = 1; i < count; i++) {
-        raft_text_append(text, NAMES_TEXT, "%sn%u", i + 1 < count ? ", " : " and ", ids[i]);
+    } else {
+        raft_text_format(text, NAMES_TEXT, "%s",
+                         raft_text_nodes(ids, count, UINT64_MAX, RAFT_NODES_SENTENCE).text);
     }
 }
 

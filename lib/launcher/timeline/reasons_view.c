@@ -57,7 +57,7 @@ static void set_advice(struct raft_reason *reason, const char *more)
 static void add_name(char *names, size_t bytes, uint32_t position, raft_id id)
 {
     if (position <= 3) {
-        raft_text_append(names, bytes, "%sn%u", position > 1 ? ", " : "", id);
+        raft_text_join(names, bytes, ", ", "n%u", id);
     } else if (position == 4) {
         raft_text_append(names, bytes, " ...");
     }

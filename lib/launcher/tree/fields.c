@@ -315,7 +315,7 @@ static void list_names(const struct raft_fields *fields, struct raft_fields_rows
             return;
         }
 
-        raft_text_append(text, bytes, "%s%s", text[0] == 0 ? "" : ", ", name);
+        raft_text_join(text, bytes, ", ", "%s", name);
     }
 }
 

@@ -67,7 +67,7 @@ void raft_tree_path(const struct raft_tree *value, char *text, size_t bytes)
             raft_text_append(text, bytes, "[%u]", at->position);
         } else {
             raft_text_escape((struct raft_span){at->key, strlen(at->key)}, key, sizeof key);
-            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "." : "", key);
+            raft_text_join(text, bytes, ".", "%s", key);
         }
     }
 }

@@ -67,12 +67,10 @@ void raft_view_connections_text(const struct raft_shm *shm, const struct raft_vi
         }
 
         uint64_t nodes = find_connected(shm, view, slot);
-        raft_text_append(text, bytes, "%s%s to %s", text[0] != '\0' ? "; " : "",
-                         view->clients.names[slot], nodes == 0 ? "no node" : "");
-        for (uint64_t left = nodes; left != 0; left &= left - 1) {
-            raft_text_append(text, bytes, "%sn%u", left == nodes ? "" : ", ",
-                             view->faults.ids[__builtin_ctzll(left)]);
-        }
+        const struct raft_nodes_text names =
+            raft_text_nodes(view->faults.ids, RAFT_NODES_MAX, nodes, RAFT_NODES_LIST);
+        raft_text_join(text, bytes, "; ", "%s to %s", view->clients.names[slot],
+                       nodes == 0 ? "no node" : names.text);
     }
     raft_text_mark_cut(text, bytes);
 }

@@ -112,17 +112,11 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
         return;
     }
 
-    text[0] = 0;
+    raft_id ids[RAFT_NODES_MAX];
     for (uint32_t i = 0; i < count; i++) {
-        const char *before = ", ";
-        if (i == 0) {
-            before = "";
-        } else if (i + 1 == count) {
-            before = " and ";
-        }
-        raft_text_append(text, bytes, "%sn%u", before, view->nodes[i].id);
+        ids[i] = view->nodes[i].id;
     }
-
+    snprintf(text, bytes, "%s", raft_text_nodes(ids, count, UINT64_MAX, RAFT_NODES_SENTENCE).text);
     raft_text_mark_cut(text, bytes);
 }
 

@@ -235,6 +235,34 @@ void raft_text_append(char *text, size_t bytes, const char *format, ...)
     va_end(list);
 }
 
+void raft_text_join(char *text, size_t bytes, const char *joint, const char *format, ...)
+{
+    if (text[0] != '\0') {
+        raft_text_append(text, bytes, "%s", joint);
+    }
+
+    size_t used = strlen(text);
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(text + used, bytes - used, format, list);
+    va_end(list);
+}
+
+struct raft_nodes_text raft_text_nodes(const uint32_t *ids, uint32_t count, uint64_t chosen,
+                                       enum raft_nodes_style style)
+{
+    struct raft_nodes_text names = {""};
+    const char *joint = style == RAFT_NODES_TARGET ? "," : ", ";
+    uint64_t left = count < 64 ? chosen & ((UINT64_C(1) << count) - 1) : chosen;
+
+    for (; left != 0; left &= left - 1) {
+        bool has_and = style == RAFT_NODES_SENTENCE && (left & (left - 1)) == 0;
+        raft_text_join(names.text, sizeof names.text, has_and ? " and " : joint, "n%u",
+                       ids[__builtin_ctzll(left)]);
+    }
+    return names;
+}
+
 void raft_text_append_more(char *text, size_t bytes, const char *joint, uint32_t count)
 {
     if (count > 0) {

@@ -42,6 +42,24 @@ size_t raft_text_wrap(const char *text, size_t room);
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Adds an item to a list, with `joint` before it unless the text is empty. */
+void raft_text_join(char *text, size_t bytes, const char *joint, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+enum raft_nodes_style {
+    RAFT_NODES_TARGET,  /* "n1,n2,n3", as commands take it */
+    RAFT_NODES_LIST,    /* "n1, n2, n3" */
+    RAFT_NODES_SENTENCE /* "n1, n2 and n3" */
+};
+
+struct raft_nodes_text {
+    char text[64 * sizeof ", n4294967295"];
+};
+
+/* Names the nodes ids[i] for which bit i of `chosen` is set. `count` is at most 64. */
+struct raft_nodes_text raft_text_nodes(const uint32_t *ids, uint32_t count, uint64_t chosen,
+                                       enum raft_nodes_style style);
+
 /* Returns the ending of a regular noun: printf("%u node%s", count, raft_plural(count)). */
 static inline const char *raft_plural(uint64_t count)
 {

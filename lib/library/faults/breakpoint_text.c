@@ -295,7 +295,7 @@ static enum raft_error refuse_word(const struct word_set *words, const char *wor
             nearest = name;
         }
         if (name != NULL) {
-            raft_text_append(all, sizeof all, "%s%s", all[0] != 0 ? ", " : "", name);
+            raft_text_join(all, sizeof all, ", ", "%s", name);
         }
     }
 

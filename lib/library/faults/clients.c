@@ -23,8 +23,7 @@ void raft_fault_clients_append(const struct raft_fault_clients *clients, uint64_
     /* Clients take the highest free slots, so the oldest one has the highest. */
     for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
         if (((slots & clients->slots) >> slot & 1) != 0) {
-            raft_text_append(text, bytes, "%s%s", text[0] != '\0' ? separator : "",
-                             clients->names[slot]);
+            raft_text_join(text, bytes, separator, "%s", clients->names[slot]);
         }
     }
 }

@@ -54,7 +54,7 @@ static struct raft_fault_nodes name_present(const struct raft_fault_site *site, 
 /* Adds a word to a target or a rule. */
 static void add_word(char text[RAFT_FAULT_TEXT], const char *word)
 {
-    raft_text_append(text, RAFT_FAULT_TEXT, "%s%s", text[0] == '\0' ? "" : " ", word);
+    raft_text_join(text, RAFT_FAULT_TEXT, " ", "%s", word);
 }
 
 static void add_link(char text[RAFT_FAULT_TEXT], const char *from, char sign, const char *to)

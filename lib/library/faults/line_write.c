@@ -115,8 +115,7 @@ static struct raft_fault_nodes list_nodes(const raft_id ids[RAFT_NODES_MAX], uin
     uint32_t count = raft_sides_order(ids, order);
     for (uint32_t i = 0; i < count; i++) {
         if ((slots >> order[i] & 1) != 0) {
-            raft_text_append(nodes.text, sizeof nodes.text, "%s%sn%u",
-                             nodes.text[0] == '\0' ? "" : ",", prefix, ids[order[i]]);
+            raft_text_join(nodes.text, sizeof nodes.text, ",", "%sn%u", prefix, ids[order[i]]);
         }
     }
     return nodes;

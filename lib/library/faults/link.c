@@ -153,7 +153,7 @@ void raft_link_text(const struct raft_link *link, char *text, size_t bytes)
             continue;
         }
 
-        raft_text_append(text, bytes, "%s%s=", text[0] != 0 ? " " : "", qualities[i].name);
+        raft_text_join(text, bytes, " ", "%s=", qualities[i].name);
         if (qualities[i].kind == SHARE) {
             append_share(link->quality[i], text, bytes);
         } else {

@@ -224,7 +224,7 @@ static void add_links(const struct raft_fault *fault, const raft_id *ids, char *
             }
 
             if (count++ == 0) {
-                raft_text_append(text, bytes, "%sn%u>", text[0] != '\0' ? " " : "", ids[from]);
+                raft_text_join(text, bytes, " ", "n%u>", ids[from]);
             }
             raft_text_append(text, bytes, "%sn%u", count > 1 ? "," : "", ids[to]);
         }

@@ -8,6 +8,7 @@
  * log (chain.h). A set "can go on" if it is a quorum, and stays one when joining nodes become
  * voters.
  */
+#include "base/text.h"
 #include "check/audit.h"
 #include <stdio.h>
 
@@ -181,11 +182,12 @@ static bool halves_intersect(uint64_t a, uint64_t b)
 struct raft_check_names raft_check_names(uint64_t set)
 {
     struct raft_check_names names = {.text = "none"};
-    size_t used = 0;
+    if (set != 0) {
+        names.text[0] = '\0';
+    }
 
     for (; set != 0; set &= set - 1) {
-        used += (size_t)snprintf(names.text + used, sizeof names.text - used, "%sn%d",
-                                 used > 0 ? " " : "", __builtin_ctzll(set) + 1);
+        raft_text_join(names.text, sizeof names.text, " ", "n%d", __builtin_ctzll(set) + 1);
     }
     return names;
 }

@@ -29,7 +29,7 @@ void raft_check_text(uint32_t mask, char *text, size_t bytes)
     for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
         name_to_word(raft_check_list[i]->name, word);
         if ((mask >> i & 1) != 0) {
-            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "," : "", word);
+            raft_text_join(text, bytes, ",", "%s", word);
         }
     }
 }

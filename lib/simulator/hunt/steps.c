@@ -44,8 +44,7 @@ struct story_word raft_hunt_names(const struct story_writer *writer, uint32_t fi
 {
     struct story_word word = {""};
     for (uint32_t i = first; i < end; i++) {
-        raft_text_append(word.text, sizeof word.text, "%sn%u", i > first ? "," : "",
-                         writer->order[i]);
+        raft_text_join(word.text, sizeof word.text, ",", "n%u", writer->order[i]);
     }
     return word;
 }

@@ -42,8 +42,7 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes)
     text[0] = '\0';
     for (uint32_t fault = 0; fault < RAFT_SIM_FAULT_COUNT; fault++) {
         if ((mask >> fault & 1) != 0) {
-            raft_text_append(text, bytes, "%s%s", text[0] != 0 ? "," : "",
-                             raft_sim_fault_name((enum raft_sim_fault)fault));
+            raft_text_join(text, bytes, ",", "%s", raft_sim_fault_name((enum raft_sim_fault)fault));
         }
     }
 }

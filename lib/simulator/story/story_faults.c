@@ -132,8 +132,7 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault)
     }
     for (unsigned i = first; has_links && i < story->words_count; i++) {
         if (strchr(story->words[i], '=') == NULL) {
-            raft_text_append(fault->target, sizeof fault->target, "%s%s",
-                             fault->target[0] != 0 ? " " : "", story->words[i]);
+            raft_text_join(fault->target, sizeof fault->target, " ", "%s", story->words[i]);
         }
     }
 

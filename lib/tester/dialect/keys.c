@@ -271,7 +271,7 @@ static void append_key_name(const struct raft_program_key *key, char *list, size
 {
     const char *name = fnmatch("*[!A-Za-z0-9_]*", key->name, 0) == 0 ? key->simple : key->name;
     if (strlen(list) + strlen(name) + 1 < bytes || list[0] == '\0') {
-        raft_text_append(list, bytes, "%s%s", list[0] != '\0' ? "," : "", name);
+        raft_text_join(list, bytes, ",", "%s", name);
     }
 }
 

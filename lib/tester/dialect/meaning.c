@@ -171,9 +171,8 @@ static void list_unread_keys(struct reader *reader)
             format_value(key, value, sizeof value);
         }
 
-        raft_text_append(message->others, sizeof message->others, "%s%s%s%s",
-                         message->others[0] != '\0' ? ", " : "", key->name, lacks_result ? ":" : "",
-                         value);
+        raft_text_join(message->others, sizeof message->others, ", ", "%s%s%s", key->name,
+                       lacks_result ? ":" : "", value);
     }
 }
 

@@ -145,8 +145,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
         (void)snprintf(why, why_bytes, "the names of %s exceed %d bytes", key,
                        RAFT_PROGRAM_LIST_BYTES - 2);
     } else {
-        raft_text_append(list, RAFT_PROGRAM_LIST_BYTES, "%s%s", list[0] != '\0' ? "," : "",
-                         given + 1);
+        raft_text_join(list, RAFT_PROGRAM_LIST_BYTES, ",", "%s", given + 1);
         return true;
     }
 

@@ -262,7 +262,7 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
         } else if (name == NULL || strcmp(*name, word) != 0) {
             voters->count++;
             voters->may_be_nodes = lacks_self(reading);
-            raft_text_append(shown, RAFT_PROBE_VALUE_BYTES, "%s%s", shown[0] != 0 ? " " : "", word);
+            raft_text_join(shown, RAFT_PROBE_VALUE_BYTES, " ", "%s", word);
         }
     }
 }
@@ -289,7 +289,7 @@ static bool read_voters(const struct raft_probe_reading *reading, struct raft_pr
     for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
         raft_id id = reading->spec->nodes[i].id;
         if (raft_config_flags(&voters.nodes, id) != 0) {
-            raft_text_append(shown, sizeof shown, "%sn%u", shown[0] != 0 ? " " : "", id);
+            raft_text_join(shown, sizeof shown, " ", "n%u", id);
         }
     }
     raft_text_mark_cut(shown, sizeof shown);

@@ -24,7 +24,7 @@ static void write_names(const struct chaos_stage *stage, uint64_t nodes, char na
     names[0] = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         if ((nodes & chaos_stage_node(stage, all->ids[i])) != 0) {
-            append(names, NAMES_BYTES, "%sn%u", names[0] != 0 ? "," : "", all->ids[i]);
+            raft_text_join(names, NAMES_BYTES, ",", "n%u", all->ids[i]);
         }
     }
 }

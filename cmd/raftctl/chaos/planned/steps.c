@@ -133,7 +133,7 @@ void chaos_stage_describe(const struct chaos_stage *stage, uint64_t nodes, char 
             continue;
         }
 
-        append(text, bytes, "%sn%u ", text[0] != 0 ? ", " : "", node->id);
+        raft_text_join(text, bytes, ", ", "n%u ", node->id);
         if (!raft_view_is_current(node) || !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
             append(text, bytes, "shows no role");
             continue;

@@ -75,7 +75,7 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
             continue;
         }
 
-        append(names, sizeof names, "%sn%u", names[0] == 0 ? "" : ",", nodes->ids[i]);
+        raft_text_join(names, sizeof names, ",", "n%u", nodes->ids[i]);
         if (stops_nodes) {
             chaos->nodes[i].until_ms = chaos_now_ms(chaos) + fault->for_ms;
             chaos->nodes[i].is_killed = fault->kind != RAFT_FAULT_PAUSE;

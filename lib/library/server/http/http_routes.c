@@ -76,7 +76,7 @@ static void refuse_method(struct raft_http_call *call, unsigned allowed)
     char list[METHODS_BYTES] = "";
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
         if ((allowed & methods[i].method) != 0) {
-            raft_text_append(list, sizeof list, "%s%s", list[0] != 0 ? ", " : "", methods[i].name);
+            raft_text_join(list, sizeof list, ", ", "%s", methods[i].name);
         }
     }
 
