@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Endpoints (a host and a port) as socket addresses and as text. The adapters know only numeric
- * hosts; lib/server finds the addresses of names.
+ * hosts; lib/library/server finds the addresses of names.
  */
 #ifndef RAFT_COMMS_ENDPOINT_H
 #define RAFT_COMMS_ENDPOINT_H

@@ -4,7 +4,7 @@
  * The node submits writes and reads. Each one completes later with a call of raft_node_persisted(),
  * raft_node_entries(), raft_node_stored() or raft_node_image() on the host's thread. They are
  * processed in the order in which they came. Bytes that are passed by pointer must stay valid until
- * then. Adapters: lib/server/log_thread.c (a thread) and lib/sim/disk.c (a simulated disk).
+ * then. Adapters: server/log_thread.c (a thread) and sim/disk.c (a simulated disk).
  */
 #ifndef RAFT_LOG_WRITER_H
 #define RAFT_LOG_WRITER_H

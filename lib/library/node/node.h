@@ -7,8 +7,8 @@
  * is durable, applies committed commands and answers their clients. Events that arise meanwhile are
  * processed before the call returns.
  *
- * The same code runs on libevent (lib/server), in virtual time (lib/sim) and in tests. It does no
- * I/O of its own.
+ * The same code runs on libevent (server/server.h), in virtual time (sim/sim.h) and in tests. It
+ * does no I/O of its own.
  *
  * A committed command is applied in log order, also after a restart. It runs once, however often
  * its client sends it (sessions.h).

@@ -4,7 +4,7 @@
  * effects. It does no I/O, reads no clock, draws no random numbers and allocates no memory. Time
  * and entropy arrive with each event, timers leave as effects, and raft_init() gets all memory. The
  * core knows the terms and sizes of entries, never their bytes: these stay with the host
- * (lib/node).
+ * (lib/library/node).
  *
  * Durability: a persist effect has a sequence number. A message that promises something (a vote, an
  * acknowledgement) names the persist that it depends on (`after`). The host must not send it before

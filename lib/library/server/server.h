@@ -2,9 +2,9 @@
  *
  * A server runs one node on a real machine.
  *
- * The node (lib/node) has no I/O and no clock. The server gives it the cluster's clock, datagrams
- * from a socket, a thread that writes the log, and a wake-up at the next deadline. It publishes the
- * node's state in the status table, and answers requests on the node's Unix socket
+ * The node (node/node.h) has no I/O and no clock. The server gives it the cluster's clock,
+ * datagrams from a socket, a thread that writes the log, and a wake-up at the next deadline. It
+ * publishes the node's state in the status table, and answers requests on the node's Unix socket
  * (control/control.h) and over HTTP. One event loop on one thread runs all of this; only the log
  * has a second thread, which uses nothing but the log.
  *

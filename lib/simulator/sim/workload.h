@@ -64,8 +64,9 @@ void raft_sim_faults_text(uint64_t mask, char *text, size_t bytes);
  * with the reason in message, if it is no such list. */
 bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes);
 
-/* How a cluster is founded (node/folders.h). Except with NONE, a vote belongs to a disk with an id:
- * a node whose disk is lost comes back empty, and the leader gives its new disk the vote. */
+/* How a cluster is founded (node/founding/folders.h). Except with NONE, a vote belongs to a disk
+ * with an id: a node whose disk is lost comes back empty, and the leader gives its new disk the
+ * vote. */
 #define RAFT_SIM_FOUNDINGS(X)                                                                      \
     X(NONE, "none")         /* as before version 0.3: disks have no ids */                         \
     X(GIVEN, "given")       /* as under raftctl up */                                              \

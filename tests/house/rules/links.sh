@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # The file and the anchor of each relative link in a document exist. So do the pages and sections of the manual that the
-# sources name, as in "COPIES in raftctl-hosts(7)" or "COPIES in raftctl help hosts".
+# sources name, as in "COPIES in raftctl-hosts(7)" or "COPIES in raftctl help hosts", and the files and directories
+# that the comments of headers name.
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
@@ -43,9 +44,28 @@ check_mentions() {
   done
 }
 
+# A header may leave out the first directories of a file's path, as an include does.
+check_paths() {
+  list_sources '\.h' lib | xargs -r grep -HnE '^ *\*|/\*' | awk -F: '
+    NR == FNR {
+      for (path = $0; path != ""; sub(/^[^\/]*\/?/, "", path)) known[path] = 1
+      for (path = $0; sub(/\/[^\/]*$/, "", path);) known[path] = 1
+      next
+    }
+    {
+      count = split(substr($0, length($1 $2) + 3), words, /[^A-Za-z0-9_.\/<-]+/)
+      for (i = 1; i <= count; i++) {
+        sub(/[.\/]+$/, "", words[i])
+        is_path = words[i] ~ /^((lib|cmd|tests)\/.+|[a-z_0-9]+(\/[a-z_0-9]+)+\.[ch])$/
+        if (is_path && !(words[i] in known)) print $1 ":" $2 ": no such path: " words[i]
+      }
+    }' <(find lib cmd tests -type f) -
+}
+
 {
   { ls ./*.md && list_sources '\.md' .github clusters cmd lib man tests; } 2>/dev/null | sed 's|^\./||' | while read -r page; do
     check_links "$page"
   done
   check_mentions
+  check_paths
 } | conclude
