@@ -249,7 +249,7 @@ static const char bats_example[] =
 static void find_own_folder(const struct call *call, const char *relative, char folder[PATH_MAX])
 {
     char beside[PATH_MAX] = "";
-    if (!find_node_program(relative, beside, sizeof beside) || realpath(beside, folder) == NULL) {
+    if (!find_installed(relative, beside, sizeof beside) || realpath(beside, folder) == NULL) {
         fatal(call, EXIT_FALSE, "directory %s does not exist; reinstall raftctl", beside);
     }
 }

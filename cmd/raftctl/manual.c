@@ -38,7 +38,7 @@ static void list_pages(struct manual *manual)
 {
     char path[PATH_MAX];
     manual->count = 0;
-    if (!find_node_program("../share/raftctl/manual", path, sizeof path)) {
+    if (!find_installed("../share/raftctl/manual", path, sizeof path)) {
         return;
     }
 
@@ -64,7 +64,7 @@ static void list_pages(struct manual *manual)
 static FILE *open_page(const struct manual_page *page, const char *directory, const char *extension)
 {
     char path[PATH_MAX];
-    if (!find_node_program("../share/raftctl", path, sizeof path)) {
+    if (!find_installed("../share/raftctl", path, sizeof path)) {
         return NULL;
     }
 

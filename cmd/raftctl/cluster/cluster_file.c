@@ -56,7 +56,7 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     char path[PATH_MAX];
     snprintf(name, sizeof name, "../share/raftctl/recipes/%.32s.yaml", like);
 
-    if (!raft_paths_is_name(like) || !find_node_program(name, path, sizeof path) ||
+    if (!raft_paths_is_name(like) || !find_installed(name, path, sizeof path) ||
         realpath(path, real_path) == NULL) {
         fatal(call, EXIT_USAGE,
               "no recipe \"%s\" is installed; choose etcd, consul, nats, vault or zookeeper, or "

@@ -53,7 +53,7 @@ static int run_supervise(struct call *call)
         name = "raftadapter";
     }
 
-    if (!find_node_program(name, raftnode, sizeof raftnode)) {
+    if (!find_installed(name, raftnode, sizeof raftnode)) {
         fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
     }
 

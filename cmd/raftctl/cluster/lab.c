@@ -24,7 +24,7 @@ static int run_script(const struct call *call, const char *mode, const char *fol
                       const char *program, char output[PATH_MAX])
 {
     char script[PATH_MAX];
-    if (!find_node_program("../" SCRIPT, script, sizeof script) || access(script, R_OK) != 0) {
+    if (!find_installed("../" SCRIPT, script, sizeof script) || access(script, R_OK) != 0) {
         return complain(call, EXIT_FALSE, "cannot find " SCRIPT " (reinstall raftctl)");
     }
 

@@ -13,7 +13,7 @@
 #include "base/process.h"
 #include "supervisor/spawn.h"
 
-bool find_node_program(const char *name, char *path, size_t bytes)
+bool find_installed(const char *name, char *path, size_t bytes)
 {
     if (!raft_process_program(path, bytes)) {
         return false;
@@ -105,7 +105,7 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
     int status = 0;
     *lines = NULL;
 
-    if (!find_node_program("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
+    if (!find_installed("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
         return complain(
             call, EXIT_FALSE,
             "cannot %s: raftnode is not in the same directory as raftctl; reinstall raftctl", what);

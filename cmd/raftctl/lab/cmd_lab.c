@@ -72,7 +72,7 @@ static int read_course(const struct call *call, struct course *course)
     char path[2 * PATH_MAX];
     char message[PATH_MAX + 256] = "cannot find the exercises";
     bool is_found =
-        find_node_program("../share/raftctl/exercises", course->folder, sizeof course->folder);
+        find_installed("../share/raftctl/exercises", course->folder, sizeof course->folder);
     (void)snprintf(path, sizeof path, "%s/course.yaml", course->folder);
     return is_found && raft_tree_read(path, &course->exercises, message, sizeof message) == RAFT_OK
                ? EXIT_DONE

@@ -2,7 +2,7 @@
  *
  * The clocks of nodes, and pauses of their processes. A clock stores its last setting: it showed
  * .local at the world's time .world, and runs from there at .rate_permille. It stands still while
- * .stopped is set: pause.c does that for a frozen cluster and for a suspended process.
+ * .stopped is set: freeze.c does that for a frozen cluster and for a suspended process.
  */
 #include "base/assert.h"
 #include "sim/internal.h"

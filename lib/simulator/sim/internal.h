@@ -116,7 +116,7 @@ bool raft_sim_chance(struct raft_sim *sim, uint32_t stream, uint32_t permille);
 /* Draws a number in [0, n). */
 uint64_t raft_sim_below(struct raft_sim *sim, uint32_t stream, uint64_t n);
 
-/* pause.c */
+/* freeze.c */
 /* Ends a series of inputs: removes dead processes, and freezes the cluster after a hit. */
 void raft_sim_end_inputs(struct raft_sim *sim);
 /* Stops or restarts the clock and the gate of a process, according to what is frozen now. */

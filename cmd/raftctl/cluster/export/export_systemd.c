@@ -35,7 +35,7 @@ static void choose_program(struct export_plan *plan)
 
     if (given != NULL) {
         snprintf(plan->program, sizeof plan->program, "%s", given);
-    } else if (!find_node_program("raftnode", plan->program, sizeof plan->program)) {
+    } else if (!find_installed("raftnode", plan->program, sizeof plan->program)) {
         fatal(plan->call, EXIT_FALSE, "cannot find raftnode in the same directory as raftctl");
     }
 

@@ -219,7 +219,7 @@ static inline void note_words(char *const *argv)
 }
 
 /* `lab` finds its exercises in the current folder, which is transcripts/. */
-bool find_node_program(const char *name, char *path, size_t bytes)
+bool find_installed(const char *name, char *path, size_t bytes)
 {
     (void)name;
     return snprintf(path, bytes, ".") > 0;
