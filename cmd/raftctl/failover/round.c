@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: MIT */
+/* Plays one round of `bench failover`: starts the clients, hits the leader, and measures. */
+#include "failover/run.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/units.h"
+#include "chaos/setup.h"
+#include "failover/election.h"
+
+enum {
+    FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
+    WRITES_BEFORE = 3,     /* in each round, before the fault */
+    SUCCESSES_BEFORE = 2,  /* the same for the user's command */
+    FIRST_RUN_MS = 10000   /* the least time that it gets for its first run */
+};
+
+/* Starts the client, and waits for its first writes. A program that only elects is measured too. */
+static bool begin_writes(struct experiment *run)
+{
+    struct failover_writer *writer = &run->writer;
+    size_t before = failover_writer_count(writer);
+    uint64_t end_ms = raft_clock_ms() + failover_patience_ms(run);
+    uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
+    char why[ASK_REASON_BYTES + 64];
+
+    failover_writer_start(writer, run->followed.leader);
+    while (failover_look(run) && raft_clock_ms() < end_ms) {
+        if (failover_writer_count(writer) >= before + WRITES_BEFORE) {
+            return true;
+        }
+
+        /* Give up early if no write has ever succeeded: these nodes may only elect. */
+        if (failover_writer_count(writer) == 0 && raft_clock_ms() > first_ms && writer->sent > 2) {
+            break;
+        }
+    }
+
+    failover_writer_stop(writer);
+    if (run->code != EXIT_DONE) {
+        return false;
+    }
+
+    snprintf(why, sizeof why, "writes fail before the fault: %s", writer->why);
+
+    /* Writes that have worked in an earlier round must work again. */
+    if (before > 0) {
+        return failover_fail(run, EXIT_NOT_LIVE, why);
+    }
+
+    failover_show_progress(run, "");
+    call_warn(run->call, "%s%s; only the elections are measured", run->label, why);
+    run->subject.can_write = false;
+    return true;
+}
+
+static bool start_command(struct experiment *run, const char *cluster)
+{
+    return failover_repeater_start(&run->repeater, run->plan.command, cluster, run->call->shm) ||
+           failover_fail(run, exit_of_errno(errno), strerror(errno));
+}
+
+/* Fails if the command succeeds for a cluster that does not exist. Such a command has fixed
+ * addresses, and would show no outage of a scratch cluster. */
+void failover_check_command(struct experiment *run)
+{
+    uint64_t end_ms = raft_clock_ms() + MAX(run->plan.timeout_ms, FIRST_RUN_MS);
+    if (start_command(run, "scratch-none")) {
+        while (run->repeater.count == 0 && raft_clock_ms() < end_ms && failover_look(run)) {
+        }
+    }
+
+    if (run->repeater.successes > 0) {
+        run->code = complain(run->call, EXIT_USAGE,
+                             "the command succeeds even without a temporary cluster, so it must be "
+                             "using a different cluster; make it look up the addresses, as in sh "
+                             "-c 'etcdctl --endpoints $(raftctl port) ...'");
+    }
+    failover_repeater_stop(&run->repeater);
+}
+
+/* Starts the user's client, and waits until it works. */
+static bool begin_command(struct experiment *run)
+{
+    const struct failover_repeater *repeater = &run->repeater;
+    uint64_t end_ms = raft_clock_ms() + failover_patience_ms(run);
+    uint64_t first_ms = raft_clock_ms() + FIRST_WRITE_MS;
+    uint64_t first_run_ms = raft_clock_ms() + MAX(run->plan.timeout_ms, FIRST_RUN_MS);
+    bool is_first = run->result->count == 0;
+    char why[FAILOVER_TEXT];
+    if (!start_command(run, run->call->paths.name)) {
+        return false;
+    }
+
+    while (failover_look(run) && raft_clock_ms() < end_ms) {
+        if (repeater->successes >= SUCCESSES_BEFORE) {
+            return true;
+        }
+        bool fails = raft_clock_ms() > first_ms && repeater->count - repeater->successes > 2;
+        bool hangs = raft_clock_ms() > first_run_ms && repeater->count == 0;
+
+        /* Only the first round gives up early. Later the command is known to work. */
+        if (is_first && (fails || hangs)) {
+            break;
+        }
+    }
+
+    const char *reason = "it does not exit";
+    for (size_t i = 0; i < repeater->count; i++) {
+        if (!repeater->runs[i].has_succeeded) {
+            reason = repeater->runs[i].why;
+        }
+    }
+    raft_text_format(why, sizeof why, "the command fails before the fault: %s", reason);
+    return run->code == EXIT_DONE &&
+           failover_fail(run, is_first ? EXIT_REFUSED : EXIT_NOT_LIVE, why);
+}
+
+/* Adds the runs of the newest round to the result. */
+static void count_runs(struct experiment *run, uint64_t fault_at)
+{
+    struct failover_command_runs *runs = &run->result->runs;
+    uint32_t rounds = run->result->count;
+    double normal_ms = 0;
+    for (size_t i = 0; i < run->repeater.count; i++) {
+        const struct failover_attempt *one = &run->repeater.runs[i];
+        if (one->ended > fault_at && !one->has_succeeded) {
+            runs->failed_after++;
+        } else if (!one->has_succeeded) {
+            runs->failed_before++;
+        } else if (one->ended <= fault_at) {
+            normal_ms = (double)(one->ended - one->begun) / NS_PER_MS;
+        }
+    }
+
+    double earlier_ms = rounds > 1 ? runs->normal_ms * (rounds - 1) : 0;
+    runs->normal_ms = (earlier_ms + normal_ms) / rounds;
+}
+
+/* Waits until --keep-fault has passed since the election. Without an election the round has already
+ * taken longer than that. */
+static void keep_fault(struct experiment *run, const struct failover_election *election)
+{
+    if (election->leader == 0) {
+        return;
+    }
+
+    uint64_t end = election->leader_at + run->plan.keep_ms * NS_PER_MS;
+    while (raft_shm_wall(run->call->shm) < end && failover_look(run)) {
+    }
+}
+
+/* Call it when the cluster has recovered or the round is over. The outage has ended when a run that
+ * began afterwards succeeds. NAN: the experiment must end. */
+static double measure_outage(struct experiment *run, uint64_t fault_at)
+{
+    const struct failover_repeater *repeater = &run->repeater;
+    uint64_t recovered_at = raft_shm_wall(run->call->shm);
+    uint64_t limit = run->plan.timeout_ms * NS_PER_MS;
+    uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * NS_PER_MS / 4;
+
+    while (failover_look(run)) {
+        uint64_t now = raft_shm_wall(run->call->shm);
+        struct failover_outage outage =
+            failover_find_outage(repeater->runs, repeater->count, fault_at, now);
+        if (outage.last_seen > recovered_at || now > fault_at + limit) {
+            /* A command that only reads may succeed without a leader. */
+            bool works = outage.last_seen > MIN(recovered_at, now - quarter);
+            return works && outage.longest <= limit ? (double)outage.longest / NS_PER_MS : INFINITY;
+        }
+    }
+    return NAN;
+}
+
+/* Chooses a pause in place of a fault that ends the process, if the nodes have stored nothing. Raft
+ * is not safe if a node restarts without its state. */
+static void choose_fault(struct experiment *run)
+{
+    if (run->subject.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
+        failover_show_progress(run, "");
+        call_warn(run->call, "%sthe nodes have stored nothing, so the leader is paused instead",
+                  run->label);
+        run->subject.by = failover_find_fault("pause");
+    }
+}
+
+/* Runs the command of the fault. With -q its last line is its seq. */
+static bool hit_leader(struct experiment *run, struct failover_election *election)
+{
+    char line[FAILOVER_TEXT];
+    snprintf(line, sizeof line, "-q %s n%u %s", run->subject.by->command, election->hit,
+             run->subject.by->argument != NULL ? run->subject.by->argument : "");
+    run->code = undo_run_command(run->call, run->child, line);
+
+    const char *output = run->child->output;
+    const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
+    election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
+    return run->code == EXIT_DONE;
+}
+
+/* Returns the time of a phase as a round stores it. */
+static double phase_ms(const struct experiment *run, const struct failover_election *election,
+                       uint64_t at)
+{
+    uint64_t us = (MAX(at, election->hit_at) - election->hit_at) / 1000;
+    return at != 0 && us <= run->plan.timeout_ms * 1000 ? (double)us / 1000 : INFINITY;
+}
+
+/* What the client saw after the fault. */
+struct writes_seen {
+    uint64_t next_at; /* the first write that another node acknowledged; 0 = none */
+    bool went_on;     /* to the end of the round, although no new leader was seen */
+};
+
+/* Can the round have a first timeout, also one that is over? */
+static bool shows_timeout(const struct experiment *run, const struct failover_election *election)
+{
+    /* A server does not report that it hands over, and its successor then needs no timeout. */
+    if (run->subject.by->may_hand_over && !raft_view_can(run->call->view, RAFT_CAN_USE_TRANSPORT)) {
+        return false;
+    }
+
+    if (election->timeout_at != 0) {
+        return true;
+    }
+
+    /* None was seen. That means "over" only if there was no election, and one would have shown. */
+    return election->leader == 0 && !run->subject.may_hide_followers;
+}
+
+/* With has_late_roles, the election is timed only if there are no writes to time. */
+static void add_round(struct experiment *run, const struct failover_election *election,
+                      struct writes_seen writes, bool has_late_roles)
+{
+    const struct raft_view *view = run->call->view;
+    struct failover_round *round = &run->result->rounds[run->result->count++];
+    *round = (struct failover_round){.seq = election->hit_seq,
+                                     .hit = election->hit,
+                                     .leader = election->leader,
+                                     .split_votes = -1,
+                                     .has_kept_writing = writes.went_on,
+                                     .ms = {NAN, NAN, NAN, NAN}};
+
+    if (!has_late_roles) {
+        round->split_votes = failover_election_split_votes(election, view->term, view->leader != 0);
+        if (shows_timeout(run, election)) {
+            round->ms[FAILOVER_TIMEOUT] = phase_ms(run, election, election->timeout_at);
+        }
+    }
+
+    if (!has_late_roles || !run->subject.can_write) {
+        round->ms[FAILOVER_LEADER] = phase_ms(run, election, election->leader_at);
+    }
+
+    if (run->subject.can_write && !writes.went_on) {
+        round->ms[FAILOVER_WRITE] = phase_ms(run, election, writes.next_at);
+    }
+
+    round->is_over = isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE]);
+}
+
+static void show_round(struct experiment *run, const struct failover_round *round)
+{
+    char text[FAILOVER_TEXT];
+    char time[FAILOVER_TEXT];
+    enum failover_phase last = run->plan.command != NULL ? FAILOVER_OUTAGE : FAILOVER_WRITE;
+    raft_text_format(text, sizeof text, "%u/%u  %s%s n%u", run->result->count, run->plan.times,
+                     run->label, run->subject.by->name, round->hit);
+
+    for (enum failover_phase phase = FAILOVER_LEADER; phase <= last; phase++) {
+        append(text, sizeof text, "  %s %s", failover_phase_names[phase],
+               failover_time_text(round->ms[phase], time));
+    }
+    failover_show_progress(run, text);
+}
+
+/* Has the old leader served writes up to the end of a round that began at `begun`? */
+static bool have_writes_gone_on(struct experiment *run, const struct failover_election *election,
+                                uint64_t written_at, uint64_t begun, uint64_t now)
+{
+    if (election->leader != 0) {
+        return false;
+    }
+
+    /* After other faults, an answer of another node proves a leader that was not seen. */
+    if (written_at != 0 && !run->subject.by->holds_disk) {
+        return false;
+    }
+
+    uint64_t last_quarter = now - (now - begun) / 4;
+    return failover_writer_last(&run->writer) > last_quarter;
+}
+
+/* Gives the election its new events. False: the round cannot be timed. */
+static bool follow_election(const struct experiment *run, struct failover_election *election,
+                            struct raft_shm_cursor *cursor)
+{
+    struct raft_shm_event event;
+    while (raft_shm_event_next(run->call->shm, cursor, &event)) {
+        failover_election_event(election, &event);
+    }
+    return !election->is_spoiled && election->hit_at != 0 && cursor->lost == 0;
+}
+
+/* Follows the failover to its end, and adds the round unless it is spoiled. */
+static void measure(struct experiment *run, struct failover_election *election,
+                    struct raft_shm_cursor *cursor, bool has_late_roles)
+{
+    /* The old leader may have committed an earlier write, although another node answers it. */
+    struct failover_span after = {.begun = raft_shm_wall(run->call->shm)};
+
+    while (failover_look(run)) {
+        uint64_t now = raft_shm_wall(run->call->shm);
+        if (!follow_election(run, election, cursor)) {
+            run->spoiled++;
+            return;
+        }
+
+        after.ended = election->leader != 0 ? election->leader_at : UINT64_MAX;
+        uint64_t written_at = failover_writer_find(&run->writer, after);
+        bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
+        bool is_over = isinf(phase_ms(run, election, now));
+        if (!is_done && !is_over) {
+            continue;
+        }
+
+        run->spoiled = 0;
+        bool went_on = have_writes_gone_on(run, election, written_at, after.begun, now);
+        add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
+        return;
+    }
+}
+
+/* Says once that the times are upper bounds, and keeps that in the result. */
+static void note_late_roles(struct experiment *run)
+{
+    static const char note[] = "the times include the wait for the next probe";
+    struct failover_result *result = run->result;
+    if (raft_json_get(result->settings, "roles") == NULL) {
+        raft_json_add_string(result->settings, "roles", "polled");
+        append(result->setting, sizeof result->setting, "; %s", note);
+        failover_show_progress(run, "");
+        call_warn(run->call,
+                  "%sthe recipe does not define put, so %s (see raftctl help raftctl-recipes)",
+                  run->label, note);
+    }
+}
+
+/* Plays a round on the settled cluster, up to the repair. */
+void failover_play_round(struct experiment *run)
+{
+    const struct raft_view *view = run->call->view;
+    const struct raft_view_node *leader = raft_view_find(view, run->followed.leader);
+    struct raft_shm_cursor cursor = {.next = view->seq + 1};
+    struct failover_election election = {
+        .hit = leader->id,
+        .hit_term = raft_view_knows(leader, RAFT_KNOWN_TERM) ? leader->node.term : 0,
+        .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT)};
+    failover_election_begin(&election, view);
+
+    bool has_late_roles = run->subject.has_late_roles && raft_view_is_polled(leader);
+    /* Other nodes than ours choose their own heartbeat; it is shorter than their timeout. */
+    raft_time period = election.reports_timeouts ? view->cluster.heartbeat_interval
+                                                 : view->cluster.election_timeout;
+    uint32_t count = run->result->count;
+
+    if (run->plan.command != NULL && !begin_command(run)) {
+        return;
+    }
+    if (run->subject.can_write && !begin_writes(run)) {
+        return;
+    }
+    if (has_late_roles && !run->subject.can_write) {
+        note_late_roles(run);
+    }
+    if (run->result->count == 0) {
+        choose_fault(run);
+    }
+
+    /* The fault comes at a random point of the heartbeat interval, as a real one does. */
+    if (failover_look_after(run, raft_random_system() % (period + 1)) &&
+        hit_leader(run, &election)) {
+        run->writer.is_disk_held = run->subject.by->holds_disk;
+        measure(run, &election, &cursor, has_late_roles);
+    }
+
+    if (run->result->count > count) {
+        struct failover_round *round = &run->result->rounds[count];
+        keep_fault(run, &election);
+        if (run->plan.command != NULL) {
+            round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
+            count_runs(run, election.hit_at);
+        }
+        round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / NS_PER_MS;
+        show_round(run, round);
+    }
+}
