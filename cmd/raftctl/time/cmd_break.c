@@ -309,7 +309,7 @@ static int remove_breaks(struct call *call)
 
     raft_json_add_integer(call->answer, "removed", removed); /* the sum of all answers */
     print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
-                 raft_plural(removed));
+                 raft_plural((uint64_t)removed));
     return EXIT_DONE;
 }
 

@@ -71,7 +71,7 @@ static int run_freeze_or_thaw(struct call *call)
         long long parked = (long long)raft_json_integer(answer, "parked", 0);
         print_change(call, answer, &nodes, "frozen%s%s%s: %lld node%s parked in %.1f ms",
                      is_unchanged ? " already" : "", nodes.count > 0 ? " " : "",
-                     names_of(&nodes).text, parked, raft_plural(parked),
+                     names_of(&nodes).text, parked, raft_plural((uint64_t)parked),
                      (double)raft_json_integer(answer, "us", 0) / 1000);
     } else {
         print_change(call, answer, &nodes, "%s%s%s", is_unchanged ? "not frozen" : "thawed",

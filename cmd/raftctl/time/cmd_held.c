@@ -97,7 +97,7 @@ static bool pass_delayed(struct call *call, raft_id id)
     } else if (count > 0) {
         say(call,
             "n%u still has %" PRId64 " message%s delayed by a link; continue with: raftctl step",
-            id, count, raft_plural(count));
+            id, count, raft_plural((uint64_t)count));
     }
     return count > 0;
 }
@@ -192,7 +192,7 @@ static int64_t add_http(struct table *table, raft_id id, const struct raft_json 
         table_add(table, PLAIN, "in");
         table_add(table, PLAIN, "%s %s, %" PRId64 " byte%s",
                   raft_json_string(request, "method", ""), raft_json_string(request, "path", ""),
-                  bytes, raft_plural(bytes));
+                  bytes, raft_plural((uint64_t)bytes));
     }
     return (int64_t)count;
 }
@@ -203,7 +203,7 @@ static void add_count(struct table *table, raft_id id, int64_t count, const char
     if (count > 0) {
         table_add(table, PLAIN, "n%u", id);
         table_add(table, PLAIN, "in");
-        table_add(table, PLAIN, "%" PRId64 " %s%s", count, what, raft_plural(count));
+        table_add(table, PLAIN, "%" PRId64 " %s%s", count, what, raft_plural((uint64_t)count));
     }
 }
 
@@ -226,7 +226,7 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
         table_add(table, PLAIN, "n%u", id);
         table_add(table, PLAIN, "out");
         table_add(table, PLAIN, "%" PRId64 " message%s that a link delays", delayed,
-                  raft_plural(delayed));
+                  raft_plural((uint64_t)delayed));
     }
 
     add_count(table, id, raft_json_integer(held, "writes", 0), "finished write");
