@@ -59,7 +59,7 @@ check_paths() {
         is_path = words[i] ~ /^((lib|cmd|tests)\/.+|[a-z_0-9]+(\/[a-z_0-9]+)+\.[ch])$/
         if (is_path && !(words[i] in known)) print $1 ":" $2 ": no such path: " words[i]
       }
-    }' <(find lib cmd tests -type f) -
+    }' <(list_sources . lib cmd tests) -
 }
 
 {
