@@ -3,7 +3,7 @@
  * An LMDB log (the "store") with a faster file in front of it, the "journal":
  * 1. A write becomes one "frame" of the journal, and returns after one fdatasync().
  * 2. A worker thread later copies the frames from the journal's `tail` to its `head` into the
- *    store, if possible when a snapshot has just made most of them obsolete.
+ *    store, if possible when a snapshot has just made most of them obsolete (journal_worker.h).
  * 3. The newest entries are read from the journal (recent.h), all others from the store, also
  *    during a copy. Everything else that uses the store waits for the worker.
  *
@@ -20,36 +20,25 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/lock.h"
 #include "base/random.h"
 #include "log/frame.h"
+#include "log/journal_worker.h"
 #include "log/replay.h"
 
 enum {
     JOURNAL_BYTES_DEFAULT = 16 * 1024 * 1024,
-    SMALL_IMAGE_BYTES = 1024 * 1024,
     WRITES_BEFORE_JOURNAL = 32, /* before the file is made */
-    WRITES_BEFORE_RETRY = 4096, /* before the next attempt to make it */
     ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
 };
 
 static const struct raft_log_ops journal_ops;
 
-static void record_transaction(struct raft_log_journal *self);
-
 static struct raft_log_journal *cast_log(struct raft_log *log)
 {
     return (struct raft_log_journal *)log;
-}
-
-/* After FULL, INVALID and PERMISSION nothing was written. Any other error ends all writing. */
-static void break_if_fatal(struct raft_log_journal *self, enum raft_error error)
-{
-    self->is_broken = self->is_broken || (error != RAFT_OK && error != RAFT_FULL &&
-                                          error != RAFT_INVALID && error != RAFT_PERMISSION);
 }
 
 /* Returns the result of a write to the store, or RAFT_IO if its files were deleted (folder.h). */
@@ -60,205 +49,6 @@ static enum raft_error check_files(struct raft_log_journal *self, enum raft_erro
         return RAFT_IO;
     }
     return error;
-}
-
-/* -- the thread ---------------------------------------------------------------------------------*/
-
-static void make_file(void *context)
-{
-    struct raft_log_journal *self = context;
-    self->task_error = raft_journal_create(self->directory, self->journal_bytes);
-}
-
-static void copy_frames(void *context)
-{
-    struct raft_log_journal *self = context;
-    self->task_error = RAFT_OK;
-    if (self->copy_end.seq != self->journal->tail.seq) {
-        self->task_error =
-            raft_replay(self->store, self->journal, &self->copy_end, self->copy_base, true);
-    }
-
-    if (self->is_trimming) {
-        self->trim_error = self->task_error;
-    }
-    if (self->is_trimming && self->task_error == RAFT_OK) {
-        self->trim_error =
-            raft_store_trim(self->store, raft_log_journal_copy_room(self), self->folder);
-    }
-}
-
-/* After a trim, data.mdb may be a new file. The file last_write names the files of the store, so it
- * is written again. */
-static void finish_trim(struct raft_log_journal *self)
-{
-    break_if_fatal(self, self->trim_error);
-    if (self->trim_error == RAFT_OK) {
-        record_transaction(self);
-    }
-}
-
-/* Takes over the result of the worker's task: opens the new file, or frees the copied frames. */
-static enum raft_error finish_task(struct raft_log_journal *self)
-{
-    if (self->is_making) {
-        self->is_making = false;
-
-        /* The log works without a journal, so a failure only postpones it. */
-        if (self->task_error != RAFT_OK ||
-            raft_journal_open(self->directory, false, &self->journal) != RAFT_OK) {
-            self->writes_left = WRITES_BEFORE_RETRY;
-        } else {
-            raft_folder_add_journal(self->folder, self->journal->fd);
-            self->journal->folder = self->folder;
-        }
-
-        self->recent.journal = self->journal;
-    }
-
-    if (self->is_copying) {
-        self->is_copying = false;
-        if (self->is_trimming) {
-            self->is_trimming = false;
-            finish_trim(self);
-        }
-
-        if (self->task_error == RAFT_OK) {
-            self->uncopied_bytes -= self->copy_bytes;
-        }
-
-        /* After RAFT_FULL, copy_end is where the copy has stopped. */
-        if (self->task_error == RAFT_OK || self->task_error == RAFT_FULL) {
-            self->journal->tail = self->copy_end;
-            raft_recent_trim(&self->recent, self->copy_end.position);
-        }
-
-        break_if_fatal(self, self->task_error);
-
-        /* The copy may have succeeded, and the trim after it may have broken the log. */
-        return self->is_broken && self->task_error == RAFT_OK ? RAFT_IO : self->task_error;
-    }
-
-    return RAFT_OK;
-}
-
-static void start_copy(struct raft_log_journal *self)
-{
-    self->is_copying = true;
-    self->copy_end = self->journal->head;
-    self->copy_base = self->summary.base;
-    self->copy_bytes = self->uncopied_bytes;
-    self->images = 0;
-
-    raft_worker_run(self->worker, copy_frames, self);
-}
-
-/* Waits until the store can be used. */
-static enum raft_error wait_for_store(struct raft_log_journal *self)
-{
-    if (self->is_copying) {
-        raft_worker_wait(self->worker);
-        return finish_task(self);
-    }
-
-    return RAFT_OK;
-}
-
-/* Copies all frames, so that the store has the whole log. */
-static enum raft_error flush_journal(struct raft_log_journal *self)
-{
-    enum raft_error error = wait_for_store(self);
-
-    bool has_frames = self->is_active && self->journal->tail.seq != self->journal->head.seq;
-
-    /* RAFT_FULL was the result of an earlier copy, and this one may succeed. */
-    if (has_frames && (error == RAFT_OK || error == RAFT_FULL)) {
-        start_copy(self);
-        error = wait_for_store(self);
-    }
-
-    return error;
-}
-
-/* Gives disk space back if the file is too large. An error only fails the next write. */
-static void trim_store(struct raft_log_journal *self)
-{
-    /* A log that only grew for a slow peer keeps its space, because it may soon need it again. */
-    if (!self->may_be_oversized || !raft_store_is_oversized(self->store, &self->summary.snapshot)) {
-        self->may_be_oversized = false;
-        return;
-    }
-
-    if (!self->is_active) {
-        self->trim_error =
-            raft_store_trim(self->store, raft_log_journal_copy_room(self), self->folder);
-        finish_trim(self);
-        return;
-    }
-
-    (void)wait_for_store(self); /* After RAFT_FULL, the next copy may succeed. */
-    if (!self->is_broken) {
-        self->is_trimming = true;
-        start_copy(self);
-    }
-}
-
-/* Call it after a new snapshot. The trim begins at once, because no further write may come. */
-static void trim_if_shrunk(struct raft_log_journal *self, const struct raft_snapshot *former)
-{
-    if (former->bytes > SMALL_IMAGE_BYTES && self->summary.snapshot.bytes < former->bytes) {
-        self->may_be_oversized = true;
-    }
-
-    self->may_be_oversized |= self->lacks_reserve;
-    trim_store(self);
-}
-
-/* Counts what a write in the journal will take in the store. */
-static void count_uncopied(struct raft_log_journal *self, const struct raft_log_write *write)
-{
-    const struct raft_table *table = self->store->table;
-    for (uint32_t i = 0; i < write->count; i++) {
-        self->uncopied_bytes += raft_table_record_bytes(table, sizeof(struct raft_record_head) +
-                                                                   write->entries[i].bytes);
-    }
-
-    if (write->install != NULL && raft_frame_has_image(write->install, write->image)) {
-        self->uncopied_bytes += raft_table_record_bytes(table, write->install->bytes);
-    }
-}
-
-/* A copy is due when the journal is 3/4 full, or 5/8 right after a compaction, which leaves few
- * entries to copy. It is also due after a second large image, because the older one wastes
- * space. */
-static bool is_copy_due(const struct raft_log_journal *self)
-{
-    const struct raft_journal *journal = self->journal;
-    uint64_t used = journal->head.position - journal->tail.position;
-    uint64_t used_max = self->is_compacted ? journal->bytes / 8 * 5 : journal->bytes / 4 * 3;
-    return self->images > 1 || used > used_max;
-}
-
-/* Lets the worker copy when that is due, or make the file after some writes. */
-static void start_due_task(struct raft_log_journal *self)
-{
-    if (!raft_worker_is_idle(self->worker)) {
-        return;
-    }
-
-    (void)finish_task(self); /* A full disk matters only when the journal is full, too. */
-
-    const struct raft_journal *journal = self->journal;
-    if (journal == NULL && self->writes_left > 0 && --self->writes_left == 0) {
-        self->is_making = true;
-        raft_worker_run(self->worker, make_file, self);
-    }
-
-    if (journal != NULL && self->is_active && !self->is_broken && is_copy_due(self)) {
-        start_copy(self);
-    }
-
-    self->is_compacted = false;
 }
 
 /* -- writing ------------------------------------------------------------------------------------*/
@@ -274,7 +64,7 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
 
     enum raft_error error = raft_last_write_sync(&self->last_write);
     if (error != RAFT_OK) {
-        break_if_fatal(self, error);
+        raft_log_journal_break_if_fatal(self, error);
         return error;
     }
 
@@ -291,16 +81,6 @@ static enum raft_error prepare_journal_start(struct raft_log_journal *self)
     raft_unlock(&self->store->mutex);
 
     return RAFT_OK;
-}
-
-/* Writes the number of the store's newest transaction to the file last_write. */
-static void record_transaction(struct raft_log_journal *self)
-{
-    struct raft_store *store = self->store;
-    raft_lock(&store->mutex); /* The transaction of another thread may not be durable yet. */
-    raft_last_write_note_transaction(&self->last_write, store->origin.stored.files,
-                                     raft_table_transaction(store->table));
-    raft_unlock(&store->mutex);
 }
 
 /* Makes the prepared frame durable. summary is the state after it. */
@@ -326,22 +106,22 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
         self->is_active = self->journal != NULL && is_writable;
         self->summary = self->store->summary;
         raft_recent_clear(&self->recent, self->summary.last);
-        record_transaction(self);
+        raft_log_journal_record_transaction(self);
     }
 
-    break_if_fatal(self, error);
+    raft_log_journal_break_if_fatal(self, error);
     return error;
 }
 
 /* Empties an active journal, or starts an unused one, before a direct change of the store. */
 static enum raft_error prepare_direct_change(struct raft_log_journal *self)
 {
-    enum raft_error error = flush_journal(self);
+    enum raft_error error = raft_log_journal_flush(self);
     if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
         /* A data.mdb restored from before this point would ignore the journal. Renewing the store's
          * origin (origin.h) lets a later start notice such a restore. */
         error = raft_origin_renew_and_sync(&self->store->origin);
-        break_if_fatal(self, error);
+        raft_log_journal_break_if_fatal(self, error);
     }
 
     return error == RAFT_OK ? prepare_journal_start(self) : error;
@@ -390,7 +170,7 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
     uint64_t position;
 
     /* This also takes over the result of a finished task, which may break the log. */
-    start_due_task(self);
+    raft_log_journal_start_due_task(self);
     if (self->is_broken) {
         return RAFT_IO;
     }
@@ -404,7 +184,7 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
 
     /* Only a copy to the store frees the journal. */
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
-        error = flush_journal(self);
+        error = raft_log_journal_flush(self);
     }
     if (error != RAFT_OK) {
         return error;
@@ -420,11 +200,11 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
         raft_recent_add(&self->recent, writes, count, position, position);
         self->summary = summary;
         for (uint32_t i = 0; i < count; i++) {
-            count_uncopied(self, &writes[i]);
+            raft_log_journal_count_uncopied(self, &writes[i]);
         }
     }
 
-    break_if_fatal(self, error);
+    raft_log_journal_break_if_fatal(self, error);
     return error;
 }
 
@@ -435,7 +215,7 @@ static enum raft_error write_log(struct raft_log *log, const struct raft_log_wri
     const struct raft_snapshot former = self->summary.snapshot;
     enum raft_error error = store_writes(log, writes, count);
     if (error == RAFT_OK && self->summary.snapshot.index != former.index) {
-        trim_if_shrunk(self, &former);
+        raft_log_journal_trim_if_shrunk(self, &former);
     }
 
     if (error == RAFT_OK) {
@@ -456,7 +236,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
 
     enum raft_error error = raft_log_journal_check_compaction(self, snapshot, first, &summary);
     if (error == RAFT_OK && !raft_journal_has_room(self->journal, bytes)) {
-        error = flush_journal(self);
+        error = raft_log_journal_flush(self);
     }
     if (error != RAFT_OK) {
         return error;
@@ -470,7 +250,8 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     if (error == RAFT_OK) {
         raft_recent_add_image(&self->recent, snapshot, image, position + used);
         self->summary = summary;
-        count_uncopied(self, &(struct raft_log_write){.install = snapshot, .image = image});
+        raft_log_journal_count_uncopied(
+            self, &(struct raft_log_write){.install = snapshot, .image = image});
         self->is_compacted = true;
         self->images += !raft_frame_has_image(snapshot, image); /* counts the large ones */
     }
@@ -478,13 +259,13 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     /* An app with its state on disk needs the snapshot in the store: see
      * raft_log_store_snapshots(). */
     if (error == RAFT_OK && self->stores_snapshots) {
-        error = flush_journal(self);
+        error = raft_log_journal_flush(self);
         if (error == RAFT_FULL) {
             error = RAFT_OK; /* It is durable in the journal. */
         }
     }
 
-    break_if_fatal(self, error);
+    raft_log_journal_break_if_fatal(self, error);
     return error;
 }
 
@@ -533,48 +314,6 @@ const char *raft_log_explain(struct raft_log *log, enum raft_error error)
     return raft_store_explain(self->store, error);
 }
 
-/* Copies the journal, whose size in the store is only estimated, and removes what a snapshot has
- * replaced. An error only fails the next write. */
-static void tidy_store(struct raft_log_journal *self)
-{
-    enum raft_error error = flush_journal(self);
-    if (error == RAFT_OK || error == RAFT_FULL) {
-        break_if_fatal(self, raft_store_tidy(self->store));
-    }
-}
-
-/* The size of the frames is only estimated, and old images may be left. So the reserve counts as
- * lacking only after the store was tidied. */
-static void reclaim_reserve(struct raft_log_journal *self)
-{
-    raft_log_journal_keep_reserve(self);
-    if (self->lacks_reserve && !self->is_broken) {
-        tidy_store(self);
-        raft_log_journal_keep_reserve(self);
-    }
-}
-
-bool raft_log_renew_reserve(struct raft_log *log)
-{
-    struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self == NULL || self->store->lock_fd < 0) {
-        return true;
-    }
-
-    if (raft_worker_is_idle(self->worker)) {
-        (void)finish_task(self); /* A fatal error fails the next write. */
-    }
-
-    /* A compact copy that has found no room is tried again. */
-    if (!self->is_broken && !self->is_copying && self->trim_error == RAFT_FULL) {
-        self->trim_error = RAFT_OK;
-        trim_store(self);
-    }
-
-    reclaim_reserve(self);
-    return !self->lacks_reserve;
-}
-
 static enum raft_error store_compaction(struct raft_log *log, const struct raft_snapshot *snapshot,
                                         const void *image, raft_index first)
 {
@@ -605,8 +344,8 @@ static enum raft_error compact_log(struct raft_log *log, const struct raft_snaps
     /* The next snapshot may follow without a write in between, and may need the pages of the image
      * that this one has replaced. */
     if (error == RAFT_OK) {
-        trim_if_shrunk(cast_log(log), &former);
-        reclaim_reserve(cast_log(log));
+        raft_log_journal_trim_if_shrunk(cast_log(log), &former);
+        raft_log_journal_reclaim_reserve(cast_log(log));
     }
     return error;
 }
@@ -630,7 +369,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
     struct raft_log_journal *self = cast_log(log);
     bool is_writable = self->store->lock_fd >= 0;
 
-    enum raft_error error = flush_journal(self);
+    enum raft_error error = raft_log_journal_flush(self);
     if (error == RAFT_OK && is_writable) {
         error = prepare_journal_start(self);
     }
@@ -646,7 +385,7 @@ static enum raft_error load_log(struct raft_log *log, struct raft_log_state *sta
 
     error = adopt_store_state(self, error);
     if (error == RAFT_OK) {
-        trim_store(self);
+        raft_log_journal_trim(self);
         raft_log_journal_keep_reserve(self);
     }
     return error;
@@ -657,7 +396,7 @@ static enum raft_error read_runs(struct raft_log *log, raft_index from, struct r
 {
     struct raft_log_journal *self = cast_log(log);
     *count = 0;
-    enum raft_error error = flush_journal(self);
+    enum raft_error error = raft_log_journal_flush(self);
     if (error != RAFT_OK) {
         return error;
     }
@@ -672,7 +411,7 @@ static enum raft_error list_configs(struct raft_log *log, raft_index after, raft
     struct raft_log_journal *self = cast_log(log);
     *count = 0;
 
-    enum raft_error error = flush_journal(self);
+    enum raft_error error = raft_log_journal_flush(self);
     if (error == RAFT_OK) {
         error = raft_log_configs(&self->store->base, after, indexes, indexes_max, count);
         raft_recent_configs(&self->recent, after, indexes, indexes_max, count);
@@ -691,7 +430,7 @@ static enum raft_error label_log(struct raft_log *log, struct raft_log_label *la
 static void close_log(struct raft_log *log)
 {
     struct raft_log_journal *self = cast_log(log);
-    enum raft_error error = wait_for_store(self);
+    enum raft_error error = raft_log_journal_wait_for_store(self);
     raft_worker_free(&self->worker);
 
     /* A clean stop renews the origin, so that a data.mdb from before it counts as a copy

@@ -110,7 +110,7 @@ uint64_t raft_log_short_map_bytes(struct raft_log *log);
 /* Returns the cause of an error after which the log writes nothing more. */
 const char *raft_log_explain(struct raft_log *log, enum raft_error error);
 
-/* For log_journal.c and journal_reserve.c. find() returns NULL for a log without a journal.
+/* For log_journal.c and journal_*.c. find() returns NULL for a log without a journal.
  * keep_reserve() allocates what is missing of the reserve, and sets lacks_reserve. copy_room()
  * returns the part of the reserve that a compact copy of data.mdb must have from its start. */
 struct raft_log_journal *raft_log_journal_find(struct raft_log *log);
