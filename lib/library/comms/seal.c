@@ -230,8 +230,8 @@ static bool is_plaintext(const struct peer_slot *slot, const struct raft_seal_pa
 }
 
 /* Chooses the key for a datagram to a party. Before a pairing, each datagram uses the next key. */
-static struct raft_cipher *choose_key(struct raft_seal *seal, struct peer_slot *slot,
-                                      const struct raft_seal_party *to)
+static const struct raft_cipher *choose_key(struct raft_seal *seal, struct peer_slot *slot,
+                                            const struct raft_seal_party *to)
 {
     uint32_t key = slot->key;
     if (to->key > 0) {
@@ -249,8 +249,7 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
     bool is_client = to->node == 0;
     struct peer_slot *slot =
         is_client ? find_client(seal, to->ours) : find_or_add_node(seal, to->node);
-    struct raft_cipher_stream stream;
-    struct raft_cipher *key = choose_key(seal, slot, to);
+    const struct raft_cipher *key = choose_key(seal, slot, to);
 
     uint64_t slot_token = slot->ours != 0 ? slot->ours : slot->next;
     bool has_tokens = to->ours != 0; /* An answer brings its tokens; else the slot has them. */
@@ -260,14 +259,13 @@ size_t raft_seal_sign(struct raft_seal *seal, const struct raft_seal_party *to, 
     at = raft_bytes_put(at, has_tokens ? to->theirs : slot->theirs, 8);
     at = raft_bytes_put(at, slot->sent, 8);
 
-    raft_cipher_begin(key, nonce, &stream);
     if (!is_plaintext(slot, to)) {
-        raft_cipher_apply(&stream, datagram + RAFT_HEADER_BYTES, bytes - RAFT_HEADER_BYTES);
+        raft_cipher_apply(key, nonce, datagram + RAFT_HEADER_BYTES, bytes - RAFT_HEADER_BYTES);
     }
 
     /* The tag comes last, because it covers the encrypted body, the checksum and the nonce. */
     raft_datagram_set_checksum(datagram, bytes);
-    raft_cipher_sign(&stream, (struct raft_span){datagram, bytes + RAFT_CIPHER_NONCE_BYTES}, at);
+    raft_cipher_sign(key, nonce, (struct raft_span){datagram, bytes + RAFT_CIPHER_NONCE_BYTES}, at);
     return bytes + RAFT_SEAL_BYTES;
 }
 
@@ -301,16 +299,14 @@ size_t raft_seal_again(struct raft_seal *seal, raft_id node, uint8_t *buffer)
 /* -- receiving ----------------------------------------------------------------------------------*/
 
 /* Checks the tag with each key, and sets seal->used_key. Returns false if no key fits. */
-static bool verify_tag(struct raft_seal *seal, struct raft_span datagram,
-                       struct raft_cipher_stream *stream)
+static bool verify_tag(struct raft_seal *seal, struct raft_span datagram)
 {
     const uint8_t *tag = (const uint8_t *)datagram.data + datagram.bytes - RAFT_CIPHER_TAG_BYTES;
     datagram.bytes -= RAFT_CIPHER_TAG_BYTES;
 
     for (uint8_t i = 0; i < seal->keys_count; i++) {
         uint8_t key = (uint8_t)(seal->used_key + i) % seal->keys_count;
-        raft_cipher_begin(&seal->keys[key], tag - RAFT_CIPHER_NONCE_BYTES, stream);
-        if (raft_cipher_check(stream, datagram, tag)) {
+        if (raft_cipher_check(&seal->keys[key], tag - RAFT_CIPHER_NONCE_BYTES, datagram, tag)) {
             seal->used_key = key;
             return true;
         }
@@ -465,20 +461,19 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
                       struct raft_seal_verdict *verdict)
 {
     struct raft_span datagram = incoming->datagram;
-    struct raft_cipher_stream stream;
     ASSERT(datagram.bytes >= RAFT_HEADER_BYTES + RAFT_SEAL_BYTES);
     *verdict = (struct raft_seal_verdict){.from.node = incoming->node};
 
-    if (!verify_tag(seal, datagram, &stream)) {
+    if (!verify_tag(seal, datagram)) {
         verdict->result = RAFT_SEAL_FORGED;
         return;
     }
 
     verdict->from.key = seal->used_key + 1; /* A party counts keys from 1. */
-    const uint8_t *at = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
-    const struct trailer trailer = {.peer_token = raft_bytes_get(at, 8),
-                                    .own_token = raft_bytes_get(at + 8, 8),
-                                    .number = raft_bytes_get(at + 16, 8)};
+    const uint8_t *nonce = (const uint8_t *)datagram.data + datagram.bytes - RAFT_SEAL_BYTES;
+    const struct trailer trailer = {.peer_token = raft_bytes_get(nonce, 8),
+                                    .own_token = raft_bytes_get(nonce + 8, 8),
+                                    .number = raft_bytes_get(nonce + 16, 8)};
 
     struct peer_slot *slot = incoming->node != 0 ? find_or_add_node(seal, incoming->node)
                                                  : find_client(seal, trailer.own_token);
@@ -508,7 +503,8 @@ void raft_seal_verify(struct raft_seal *seal, const struct raft_seal_incoming *i
     slot->key = MIN(slot->key, seal->used_key); /* the newer one */
 
     if (trailer.number >= can_decrypt_bit) { /* The sender has encrypted it. */
-        raft_cipher_apply(&stream, (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
+        raft_cipher_apply(&seal->keys[seal->used_key], nonce,
+                          (uint8_t *)datagram.data + RAFT_HEADER_BYTES,
                           datagram.bytes - RAFT_HEADER_BYTES - RAFT_SEAL_BYTES);
     }
 }

@@ -153,15 +153,12 @@ static void a_key_is_exchanged_under_load(void **state)
 }
 
 /* Returns a hash of zeros that were encrypted, and of their tag. */
-static uint64_t hash_encrypted(struct raft_cipher *cipher, uint8_t ours, uint8_t theirs,
-                               size_t bytes)
+static uint64_t hash_encrypted(const struct raft_cipher *cipher, size_t bytes)
 {
-    const uint8_t nonce[RAFT_CIPHER_NONCE_BYTES] = {ours, [15] = theirs, [23] = 1};
+    const uint8_t nonce[RAFT_CIPHER_NONCE_BYTES] = {1, [15] = 2, [23] = 1};
     uint8_t body[1000 + RAFT_CIPHER_TAG_BYTES] = {0};
-    struct raft_cipher_stream stream;
-    raft_cipher_begin(cipher, nonce, &stream);
-    raft_cipher_apply(&stream, body, bytes);
-    raft_cipher_sign(&stream, (struct raft_span){body, bytes}, body + bytes);
+    raft_cipher_apply(cipher, nonce, body, bytes);
+    raft_cipher_sign(cipher, nonce, (struct raft_span){body, bytes}, body + bytes);
     return raft_hash_bytes(RAFT_HASH_SEED, body, bytes + RAFT_CIPHER_TAG_BYTES);
 }
 
@@ -173,24 +170,9 @@ static void bodies_of_all_sizes_keep_their_encrypted_form(void **state)
     (void)state;
     raft_cipher_init(&cipher, 7, stages[0].list[0]);
     for (size_t bytes = 0; bytes <= 1000; bytes++) {
-        hash = raft_hash_u64(hash, hash_encrypted(&cipher, 1, 2, bytes));
+        hash = raft_hash_u64(hash, hash_encrypted(&cipher, bytes));
     }
     assert_int_equal(hash, 0xcdf8ab415220d944);
-}
-
-static void pairings_that_share_a_slot_of_the_cache_have_their_own_keys(void **state)
-{
-    struct raft_cipher used;
-    struct raft_cipher fresh;
-    (void)state;
-    raft_cipher_init(&used, 7, stages[0].list[0]);
-    for (unsigned i = 0; i < 512; i++) {
-        uint8_t ours = (uint8_t)(i < 256 ? 0 : i);
-        uint8_t theirs = (uint8_t)(i < 256 ? i : 0);
-        raft_cipher_init(&fresh, 7, stages[0].list[0]);
-        assert_int_equal(hash_encrypted(&used, ours, theirs, 8),
-                         hash_encrypted(&fresh, ours, theirs, 8));
-    }
 }
 
 static void a_process_gets_one_greeting_in_each_interval(void **state)
@@ -255,7 +237,6 @@ int main(void)
         CASE(a_key_that_is_gone_proves_nothing),
         cmocka_unit_test(a_key_is_exchanged_under_load),
         cmocka_unit_test(bodies_of_all_sizes_keep_their_encrypted_form),
-        cmocka_unit_test(pairings_that_share_a_slot_of_the_cache_have_their_own_keys),
         CASE(a_process_gets_one_greeting_in_each_interval),
         CASE(only_a_small_datagram_is_kept_and_only_for_one_repetition),
         CASE(a_pairing_in_use_survives_many_other_nodes),
