@@ -1,6 +1,6 @@
 # A leader that leaves voluntarily first commits and answers the commands that it has accepted.
 # The target n2 has the entry long before the leader hears from a majority.
-nodes 5 drain=on
+nodes 5
 trace off +answers
 start all
 run until converged
@@ -15,7 +15,7 @@ run until n2 leader within=20ms
 [  132.000] n1 answers: ok, entry 2
 
 # If the entry cannot be committed, the transfer proceeds after half an election timeout.
-nodes 5 drain=on
+nodes 5
 trace off +answers
 start all
 run until converged
@@ -28,7 +28,8 @@ run until n2 leader within=10ms
 [  163.000] n1 answers: unknown
 
 # A leader that removes itself accepts no command that would follow its removal in the log.
-nodes 3 drain=on
+# The option drain= has no effect.
+nodes 3 drain=off
 trace off +answers
 start all
 run until converged

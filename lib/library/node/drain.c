@@ -3,7 +3,6 @@
 #include "node/drain.h"
 
 #include "node/internal.h"
-#include "raft/transfer.h"
 
 /* The core allows a transfer at least one election timeout, so the target gets the other half. */
 static raft_time find_time_limit(const struct raft_native *node)
@@ -20,14 +19,6 @@ static void forget_transfer(struct raft_drain *drain)
 {
     drain->deadline = 0;
     drain->has_held = false;
-}
-
-void raft_node_drain_disable(struct raft_node *base)
-{
-    if (base->kind == &raft_native_kind) {
-        raft_native_of(base)->drain.is_disabled = true;
-        raft_transfer_set_grace(raft_native_of(base)->core, false);
-    }
 }
 
 raft_time raft_node_drain_for_stop(struct raft_node *base)
@@ -54,9 +45,6 @@ void raft_node_drain_expire(struct raft_node *base)
 bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_drain *drain = &node->drain;
-    if (drain->is_disabled) {
-        return false;
-    }
 
     if (effect->type == RAFT_EFFECT_SEND && effect->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW) {
         drain->held = *effect;
@@ -102,10 +90,4 @@ raft_time raft_node_drain_due(const struct raft_native *node)
 bool raft_node_drain_refuses(const struct raft_native *node)
 {
     return node->leading && (node->drain.is_stopping || node->drain.is_demoted);
-}
-
-/* Committed commands may still be waiting for a slow app, but they are certain to be applied. */
-raft_index raft_node_drain_keep_pending(const struct raft_native *node)
-{
-    return node->drain.is_disabled ? 0 : node->commit + 1;
 }

@@ -17,7 +17,6 @@
 #include "node/native.h"
 
 struct raft_drain {
-    bool is_disabled;
     bool is_stopping;        /* the process is about to exit */
     bool is_demoted;         /* this node has no vote in the newest configuration */
     raft_time deadline;      /* TimeoutNow is not held beyond this time; 0 = it is not held */
@@ -25,10 +24,7 @@ struct raft_drain {
     struct raft_effect held; /* sends the newest TimeoutNow */
 };
 
-/* The next three functions are for the host. They ignore other kinds of nodes (kind.h). */
-
-/* Makes a leader leave without draining, exactly as the Raft thesis describes. */
-void raft_node_drain_disable(struct raft_node *base);
+/* The next two functions are for the host. They ignore other kinds of nodes (kind.h). */
 
 /* Makes the node refuse commands whenever it leads. Returns how long the host should wait for the
  * pending commands. */
@@ -48,8 +44,5 @@ raft_time raft_node_drain_due(const struct raft_native *node);
 
 /* Returns whether a leader must refuse commands that its core would accept. */
 bool raft_node_drain_refuses(const struct raft_native *node);
-
-/* When a leader steps down, returns the index below which its commands stay pending. */
-raft_index raft_node_drain_keep_pending(const struct raft_native *node);
 
 #endif

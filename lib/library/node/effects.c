@@ -285,10 +285,11 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
 
     if (effect->role.from == RAFT_ROLE_LEADER) {
         memset(node->batches, 0, sizeof node->batches); /* Drops unsent batches and their reads. */
-        /* Answers the pending commands. With forwarding, those with a callback wait a while. */
+
+        /* Answers the pending commands. With forwarding, those with a callback wait a while.
+         * Committed ones stay pending, because even a slow app is certain to apply them. */
         raft_index forwarded = raft_node_forward_keep_pending(node);
-        raft_index committed = raft_node_drain_keep_pending(node);
-        raft_node_answer_unknown(node, MAX(forwarded, committed));
+        raft_node_answer_unknown(node, MAX(forwarded, node->commit + 1));
     }
 }
 

@@ -14,7 +14,6 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/internal.h"
-#include "raft/transfer.h"
 
 enum {
     TAIL_BYTES_DEFAULT = 8 * 1024 * 1024,
@@ -65,7 +64,6 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     size_t bytes = raft_layout(&options->limits);
     void *memory = raft_malloc(bytes);
     node->core = raft_init(memory, bytes, &options->limits, &options->core);
-    raft_transfer_set_grace(node->core, true);
 
     raft_tail_init(&node->tail, 1);
     raft_outbox_init(&node->outbox, OUTBOX_MAX);

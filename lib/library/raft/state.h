@@ -125,7 +125,6 @@ struct raft {
     struct raft_options options;
     struct raft_configs configs;
     bool started;
-    bool has_transfer_grace; /* see transfer.h */
 
     raft_term term;
     raft_id vote;

@@ -2,10 +2,8 @@
  *
  * Leadership transfer (Raft thesis 3.10): the leader accepts no proposals, brings the target's log
  * up to date and sends it TimeoutNow. After an election timeout it gives up and accepts proposals
- * again. With a grace period, that timeout restarts when the target has caught up.
+ * again. That timeout restarts when the target has caught up.
  */
-#include "raft/transfer.h"
-
 #include "raft/state.h"
 
 enum { ALL_DISKS_HANG = 4 * RAFT_DISK_HANGS }; /* election timeouts, see is_disk_blocking() */
@@ -130,7 +128,7 @@ void raft_transfer_proceed(struct raft *r)
 
     /* TimeoutNow cannot be recalled. If we gave up while it is in flight, the target would depose
      * us just after we had accepted new proposals, and their outcome would be unknown. */
-    if (r->has_transfer_grace && !r->as_leader.timeout_now_sent) {
+    if (!r->as_leader.timeout_now_sent) {
         r->as_leader.transfer_at = r->now + r->options.election_timeout;
     }
 
@@ -228,9 +226,4 @@ static bool is_better(const struct raft *r, const struct raft_peer *one,
     }
 
     return one->match > other->match;
-}
-
-void raft_transfer_set_grace(struct raft *r, bool has_grace)
-{
-    r->has_transfer_grace = has_grace;
 }

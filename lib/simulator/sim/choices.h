@@ -55,7 +55,7 @@ struct raft_sim_track {
 };
 
 /* Increase it when worlds draw other things, or draw them in another order. */
-enum { RAFT_SIM_CHOICES_VERSION = 8 };
+enum { RAFT_SIM_CHOICES_VERSION = 9 };
 
 /* Recorded choices; all zero is an empty recording. */
 struct raft_sim_recording {

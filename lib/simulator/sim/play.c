@@ -72,7 +72,6 @@ struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
     if (trial->fast_failover) {
         raft_sim_swarm_add_hints(swarm);
     }
-    raft_sim_swarm_add_drain(swarm);
 
     swarm->options.seed = trial->seed;
     swarm->options.line = trial->line;

@@ -11,7 +11,6 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/hash.h"
-#include "node/drain.h"
 #include "sim/hints.h"
 #include "sim/internal.h"
 #include "sim/pause.h"
@@ -490,10 +489,6 @@ static void build_node(struct raft_sim_process *process)
     raft_gate_wrap(process->gate, &ports);
 
     process->node = raft_node_make(&process->maker, &options, &ports);
-    if (!from->drains) {
-        raft_node_drain_disable(process->node);
-    }
-
     process->addresses = raft_sim_addresses_create(process);
     raft_sim_observe(process);
     raft_gate_attach(process->gate, process->node);

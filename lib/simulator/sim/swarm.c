@@ -79,11 +79,6 @@ void raft_sim_swarm_add_hints(struct raft_sim_swarm *swarm)
     }
 }
 
-void raft_sim_swarm_add_drain(struct raft_sim_swarm *swarm)
-{
-    swarm->options.drains = choose(swarm, 4) != 0;
-}
-
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes)
 {
     const struct raft_sim_options *options = &swarm->options;

@@ -24,10 +24,6 @@ void raft_sim_swarm_draw(struct raft_sim_swarm *swarm, struct raft_sim_choices *
 /* Turns fast_failover on in a drawn world. Most worlds with faults also get false hints. */
 void raft_sim_swarm_add_hints(struct raft_sim_swarm *swarm);
 
-/* Lets the leaders of most worlds drain (node/drain.h). This must be the last choice of a swarm:
- * a recording that lacks it then replays without draining, as it was recorded. */
-void raft_sim_swarm_add_drain(struct raft_sim_swarm *swarm);
-
 /* Writes the world in one line: "T 200 ms, .., 3 clients, founding none: loss crash clock". */
 void raft_sim_swarm_text(const struct raft_sim_swarm *swarm, char *text, size_t bytes);
 

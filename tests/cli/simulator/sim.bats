@@ -58,7 +58,7 @@ teardown() { cluster_down; }
 @test "sim --choices and --replay give the same run without its seed" {
   run -0 raftctl sim --seed 5 --nodes 4 --time 10 --faults loss,crash,partition --choices five
   hash=${output##* }
-  assert_equal "$(head -n 1 five)" "raft-choices 8"
+  assert_equal "$(head -n 1 five)" "raft-choices 9"
   assert_equal "$(sed -n 3p five)" "note nodes=4 time=10000ms churn=0 faults=loss,partition,crash"
   run -0 raftctl sim --replay five
   assert_line --index 0 --partial "4 nodes"
@@ -261,7 +261,7 @@ teardown() { cluster_down; }
   echo hello >wrong
   run -1 raftctl sim --replay wrong
   assert_output --partial "wrong:1: this is not a choice log: it does not begin with raft-choices"
-  printf 'raft-choices 8\nnote nodes=99 time=1ms faults=all\n' >wrong
+  printf 'raft-choices 9\nnote nodes=99 time=1ms faults=all\n' >wrong
   run -1 raftctl sim --replay wrong
 }
 

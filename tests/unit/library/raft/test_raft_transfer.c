@@ -2,7 +2,6 @@
  *
  * Leadership transfer and campaigns on demand (Raft thesis 3.10).
  */
-#include "raft/transfer.h"
 #include "unit/library/raft/raft_fixture.h"
 
 static void transfer(struct fx *fx, raft_id to)
@@ -160,7 +159,6 @@ static void a_target_that_catches_up_late_has_a_full_timeout_to_take_over(void *
 
     (void)state;
     lead(&fx);
-    raft_transfer_set_grace(fx.raft, true);
     transfer(&fx, 3);
     fx_pass(&fx, FX_T - FX_BEAT);
     fx_ack(&fx, 3, fx.raft->next_id - 1, 1);

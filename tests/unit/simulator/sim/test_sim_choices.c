@@ -149,18 +149,18 @@ static void a_wrong_file_is_refused(void **state)
     static const char *const texts[][2] = {
         {"raft-choice\n", "1: this is not a choice log: it does not begin with raft-choices"},
         {"raft-choices two\n", "1: this is not a choice log: it does not begin with raft-choices"},
-        {"raft-choices 8\nhello\n", "2: a line must begin with seed, note or track"},
-        {"raft-choices 8\nseed x\n", "2: seed requires a number"},
-        {"raft-choices 8\nseed 18446744073709551616\n", "2: seed requires a number"},
-        {"raft-choices 8\ntrack disc.0 1\n1\n", "2: unknown track name"},
-        {"raft-choices 8\ntrack disk.64 1\n1\n", "2: unknown track name"},
-        {"raft-choices 8\ntrack disk.0\n1\n", "2: unknown track name"},
-        {"raft-choices 8\ntrack disk.0 99999999999\n", "2: the length of the track is missing"},
-        {"raft-choices 8\ntrack disk.0 3\n1 2\n",
+        {"raft-choices 9\nhello\n", "2: a line must begin with seed, note or track"},
+        {"raft-choices 9\nseed x\n", "2: seed requires a number"},
+        {"raft-choices 9\nseed 18446744073709551616\n", "2: seed requires a number"},
+        {"raft-choices 9\ntrack disc.0 1\n1\n", "2: unknown track name"},
+        {"raft-choices 9\ntrack disk.64 1\n1\n", "2: unknown track name"},
+        {"raft-choices 9\ntrack disk.0\n1\n", "2: unknown track name"},
+        {"raft-choices 9\ntrack disk.0 99999999999\n", "2: the length of the track is missing"},
+        {"raft-choices 9\ntrack disk.0 3\n1 2\n",
          "2: a track ends early or contains an invalid value"},
-        {"raft-choices 8\ntrack disk.0 3\n0*4\n",
+        {"raft-choices 9\ntrack disk.0 3\n0*4\n",
          "2: a track ends early or contains an invalid value"},
-        {"raft-choices 8\ntrack disk.0 1\n1\ntrack disk.0 1\n1\n", "4: the track appears twice"},
+        {"raft-choices 9\ntrack disk.0 1\n1\ntrack disk.0 1\n1\n", "4: the track appears twice"},
     };
     struct raft_sim_recording recording = {0};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {

@@ -114,8 +114,8 @@ static void the_choices_mean_what_their_version_says(void **state)
         raft_sim_play_destroy(&play);
         raft_sim_recording_finish(&recording);
     }
-    assert_int_equal(RAFT_SIM_CHOICES_VERSION, 8);
-    assert_int_equal(hash, UINT64_C(0xa9097e6eb60ccce3));
+    assert_int_equal(RAFT_SIM_CHOICES_VERSION, 9);
+    assert_int_equal(hash, UINT64_C(0xd72b4f33ae9cadaa));
 }
 
 static void every_number_of_nodes_can_be_simulated(void **state)
