@@ -33,7 +33,7 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
         return error;
     }
 
-    *tracer = raft_disk_tracer_open(options->data, parts->spec.recipe[0] != 0, parts->shm,
+    *tracer = raft_disk_tracer_open(options->data, raft_spec_has_servers(&parts->spec), parts->shm,
                                     parts->self->slot);
     return *tracer != NULL ? RAFT_OK
                            : raft_text_fail(parts->message, sizeof parts->message, RAFT_BUSY,

@@ -50,7 +50,7 @@ void access_add(struct raft_probe_request *request)
     (void)snprintf(token, sizeof token, "Authorization: Bearer %s", spec->http_token);
     (void)snprintf(cluster, sizeof cluster, "X-Raft-Cluster: %s", recipe->identity);
     request->headers[count++] =
-        raft_spec_is_watched(spec) && spec->http_token[0] != 0 ? token : NULL;
+        raft_spec_is_connected(spec) && spec->http_token[0] != 0 ? token : NULL;
     request->headers[count] = recipe->identity[0] != 0 ? cluster : NULL;
 
     /* The program curl reads these variables, but its library does not. */

@@ -51,7 +51,7 @@ static bool is_raftnode; /* the last answer names this node, or rejects the toke
 
 uint32_t identity_find_probe(void)
 {
-    return raft_spec_is_watched(&server.parts->spec)
+    return raft_spec_is_connected(&server.parts->spec)
                ? raft_probe_find(&probes.reading, RAFT_RECIPE_CLUSTER)
                : RAFT_RECIPE_STEPS_MAX;
 }

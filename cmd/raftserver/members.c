@@ -143,7 +143,7 @@ void members_ask(void)
                     clients_ask(&step, (struct raft_recipe_words){0},
                                 (struct raft_probe_request){.done = handle_members_answer}, why);
     } else if (probes.recipe.is_etcd && !probes.has_wire_facts &&
-               !raft_spec_is_watched(&server.parts->spec)) {
+               !raft_spec_is_connected(&server.parts->spec)) {
         members_ask_etcd(); /* As long as messages give the state, no member has changed. */
     }
 }

@@ -230,7 +230,7 @@ static void tell_observers(void)
 
     struct raft_node_status now = {.unknown = 0};
     probes_status(&now);
-    if (raft_spec_is_watched(reading->spec)) {
+    if (raft_spec_is_connected(reading->spec)) {
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
 
@@ -615,7 +615,7 @@ void probes_note_unchecked(void)
                              "the recipe does not read roles, so a leader's term may be outdated");
     }
 
-    if (raft_spec_is_watched(reading->spec)) {
+    if (raft_spec_is_connected(reading->spec)) {
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
                              "a remote node may restart without being noticed");
     }
@@ -638,7 +638,7 @@ enum raft_error probes_open(struct parts *parts)
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
                                              parts->message, sizeof parts->message);
     for (uint32_t i = 0; error == RAFT_OK && i < probes.recipe.probes_count; i++) {
-        if (reads_output(i) && raft_spec_is_watched(&parts->spec)) {
+        if (reads_output(i) && raft_spec_is_connected(&parts->spec)) {
             continue; /* There is no output, so the other probes give its fields. */
         }
 
@@ -670,8 +670,8 @@ enum raft_error probes_open(struct parts *parts)
 
     /* There is nothing to set up without steps, for a server that runs elsewhere, or after an
      * earlier success. */
-    probes.is_set_up =
-        probes.recipe.setup.count == 0 || parts->spec.program[0] == 0 || access(path, F_OK) == 0;
+    probes.is_set_up = probes.recipe.setup.count == 0 || !raft_spec_runs_program(&parts->spec) ||
+                       access(path, F_OK) == 0;
 
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
 

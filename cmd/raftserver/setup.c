@@ -70,7 +70,7 @@ enum raft_error setup_open(struct parts *parts)
         }
     }
 
-    if (parts->spec.program[0] == 0) { /* The server runs elsewhere. */
+    if (!raft_spec_runs_program(&parts->spec)) { /* The server runs elsewhere. */
         after_start.done = after_start.sequence->count;
     }
 

@@ -266,8 +266,10 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
     enum raft_error error = probes_open(parts);
     members_open_etcd();
 
-    if (error == RAFT_OK && parts->spec.program[0] != 0) {
-        error = open_disk_tracer(options, parts, &adapter.disk);
+    if (error != RAFT_OK || raft_spec_is_connected(&parts->spec)) {
+        return error;
     }
-    return error == RAFT_OK && parts->spec.program[0] != 0 ? run_program(parts, &words) : error;
+
+    error = open_disk_tracer(options, parts, &adapter.disk);
+    return error == RAFT_OK ? run_program(parts, &words) : error;
 }

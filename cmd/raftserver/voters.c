@@ -33,7 +33,7 @@ static const struct raft_probe_source *find_voters_probe(void)
 {
     uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
     bool is_used = index != RAFT_RECIPE_STEPS_MAX && !probes.recipe.is_etcd &&
-                   !raft_spec_is_watched(&server.parts->spec);
+                   !raft_spec_is_connected(&server.parts->spec);
     return is_used ? &probes.reading.sources[index] : NULL;
 }
 

@@ -22,7 +22,7 @@ void chaos_choose(struct chaos *chaos)
     const struct call *call = chaos->call;
     const char *given = options_text(&call->options, "faults", NULL);
     char message[512];
-    if (raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) { /* no server: all faults apply */
+    if (!raft_view_has_servers(call->view)) { /* no server: all faults apply */
         return;
     }
 
@@ -117,8 +117,9 @@ bool chaos_has_files(const struct call *call, const struct raft_target *nodes)
     char message[512];
     bool is_found = false;
     must(call_spec(call, &spec));
-    bool has_recipe = spec.recipe[0] != 0 && raft_recipe_read(&spec, "the recipe", &recipe, message,
-                                                              sizeof message) == RAFT_OK;
+    bool has_recipe =
+        raft_spec_has_servers(&spec) &&
+        raft_recipe_read(&spec, "the recipe", &recipe, message, sizeof message) == RAFT_OK;
 
     for (uint32_t i = 0; i < nodes->count && !is_found; i++) {
         is_found = has_written_file(call, has_recipe ? &recipe : NULL, nodes->ids[i]);

@@ -237,7 +237,7 @@ static void print_text(const struct call *call, const char *path, const struct r
     }
 
     /* "watched": the servers already run elsewhere, and raftctl only probes them. */
-    if (!export_is_local(spec) && !raft_spec_is_watched(spec)) {
+    if (!export_is_local(spec) && !raft_spec_is_connected(spec)) {
         printf("for other hosts: use raftctl export, not up (raftctl help hosts)\n");
     }
 }
@@ -269,7 +269,7 @@ static int run_config(struct call *call)
     }
 
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
-    if (export_is_local(&file->spec) || raft_spec_is_watched(&file->spec)) {
+    if (export_is_local(&file->spec) || raft_spec_is_connected(&file->spec)) {
         export_fill(&plan, file); /* the checks of `up` */
     } else {
         export_take_file(&plan, file); /* those of `export systemd` */

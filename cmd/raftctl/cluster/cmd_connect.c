@@ -147,7 +147,7 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
     }
 
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
-    if (!raft_spec_is_watched(&file->spec) || (file->given & RAFT_SPEC_GIVEN_NODES) == 0) {
+    if (!raft_spec_is_connected(&file->spec) || (file->given & RAFT_SPEC_GIVEN_NODES) == 0) {
         fatal(call, EXIT_USAGE,
               "%s is not supported: expected the cluster.json that raftctl export writes, or a "
               "recipe that lists its nodes and has no \"run\" field",
@@ -185,7 +185,7 @@ static bool reuse_or_remove_former(struct call *call, const struct raft_spec_fil
     must(call_spec(call, &former));
     must(call_open(call, true));
 
-    if (!raft_spec_is_watched(&former)) {
+    if (!raft_spec_is_connected(&former)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s already exists on this machine; choose a different name with -c NAME",
               name);

@@ -132,7 +132,7 @@ static int stop_cluster(struct call *call)
 
     code = send_to_supervisor(call, make_request(call, grace), grace + ANSWER_MS, &call->answer);
     if (code == EXIT_DONE) {
-        bool is_here = raft_view_can(call->view, RAFT_CAN_CONTROL);
+        bool is_here = !raft_view_is_connected(call->view);
         await_supervisor_end(call);
         print_change(call, call->answer, NULL,
                      is_here ? "%s is down" : "%s is not watched any more", call->paths.name);
@@ -162,14 +162,14 @@ static int stop_and_wipe(struct call *call)
     }
 
     /* Check this first: the removal deletes the file that says so. */
-    bool is_watched = raft_running_is_elsewhere(&call->paths);
+    bool is_connected = raft_running_is_connected(&call->paths);
     code = remove_cluster(call);
 
     if (code == EXIT_DONE) {
         clusters_forget(call);
         say(call,
-            is_watched ? "removed raftctl's recordings of %s; the servers keep their data"
-                       : "removed the data of cluster %s",
+            is_connected ? "removed raftctl's recordings of %s; the servers keep their data"
+                         : "removed the data of cluster %s",
             call->paths.name);
     }
     return code;

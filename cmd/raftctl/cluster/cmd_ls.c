@@ -88,7 +88,7 @@ static void read_state(struct call *listed, struct listed_cluster *row)
     }
 
     /* A cluster made by `connect` is only watched. Its nodes may run while the watcher does not. */
-    if (row->spec != NULL && raft_spec_is_watched(row->spec)) {
+    if (row->spec != NULL && raft_spec_is_connected(row->spec)) {
         row->health = RAFT_HEALTH_UNKNOWN;
         row->state = "not watched";
         return;
@@ -103,7 +103,7 @@ static void read_state(struct call *listed, struct listed_cluster *row)
  * a recipe too; they are recognized by the ability ASK_LEADER. */
 static bool has_app(const struct raft_spec *spec)
 {
-    return spec->recipe[0] == 0 || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
+    return !raft_spec_has_servers(spec) || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
 }
 
 static void add_to_table(struct table *table, const struct listed_cluster *row)

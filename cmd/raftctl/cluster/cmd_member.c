@@ -409,7 +409,7 @@ static int run_member(struct call *call)
     }
 
     uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
-    if (view_runs(call->view) && !raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (view_runs(call->view) && raft_view_is_connected(call->view)) {
         return watched_member(call, timeout); /* The nodes run on other hosts. */
     }
     return run_local_verb(call, verb, timeout);

@@ -45,15 +45,7 @@ static int run_supervise(struct call *call)
     must(call_choose(call, options_text(&options, "cluster", "")));
     must(call_spec(call, &spec));
 
-    /* Chooses the program of the nodes: for servers with a recipe, a user's program, or our own. */
-    const char *name = "raftnode";
-    if (spec.recipe[0] != 0) {
-        name = "raftserver";
-    } else if (spec.program[0] != 0) {
-        name = "raftadapter";
-    }
-
-    if (!find_installed(name, raftnode, sizeof raftnode)) {
+    if (!find_installed(raft_kinds[raft_spec_kind(&spec)].executable, raftnode, sizeof raftnode)) {
         fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
     }
 

@@ -134,7 +134,7 @@ static int run_transfer(struct call *call)
     }
 
     /* Nodes on this machine have a control socket; those on other hosts are reached over HTTP. */
-    if (raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (!raft_view_is_connected(call->view)) {
         struct raft_json *request = request_new(call, "transfer");
         raft_json_add_integer(request, "to", to);
         (void)must_send_to_node(call, leader, request, call_timeout(call, TIMEOUT_MS));

@@ -376,8 +376,7 @@ static void read_file(struct up *up)
         cluster_file_warn_unused(call, (uint32_t)up->nodes);
     }
 
-    bool has_recipe = up->file != NULL && up->file->spec.recipe[0] != 0;
-    if (has_recipe && up->file->spec.program[0] == 0 && up->program[0] == 0) {
+    if (up->file != NULL && raft_spec_is_connected(&up->file->spec) && up->program[0] == 0) {
         fatal(call, EXIT_USAGE,
               "%s: run is missing: expected the command line of the server (for remote servers, "
               "use raftctl connect)",
@@ -392,7 +391,7 @@ static void read_file(struct up *up)
 /* Refuses a cluster of `connect`: the user would think that its servers run on this machine. */
 static void refuse_watched(const struct call *call)
 {
-    if (raft_running_is_elsewhere(&call->paths)) {
+    if (raft_running_is_connected(&call->paths)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is remote; watch it with raftctl connect FILE, or create a local cluster "
               "with raftctl -c NAME up",

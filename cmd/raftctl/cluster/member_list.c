@@ -27,7 +27,7 @@ static const char *name_process(const struct call *call, const struct raft_spec 
     if (node != NULL) {
         return raft_view_process_name(node);
     }
-    return raft_spec_is_watched(spec) ? "unknown" : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
+    return raft_spec_is_connected(spec) ? "unknown" : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
 }
 
 static struct raft_json *render_json(const struct call *call, const struct raft_spec *spec)
@@ -54,11 +54,11 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
 
         raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
         bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
-        bool is_watched = raft_spec_is_watched(spec);
-        if (is_watched) {
+        bool is_connected = raft_spec_is_connected(spec);
+        if (is_connected) {
             raft_json_add_string(row, "http", endpoint);
         }
-        raft_json_add_string(row, "udp", is_tcp || is_watched ? NULL : endpoint);
+        raft_json_add_string(row, "udp", is_tcp || is_connected ? NULL : endpoint);
         raft_json_add_string(row, "tcp", is_tcp ? endpoint : NULL);
     }
 
@@ -71,7 +71,7 @@ static void print_headline(const struct call *call, const struct raft_spec *spec
     const struct raft_view *view = call->view;
     if (view == NULL) {
         printf("%s: not %s, members as of entry %" PRIu64 "\n", spec->name,
-               raft_spec_is_watched(spec) ? "watched" : "running", spec->members_index);
+               raft_spec_is_connected(spec) ? "watched" : "running", spec->members_index);
         return;
     }
 
@@ -120,7 +120,7 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
 {
     struct table table;
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
-    if (raft_spec_is_watched(spec)) {
+    if (raft_spec_is_connected(spec)) {
         transport = "HTTP";
     }
 
@@ -142,7 +142,7 @@ void member_list(struct call *call)
     must(call_spec(call, &spec));
 
     /* For nodes on other hosts (`connect`), shows their HTTP address as the endpoint. */
-    for (uint32_t i = 0; raft_spec_is_watched(&spec) && i < spec.nodes_count; i++) {
+    for (uint32_t i = 0; raft_spec_is_connected(&spec) && i < spec.nodes_count; i++) {
         struct raft_spec_node *node = &spec.nodes[i];
         memcpy(node->endpoint.host, node->server.host, sizeof node->server.host);
         node->endpoint.port = node->server.ports[0];

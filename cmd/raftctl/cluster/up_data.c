@@ -131,7 +131,7 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
         return error;
     }
 
-    if (spec->program[0] != 0 && spec->election_timeout_max != 0) {
+    if (raft_spec_runs_program(spec) && spec->election_timeout_max != 0) {
         call_warn(call, "stdio nodes and socket servers choose their own election timeouts, so the "
                         "upper end of the range has no effect");
     }
@@ -401,7 +401,8 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
         fatal(call, EXIT_REFUSED,
               "cluster %s is running and %sserves HTTP to %s; stop it with raftctl -c %s down, and "
               "try again",
-              call->paths.name, spec->recipe[0] != 0 ? "raftctl's adapter for each server " : "",
+              call->paths.name,
+              raft_spec_has_servers(spec) ? "raftctl's adapter for each server " : "",
               spec->http_open ? "every user" : "you and root only", call->paths.name);
     }
 
@@ -503,7 +504,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
     bool is_copy = raft_data_is_copy(&call->paths, original);
     bool needs_new_ports = is_copy || (port != 0 && port != former_port);
 
-    if (spec.recipe[0] != 0) {
+    if (raft_spec_has_servers(&spec)) {
         prepare_server_ports(up, &spec, needs_new_ports);
     }
 
@@ -548,8 +549,7 @@ static void refuse_difference(const struct up *up, struct raft_spec *spec)
     }
 
     const char *name = up->call->paths.name;
-    bool is_built_in = spec->program[0] == 0 && spec->recipe[0] == 0;
-    bool wants_more = is_built_in && up->nodes > spec->nodes_count;
+    bool wants_more = raft_spec_kind(spec) == RAFT_KIND_BUILT_IN && up->nodes > spec->nodes_count;
     fatal(up->call, EXIT_USAGE,
           "cluster %s has %s (raftctl -c %s up %s it as it is; %sup --fresh%s deletes its data and "
           "starts over; -c OTHER creates a separate cluster)",

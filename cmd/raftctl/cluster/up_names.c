@@ -42,7 +42,7 @@ void up_read_names(struct up *up)
 
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
 {
-    if (options_given(&up->call->options, "fields") && spec->program[0] == 0) {
+    if (options_given(&up->call->options, "fields") && !raft_spec_runs_program(spec)) {
         return "--fields needs a PROGRAM";
     }
     if (up->proto[0] != 0 && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {

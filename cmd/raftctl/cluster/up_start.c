@@ -155,16 +155,10 @@ static bool needs_election(const struct raft_view *view)
     return has_run && view->leader == 0 && view->voters > 1;
 }
 
-/* A server such as etcd has its own ports and protocol. */
-static bool runs_servers(const struct raft_view *view)
-{
-    return !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
-}
-
 /* Says what a node of this kind does before it counts as up. */
 static const char *describe_start(const struct raft_view *view)
 {
-    if (runs_servers(view)) {
+    if (raft_view_has_servers(view)) {
         return "a server must open a port";
     }
     return raft_view_can(view, RAFT_CAN_REPORT) ? "a node must read its log"
@@ -246,7 +240,7 @@ static void explain_timeout(const struct call *call)
         view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD && raft_json_bool(note, "set_up", true);
     raft_json_free(&note);
 
-    if (view->nodes_count == 1 && runs_servers(view) && !probe_names_cause) {
+    if (view->nodes_count == 1 && raft_view_has_servers(view) && !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
 }
@@ -368,7 +362,7 @@ static void finish_handshakes(struct call *call)
 /* Does what a cluster needs after it was stopped, when its nodes have started. */
 static void finish_cold_start(struct call *call)
 {
-    if (runs_servers(call->view)) {
+    if (raft_view_has_servers(call->view)) {
         up_sync_disks(call);
         up_say_notices(call);
     }

@@ -46,7 +46,7 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
     }
 
     /* Without a recipe, {host} and {port} are the HTTP endpoint. */
-    for (uint32_t i = 0; spec->recipe[0] == 0 && i < spec->nodes_count; i++) {
+    for (uint32_t i = 0; !raft_spec_has_servers(spec) && i < spec->nodes_count; i++) {
         struct raft_spec_server server = {.ports = {spec->nodes[i].http.port}};
         snprintf(server.host, sizeof server.host, "%s", spec->nodes[i].http.host);
         spec->nodes[i].server = server;

@@ -212,7 +212,7 @@ static int explain_no_cluster(const struct call *call, int cause)
 
 int call_stopped(const struct call *call)
 {
-    if (raft_running_is_elsewhere(&call->paths)) {
+    if (raft_running_is_connected(&call->paths)) {
         return complain(call, EXIT_NOT_RUNNING,
                         "cluster %s is not connected; reconnect with: raftctl -c %s connect FILE",
                         call->paths.name, call->paths.name);
@@ -250,7 +250,7 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
 
         /* Neither a server nor a user's program supports this command, so the advice to start the
          * cluster would mislead. */
-        if (is_server || (spec.program[0] != 0 && !stopped_is_fine)) {
+        if (is_server || (raft_spec_runs_program(&spec) && !stopped_is_fine)) {
             return refuse_foreign(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING, is_server);
         }
     }
@@ -321,7 +321,7 @@ int call_own_nodes(const struct call *call)
         return EXIT_DONE;
     }
 
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(call->view)) {
         return complain(
             call, EXIT_USAGE,
             "cluster %s is remote and does not support this command (see raftctl help connect)",
@@ -331,7 +331,7 @@ int call_own_nodes(const struct call *call)
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
     }
-    return refuse_foreign(call, EXIT_USAGE, !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT));
+    return refuse_foreign(call, EXIT_USAGE, raft_view_has_servers(call->view));
 }
 
 /* Can the clocks of all programs be stopped? A node may have had other permissions at its start
@@ -404,7 +404,7 @@ static int check_client(const struct call *call)
 /* Does the command change nodes, faults or time in a way that a watched cluster does not allow? */
 static bool lacks_control(const struct call *call)
 {
-    if (raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (!raft_view_is_connected(call->view)) {
         return false;
     }
 

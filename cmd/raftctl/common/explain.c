@@ -104,7 +104,7 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
 void explain_unlisted(const struct call *call)
 {
     const struct raft_view *view = call->view;
-    bool lists_all = raft_view_can(view, RAFT_CAN_MANAGE) && raft_view_can(view, RAFT_CAN_CONTROL);
+    bool lists_all = raft_view_can(view, RAFT_CAN_MANAGE) && !raft_view_is_connected(view);
     for (uint32_t i = 0; i < view->config.count && lists_all && view->leader != 0; i++) {
         if (raft_view_find(view, view->config.members[i].id) == NULL) {
             say(call,
@@ -203,13 +203,13 @@ void explain_status(const struct call *call, const struct raft_target *only)
 const char *explain_unread_messages(const struct call *call)
 {
     static struct raft_spec spec; /* too large for a stack */
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(call->view)) {
         return "raftctl cannot see the messages of a remote cluster";
     }
 
     /* raftctl reads the messages that pass its own transport, the traffic that it has understood,
      * and the messages of etcd. */
-    bool is_read = raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT) ||
+    bool is_read = !raft_view_has_servers(call->view) ||
                    (raft_view_reads_traffic(call->view) &&
                     (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
                    (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec));

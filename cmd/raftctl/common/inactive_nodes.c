@@ -7,7 +7,7 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
 {
     /* The processes of a connected cluster are only watchers of its nodes. */
     const struct raft_view *view = call->view;
-    if (!raft_view_can(view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(view)) {
         return;
     }
 

@@ -65,9 +65,9 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
 {
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_item item;
-    bool is_remote = !raft_view_can(view, RAFT_CAN_CONTROL);
+    bool is_connected = raft_view_is_connected(view);
 
-    if (is_remote) {
+    if (is_connected) {
         raft_live_set_remote(checks->live);
     }
     if (raft_view_reads_traffic(view)) {
@@ -78,7 +78,7 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             raft_view_checks_event(checks, &item.event);
         }
-        if (is_remote && (item.kind == RAFT_ARCHIVE_GAP || item.is_in_gap)) {
+        if (is_connected && (item.kind == RAFT_ARCHIVE_GAP || item.is_in_gap)) {
             raft_live_forget_terms(checks->live); /* The cluster may have been replaced. */
         }
     }

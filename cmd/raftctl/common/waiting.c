@@ -475,7 +475,7 @@ static int check_cluster(struct wait_run *run, bool holds)
     const struct raft_view *view = run->call->view;
 
     /* In a cluster that is only watched, the process that died is not the server itself. */
-    if (run->dead != 0 && waiting->deaths_matter && raft_view_can(view, RAFT_CAN_CONTROL)) {
+    if (run->dead != 0 && waiting->deaths_matter && !raft_view_is_connected(view)) {
         return explain_death(run);
     }
 

@@ -87,7 +87,7 @@ static bool is_dead_end(const void *context, raft_id id)
     const struct call *call = context;
     const struct raft_view_node *node = raft_view_find(call->view, id);
     struct raft_shm_node record;
-    bool follows = node != NULL && raft_view_can(call->view, RAFT_CAN_CONTROL) &&
+    bool follows = node != NULL && !raft_view_is_connected(call->view) &&
                    raft_shm_node_read(call->shm, node->slot, &record) &&
                    (record.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER)) == 0 &&
                    record.role == RAFT_ROLE_FOLLOWER;
@@ -237,7 +237,7 @@ static void list_app_commands(const struct raft_view *view, char *names, size_t 
  * another app. In the second case, names the commands for that app. */
 static void check_app(const struct call *call)
 {
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(call->view)) {
         check_watched(call);
     }
 

@@ -100,7 +100,7 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
         return asking->kind == RAFT_READ_LOCAL;
     }
 
-    bool has_recipe = call_spec(call, &spec) == EXIT_DONE && spec.recipe[0] != 0 &&
+    bool has_recipe = call_spec(call, &spec) == EXIT_DONE && raft_spec_has_servers(&spec) &&
                       raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;
     return has_recipe && !recipe.is_linearizable && !recipe.has_rest; /* has_rest: a raftnode */
 }

@@ -33,8 +33,8 @@ static void check_cluster(struct call *call)
         return;
     }
 
-    bool has_rest = !raft_view_can(call->view, RAFT_CAN_CONTROL) &&
-                    raft_view_can(call->view, RAFT_CAN_ASK_LEADER);
+    bool has_rest =
+        raft_view_is_connected(call->view) && raft_view_can(call->view, RAFT_CAN_ASK_LEADER);
     fatal(call, EXIT_USAGE, "cannot list the keys of cluster %s: %s", call->paths.name,
           has_rest ? "it is remote; use GET /kv?prefix= (see raftctl help rest)"
                    : "--prefix works only with built-in nodes");

@@ -221,7 +221,7 @@ struct writes_seen {
 static bool shows_timeout(const struct experiment *run, const struct failover_election *election)
 {
     /* A server does not report that it hands over, and its successor then needs no timeout. */
-    if (run->subject.by->may_hand_over && !raft_view_can(run->call->view, RAFT_CAN_USE_TRANSPORT)) {
+    if (run->subject.by->may_hand_over && raft_view_has_servers(run->call->view)) {
         return false;
     }
 

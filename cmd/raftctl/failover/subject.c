@@ -17,7 +17,7 @@ static int check_cluster(const struct failover_subject *subject)
 {
     const struct call *call = subject->call;
     const struct raft_view *view = call->view;
-    if (!raft_view_can(view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(view)) {
         return complain(call, EXIT_REFUSED,
                         "cluster %s runs elsewhere, so raftctl cannot inject faults into it; "
                         "choose a local cluster with -c NAME",
@@ -129,7 +129,7 @@ static void note_tuning(const struct raft_spec *spec, struct failover_result *re
 {
     static struct raft_recipe recipe;
     char text[FAILOVER_TEXT];
-    if (spec->recipe[0] == 0 ||
+    if (!raft_spec_has_servers(spec) ||
         raft_recipe_read(spec, "recipe", &recipe, text, sizeof text) != RAFT_OK ||
         recipe.tuning[0] == 0) {
         return;
@@ -233,7 +233,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
 
     subject->result->timeout_ms = plan->timeout_ms;
     subject->result->keep_ms = plan->keep_ms;
-    bool is_program = spec.program[0] != 0 && spec.recipe[0] == 0;
+    bool is_program = raft_spec_kind(&spec) == RAFT_KIND_STDIO;
     bool reads_messages =
         is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);
     subject->result->method = reads_messages ? FAILOVER_FROM_VOTE : FAILOVER_FROM_ROLE;

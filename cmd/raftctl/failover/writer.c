@@ -19,10 +19,9 @@ enum { HELD_ANSWER_MS = 50 };
 
 void failover_writer_open(struct call *call, struct failover_writer *writer)
 {
-    *writer =
-        (struct failover_writer){.shm = call->shm,
-                                 .opened = raft_shm_wall(call->shm),
-                                 .is_server = !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)};
+    *writer = (struct failover_writer){.shm = call->shm,
+                                       .opened = raft_shm_wall(call->shm),
+                                       .is_server = raft_view_has_servers(call->view)};
     memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
     pthread_mutex_init(&writer->lock, NULL);
 

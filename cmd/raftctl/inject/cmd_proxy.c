@@ -142,7 +142,7 @@ static int run_proxy(struct call *call)
         forward_node(call, relay, addresses.format, &spec->nodes[index]);
     }
 
-    if (addresses.spec.recipe[0] == 0) {
+    if (!raft_spec_has_servers(&addresses.spec)) {
         say(call,
             "followers redirect requests to the leader's own address, which bypasses this proxy. "
             "If the client follows redirects, use: raftctl exec %s -- COMMAND",

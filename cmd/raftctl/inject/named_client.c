@@ -71,7 +71,7 @@ uint32_t named_client_register(struct call *call)
     }
 
     must(call_open(call, false));
-    if (!raft_view_can(call->view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(call->view)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is remote, so faults cannot be applied to its clients", call->paths.name);
     }
@@ -91,7 +91,7 @@ struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slo
                                          .report = report_missed};
 
     /* Built-in nodes claim no ports. The relay finds their HTTP ports in another way. */
-    bool has_claims = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    bool has_claims = raft_view_has_servers(view);
     for (uint32_t i = 0; has_claims && i < view->nodes_count; i++) {
         options.slots_count = MAX(options.slots_count, view->nodes[i].slot + 1);
     }

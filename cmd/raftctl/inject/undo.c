@@ -152,8 +152,7 @@ static void continue_servers(const struct call *call, const struct undo_baseline
 {
     for (uint32_t i = 0; i < before->nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
-        if (node != NULL && raft_view_is_up(node) &&
-            !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
+        if (node != NULL && raft_view_is_up(node) && raft_view_has_servers(call->view)) {
             raft_process_signal_below((pid_t)node->service.pid, SIGCONT);
         }
     }

@@ -84,7 +84,7 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_count(json, "run", web->stream.run);
     raft_json_add_bool(json, "runs", web->stream.table.shm != NULL && view_runs(view));
     raft_json_add_bool(json, "exists", call_exists(web->call));
-    raft_json_add_bool(json, "is_elsewhere", !raft_view_can(view, RAFT_CAN_CONTROL));
+    raft_json_add_bool(json, "is_elsewhere", raft_view_is_connected(view));
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
     raft_json_add(json, "nodes", web->nodes);
@@ -93,7 +93,7 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_string(json, "timing", web->stream.summary.timing);
 
     if (has_key) { /* The browser has sent the secret that allows it to run commands. */
-        raft_json_add_bool(json, "can_control", raft_view_can(view, RAFT_CAN_CONTROL));
+        raft_json_add_bool(json, "can_control", !raft_view_is_connected(view));
         raft_json_add_bool(json, "can_manage", raft_view_can(view, RAFT_CAN_MANAGE));
         web_act_list(web, raft_json_add_array(json, "acts"));
     }

@@ -376,9 +376,9 @@ static struct raft_json *list_faults(const struct report *report)
 }
 
 /* Whether raftctl only watches the nodes, and does not run them. */
-static bool is_watched(const struct report *report, const struct raft_view *view)
+static bool is_connected(const struct report *report, const struct raft_view *view)
 {
-    return !report->is_simulated && !raft_view_can(view, RAFT_CAN_CONTROL);
+    return !report->is_simulated && raft_view_is_connected(view);
 }
 
 /* Returns the shortest time without a leader that is certain. Each watched node is probed at its
@@ -386,7 +386,7 @@ static bool is_watched(const struct report *report, const struct raft_view *view
  */
 static double find_shortest_gap_ms(const struct report *report, const struct raft_view *view)
 {
-    return is_watched(report, view) ? 500 : 0;
+    return is_connected(report, view) ? 500 : 0;
 }
 
 static void add_outages(const struct report *report, const struct raft_view *view,
@@ -425,7 +425,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add(json, "nodes", list_nodes(report));
     raft_json_add_bool(json, "new_voters", report->timeline.has_voters);
     raft_json_add_bool(json, "other_voters", report->timeline.has_others);
-    raft_json_add_bool(json, "watched", is_watched(report, view));
+    raft_json_add_bool(json, "watched", is_connected(report, view));
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
     incident_table_add_json(&report->timeline, report->is_simulated ? NULL : view, json);
     raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);

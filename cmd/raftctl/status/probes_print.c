@@ -47,7 +47,7 @@ static bool open_servers(struct call *call, const char *asked, struct raft_spec 
                   call_choose(call, name) == EXIT_DONE && call_exists(call);
     bool runs =
         exists && call_open(call, true) == EXIT_DONE && call->shm != NULL && view_runs(call->view);
-    return runs && call_spec(call, spec) == EXIT_DONE && spec->recipe[0] != 0;
+    return runs && call_spec(call, spec) == EXIT_DONE && raft_spec_has_servers(spec);
 }
 
 struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
@@ -56,7 +56,7 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     static struct raft_spec stored;
     struct raft_json *list = raft_json_array();
     const char *asked = options_text(&call->options, "cluster", own_name);
-    bool lacks_recipe = spec != NULL && spec->recipe[0] == 0;
+    bool lacks_recipe = spec != NULL && !raft_spec_has_servers(spec);
 
     if (lacks_recipe || !open_servers(call, asked, &stored)) {
         return list;

@@ -132,8 +132,7 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
     bool sees_types = breakpoint->types != 0 ? (breakpoint->types & ~seen) == 0
                                              : point == RAFT_POINT_BEFORE_PROCESS;
 
-    if ((breakpoint->types & of_clients) != 0 &&
-        !raft_view_can(call->view, RAFT_CAN_USE_TRANSPORT)) {
+    if ((breakpoint->types & of_clients) != 0 && raft_view_has_servers(call->view)) {
         call_warn(call, "request and reply match only raftctl's own put, get and cas; to hold back "
                         "your client, run it with raftctl exec and use partition one-way");
     }

@@ -151,7 +151,7 @@ static void open_dialog(struct top_model *model, const struct top_key *key)
     struct top_dialog *dialog = &model->dialog;
     snprintf(dialog->command, sizeof dialog->command, "%s", key->command);
 
-    bool is_local = raft_view_can(&model->view, RAFT_CAN_CONTROL);
+    bool is_local = !raft_view_is_connected(&model->view);
     snprintf(dialog->question, sizeof dialog->question, "Stop %s cluster %s?",
              is_local ? "the whole" : "watching", model->name);
     snprintf(dialog->detail, sizeof dialog->detail, "%s (raftctl %s)",

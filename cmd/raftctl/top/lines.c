@@ -215,7 +215,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
 
     if (model->gone) {
         add_piece(&summary, RANK_HEALTH, TOP_RED | TOP_BOLD, "%s",
-                  raft_view_can(&model->view, RAFT_CAN_CONTROL) ? "down" : "not watched");
+                  !raft_view_is_connected(&model->view) ? "down" : "not watched");
         draw_summary(&summary, &pen);
         return;
     }
@@ -350,7 +350,7 @@ static const struct hint *choose_hints(const struct top_model *model)
     if (model->simulated) {
         return simulated;
     }
-    if (!raft_view_can(&model->view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(&model->view)) {
         return watched;
     }
     if (model->view.frozen) {

@@ -180,7 +180,7 @@ void top_model_vanish(struct top_model *model, uint64_t real)
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         view->nodes[i].process = RAFT_SHM_PROCESS_DOWN;
-        view->nodes[i].is_silent = !raft_view_can(view, RAFT_CAN_CONTROL);
+        view->nodes[i].is_silent = raft_view_is_connected(view);
     }
 
     top_model_update(model, real);

@@ -23,7 +23,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     top_pane_border(frame, box, "Failovers", false);
     if (failovers->count == 0) {
         top_pen_text(&pen, TOP_DIM,
-                     model->timeline.reading.is_watched ? "Not measured." : "None observed.");
+                     model->timeline.reading.is_connected ? "Not measured." : "None observed.");
     }
 
     for (size_t i = first; i < failovers->count; i++) {

@@ -92,7 +92,7 @@ static bool shows_usage(const struct top_model *model, const struct top_box *box
         }
     }
 
-    return raft_view_can(&model->view, RAFT_CAN_CONTROL);
+    return !raft_view_is_connected(&model->view);
 }
 
 static void draw_usage(const struct top_model *model, const struct raft_view_node *node,

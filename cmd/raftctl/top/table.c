@@ -20,7 +20,7 @@ enum raft_error top_table_open(struct top_table *table, const struct raft_paths 
     raft_paths_table(paths, path, sizeof path);
     if (stat(path, &table->file) != 0) {
         snprintf(message, message_bytes,
-                 raft_running_is_elsewhere(paths)
+                 raft_running_is_connected(paths)
                      ? "cluster %s is not connected; reconnect with: raftctl -c %s connect FILE"
                      : "cluster %s is not running; start it with: raftctl -c %s up",
                  paths->name, paths->name);

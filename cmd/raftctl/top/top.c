@@ -455,7 +455,7 @@ static void print_end(const struct top *top)
 
     if (top->model.is_deleted) {
         printf("cluster %s was deleted\n", name);
-    } else if (top->model.gone && !raft_view_can(&top->model.view, RAFT_CAN_CONTROL)) {
+    } else if (top->model.gone && raft_view_is_connected(&top->model.view)) {
         printf("cluster %s is not connected; reconnect with: raftctl -c %s connect FILE\n", name,
                name);
     } else if (top->model.gone) {

@@ -161,7 +161,7 @@ static void advise(const struct top_model *model, enum raft_reason_kind kind, st
 
 static void explain_gone(const struct top_model *model, struct top_why *why)
 {
-    if (raft_view_can(&model->view, RAFT_CAN_CONTROL)) {
+    if (!raft_view_is_connected(&model->view)) {
         set_text(why, TOP_RED, "The cluster is not running.", "");
         snprintf(why->more, sizeof why->more, "Start it with: raftctl -c %s up", model->name);
     } else {

@@ -54,7 +54,7 @@ struct raft_live {
     bool adapters_compare;                  /* the adapters compare the applied commands */
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
     bool demands_proofs;
-    bool is_remote; /* the nodes run elsewhere, and may be restored unseen */
+    bool is_connected; /* the nodes run elsewhere, and may be restored unseen */
 };
 
 /* The fields that each check needs of every node. */
@@ -100,7 +100,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
     struct raft_live_result *result = &live->results[RAFT_LIVE_ELECTION];
     bool is_second_leader = known->leader != 0 && known->leader != id;
     result->judged++;
-    if (is_second_leader && !live->is_remote) {
+    if (is_second_leader && !live->is_connected) {
         fail(live, RAFT_LIVE_ELECTION, "n%u and n%u both lead term %llu", known->leader, id,
              (ull)term);
     } else if (is_second_leader && result->state == RAFT_LIVE_OK) {
@@ -117,7 +117,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 
 void raft_live_set_remote(struct raft_live *live)
 {
-    live->is_remote = true;
+    live->is_connected = true;
 }
 
 void raft_live_demand_proofs(struct raft_live *live)
@@ -244,14 +244,14 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
     }
 
-    if (!is_first_report && !live->is_remote) {
+    if (!is_first_report && !live->is_connected) {
         judge_progress(live, before, node);
         judge_promises(live, before, node);
     }
 
     (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
     if (node->role == RAFT_ROLE_LEADER &&
-        (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && !live->is_remote) {
+        (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && !live->is_connected) {
         raft_live_leader(live, node->id, node->term);
     }
 

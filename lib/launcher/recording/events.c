@@ -486,7 +486,7 @@ static void record_watcher(struct raft_recording *recording, const struct raft_s
     raft_recording_info(recording, node->id)->lacks_role = true; /* until a probe shows it */
     show_whether_role_is_known(recording, node);
 
-    const struct raft_fact fact = {.kind = RAFT_FACT_START, .node = node->id, .is_watched = 1};
+    const struct raft_fact fact = {.kind = RAFT_FACT_START, .node = node->id, .is_connected = 1};
     record_process_step(recording, &fact, RAFT_SCENE_FOLLOWER);
 }
 

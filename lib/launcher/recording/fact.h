@@ -109,7 +109,7 @@ struct raft_fact {
     };
     union {
         uint64_t number;
-        uint64_t is_watched;      /* START: the nodes run elsewhere */
+        uint64_t is_connected;    /* START: the nodes run elsewhere */
         uint64_t has_hidden_cuts; /* NETWORK: the sides do not show all cuts */
         uint64_t silence_ms;      /* ASK: since it heard a leader */
         uint64_t refusal;         /* ANSWER: 1 + enum raft_vote_reason; 0 = it says yes */

@@ -177,7 +177,7 @@ struct raft_recording {
     char gap[RAFT_ARCHIVE_GAP_TEXT]; /* the sentence about the last one */
     bool has_other_voters;           /* a server has shown other voters, at an inexact time */
     bool infers_logs;                /* the nodes lack RAFT_CAN_SHOW_LOG */
-    bool is_of_servers;   /* the nodes lack RAFT_CAN_USE_TRANSPORT; messages are those of etcd */
+    bool is_of_servers;              /* the nodes are servers; messages are those of etcd */
     bool lacks_beginning; /* the beginning was left out */
     bool lacks_nodes;     /* the scene had no room for a node */
     uint64_t begin;

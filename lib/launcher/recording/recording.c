@@ -38,7 +38,7 @@ struct raft_recording *raft_recording_create(bool is_simulated)
 void raft_recording_abilities(struct raft_recording *recording, const struct raft_view *view)
 {
     recording->infers_logs = !raft_view_can(view, RAFT_CAN_SHOW_LOG);
-    recording->is_of_servers = !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    recording->is_of_servers = raft_view_has_servers(view);
     recording->past.assumes_voters = !raft_view_can(view, RAFT_CAN_SHOW_VOTERS);
 }
 

@@ -25,7 +25,7 @@ struct raft_recording;
 struct raft_recording *raft_recording_create(bool is_simulated);
 void raft_recording_free(struct raft_recording **recording); /* NULL is fine */
 
-/* Notes what the nodes of this cluster can show (shm/abilities.h). */
+/* Notes what the nodes of this cluster can show (shm/node_kinds.h). */
 void raft_recording_abilities(struct raft_recording *recording, const struct raft_view *view);
 
 /* Sets the state of a node: at the beginning, or from its disk when it starts again. */

@@ -13,7 +13,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "shm/abilities.h"
 #include "spec/spec_reading.h"
 
 /* Parts of table rows. `wanted` is the description in an error message. */
@@ -456,8 +455,8 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     }
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
-    recipe->reads_traffic =
-        recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 && spec->program[0] != 0;
+    recipe->reads_traffic = recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 &&
+                            raft_spec_runs_program(spec);
 
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;
@@ -476,13 +475,12 @@ bool raft_recipe_is_etcd(const struct raft_spec *spec)
 uint32_t raft_recipe_lacks(const struct raft_spec *spec)
 {
     char why[256];
-    if (spec->recipe[0] == 0) {
-        return spec->program[0] != 0 ? RAFT_PROGRAM_LACKS : 0;
+    uint32_t abilities = RAFT_CAN_ALL & ~raft_kinds[raft_spec_kind(spec)].lacks;
+    if (!raft_spec_has_servers(spec)) {
+        return RAFT_CAN_ALL & ~abilities;
     }
 
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    uint32_t abilities = RAFT_CAN_STORE_TEXT | (raft_spec_is_watched(spec) ? 0 : RAFT_CAN_CONTROL);
-
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
         if (recipe->has_udp || recipe->is_etcd) {
             abilities |= RAFT_CAN_LOSE;

@@ -153,7 +153,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
                                  struct raft_recipe *recipe, char *message,
                                  size_t message_bytes) RAFT_MUST_USE;
 
-/* Returns what the nodes of a cluster cannot do, as a mask of shm/abilities.h. */
+/* Returns what the nodes of a cluster cannot do, as a mask of shm/node_kinds.h. */
 uint32_t raft_recipe_lacks(const struct raft_spec *spec);
 
 /* Whether the recipe has "wire: etcd". */

@@ -628,7 +628,8 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
 
     /* The server binds its ports itself, so they must be free. All ports share one limit of
      * tries. */
-    for (int k = 0, tries = 0; words->spec->program[0] != 0 && k < RAFT_SPEC_SERVER_PORTS; k++) {
+    for (int k = 0, tries = 0; raft_spec_runs_program(words->spec) && k < RAFT_SPEC_SERVER_PORTS;
+         k++) {
         uint16_t port = words->node->server.ports[k];
         while (!raft_reserve_is_free(port)) {
             if (tries++ == PORT_TRIES) {

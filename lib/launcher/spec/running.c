@@ -524,14 +524,14 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
     return is_found;
 }
 
-bool raft_running_is_elsewhere(const struct raft_paths *paths)
+bool raft_running_is_connected(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
     char unused[256];
     struct raft_spec *spec = raft_malloc(sizeof *spec);
     raft_paths_spec(paths, path, sizeof path);
-    bool is_watched =
-        raft_spec_read(path, spec, unused, sizeof unused) == RAFT_OK && raft_spec_is_watched(spec);
+    bool is_connected = raft_spec_read(path, spec, unused, sizeof unused) == RAFT_OK &&
+                        raft_spec_is_connected(spec);
     free(spec);
-    return is_watched;
+    return is_connected;
 }

@@ -59,7 +59,7 @@ enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, cha
 bool raft_running_is_hidden(const struct raft_paths *paths);
 
 /* Was the cluster made by `connect`? Then `up` refuses it. */
-bool raft_running_is_elsewhere(const struct raft_paths *paths);
+bool raft_running_is_connected(const struct raft_paths *paths);
 
 /* Returns RAFT_BUSY if a node that /proc does not show uses its data folder. The caller holds
  * data/lock, so that no other supervisor can start a node. */

@@ -8,7 +8,6 @@
 #include "app/apps.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
-#include "shm/abilities.h"
 #include "spec/paths.h"
 #include "spec/recipe.h"
 
@@ -251,10 +250,10 @@ static const char *find_program_problem(const struct raft_spec *spec)
 /* For a cluster with a recipe: servers that raftctl starts, or remote ones (`connect`). */
 static const char *find_server_problem(const struct raft_spec *spec)
 {
-    bool is_remote = raft_spec_is_watched(spec);
+    bool is_connected = raft_spec_is_connected(spec);
 
     /* Remote raftnodes may run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
-    bool has_any_app = is_remote && (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
+    bool has_any_app = is_connected && (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
     if (!has_any_app && strcmp(spec->app, "kv") != 0) {
         return "app: a socket server supports only the app kv";
     }
@@ -265,7 +264,7 @@ static const char *find_server_problem(const struct raft_spec *spec)
 
     bool sets_core_options = !spec->pre_vote || !spec->check_quorum || spec->snapshot_every != 0 ||
                              spec->append_max != 0;
-    if (!is_remote && sets_core_options) {
+    if (!is_connected && sets_core_options) {
         return "raftctl cannot configure pre-vote, check quorum, snapshots or appends for a "
                "server: pass the server's own options in run";
     }
@@ -275,10 +274,10 @@ static const char *find_server_problem(const struct raft_spec *spec)
 /* Finds a setting that this kind of node cannot have. Built-in nodes can have all. */
 static const char *find_kind_problem(const struct raft_spec *spec)
 {
-    if (spec->recipe[0] != 0) {
+    if (raft_spec_has_servers(spec)) {
         return find_server_problem(spec);
     }
-    return spec->program[0] != 0 ? find_program_problem(spec) : NULL;
+    return raft_spec_runs_program(spec) ? find_program_problem(spec) : NULL;
 }
 
 /* Returns the first thing that is wrong with the settings; NULL if nothing. */

@@ -18,6 +18,7 @@
 #include "faults/targets.h"
 #include "raft/config.h"
 #include "raft/raft.h"
+#include "shm/node_kinds.h"
 
 /* The membership of a node in the newest committed configuration that the supervisor knows. */
 #define RAFT_SPEC_MEMBERS(X)                                                                       \
@@ -199,16 +200,33 @@ static inline uint32_t raft_spec_snapshot_every(const struct raft_spec *spec)
     return spec->snapshot_every != 0 ? spec->snapshot_every : RAFT_SPEC_SNAPSHOT_DEFAULT;
 }
 
-/* Do the nodes run a user's program or a third-party server instead of raftnode? */
-static inline bool raft_spec_is_foreign(const struct raft_spec *spec)
+static inline enum raft_kind raft_spec_kind(const struct raft_spec *spec)
 {
-    return spec->program[0] != 0 || spec->recipe[0] != 0;
+    if (spec->recipe[0] != 0) {
+        return spec->program[0] != 0 ? RAFT_KIND_SERVER : RAFT_KIND_CONNECTED;
+    }
+    return spec->program[0] != 0 ? RAFT_KIND_STDIO : RAFT_KIND_BUILT_IN;
 }
 
-/* Do the nodes run elsewhere, so that raftctl only watches them? */
-static inline bool raft_spec_is_watched(const struct raft_spec *spec)
+/* What follows from the kind of the nodes; see raft_kinds. */
+static inline bool raft_spec_is_foreign(const struct raft_spec *spec)
 {
-    return spec->program[0] == 0 && spec->recipe[0] != 0;
+    return raft_kinds[raft_spec_kind(spec)].is_foreign;
+}
+
+static inline bool raft_spec_runs_program(const struct raft_spec *spec)
+{
+    return raft_kinds[raft_spec_kind(spec)].runs_program;
+}
+
+static inline bool raft_spec_has_servers(const struct raft_spec *spec)
+{
+    return raft_kinds[raft_spec_kind(spec)].is_server;
+}
+
+static inline bool raft_spec_is_connected(const struct raft_spec *spec)
+{
+    return raft_spec_kind(spec) == RAFT_KIND_CONNECTED;
 }
 
 /* Returns the cluster id that the nodes' logs contain. */

@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "faults/line.h"
-#include "shm/abilities.h"
 
 struct link_reading {
     const struct raft_spec *spec;
@@ -123,7 +122,7 @@ enum raft_fault_place raft_spec_fault_place(uint32_t lacks)
     if ((lacks & RAFT_CAN_LOSE) != 0) {
         return RAFT_FAULT_IN_STREAMS;
     }
-    if ((lacks & RAFT_CAN_USE_TRANSPORT) != 0) {
+    if (raft_kinds[raft_kind_of(lacks)].is_server) {
         return RAFT_FAULT_IN_SERVERS;
     }
     return (lacks & RAFT_CAN_REPORT) != 0 ? RAFT_FAULT_IN_PROGRAMS : RAFT_FAULT_IN_NODES;

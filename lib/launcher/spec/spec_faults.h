@@ -29,7 +29,7 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
 /* Do both have the same faults in the same order? */
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b);
 
-/* lacks is the mask of the nodes' missing abilities (shm/abilities.h). */
+/* lacks is the mask of the nodes' missing abilities (shm/node_kinds.h). */
 enum raft_fault_place raft_spec_fault_place(uint32_t lacks);
 
 #endif

@@ -166,7 +166,7 @@ uint16_t raft_spec_base_port(const struct raft_spec *spec)
     const struct raft_spec_node *node = &spec->nodes[0];
     bool is_http = spec->transport == RAFT_TRANSPORT_TCP && node->http.port != 0;
     uint16_t own_port = is_http ? node->http.port : node->endpoint.port;
-    return spec->recipe[0] != 0 ? node->server.ports[0] : own_port;
+    return raft_spec_has_servers(spec) ? node->server.ports[0] : own_port;
 }
 
 /* Returns a free port for a server: `given`, or any if that is 0. Returns 0 if there is none. */
@@ -201,7 +201,7 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
     uint16_t *port = &node->server.ports[k];
     uint32_t given = *port != 0 ? *port : from_base;
     uint32_t suffix = k > 0 ? k + 1 : 0; /* the 2 of {port2}; "%.0u" prints nothing for 0 */
-    bool runs_here = spec->program[0] != 0;
+    bool runs_here = raft_spec_runs_program(spec);
     enum raft_error error = RAFT_OK;
 
     *port = 0; /* Otherwise is_port_in_spec() would find this very port. */
@@ -268,7 +268,7 @@ static enum raft_error reserve_given_ports(struct raft_spec *spec,
     char reason[128] = "";
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
-        if (ports->base_port != 0 && spec->recipe[0] == 0) {
+        if (ports->base_port != 0 && !raft_spec_has_servers(spec)) {
             set_ports_from_base(spec, ports, i);
         }
 
@@ -306,7 +306,7 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
         spec->has_own_ports |= node->endpoint.port != 0 || node->http.port != 0;
     }
 
-    if (spec->recipe[0] != 0) {
+    if (raft_spec_has_servers(spec)) {
         error = give_server_ports(spec, ports->base_port, message, message_bytes);
     }
 

@@ -14,7 +14,9 @@
 #include "spec/timing.h"
 
 /* The kinds of nodes, as bits. */
-enum { NO_NODES = 0, OWN = 1, PROGRAMS = 2, SERVERS = 4, ALL_NODES = OWN | PROGRAMS | SERVERS };
+enum { OWN = 1 << RAFT_KIND_BUILT_IN, PROGRAMS = 1 << RAFT_KIND_STDIO };
+enum { SERVERS = 1 << RAFT_KIND_SERVER | 1 << RAFT_KIND_CONNECTED };
+enum { NO_NODES = 0, ALL_NODES = OWN | PROGRAMS | SERVERS };
 
 /* The nodes on which a field has an effect, if they are not just OWN. */
 static const struct {
@@ -43,14 +45,6 @@ static const struct {
     {"program_real_time", PROGRAMS | SERVERS},
 };
 
-static unsigned kind_of_nodes(const struct raft_spec *spec)
-{
-    if (spec->recipe[0] != 0) {
-        return SERVERS;
-    }
-    return spec->program[0] != 0 ? PROGRAMS : OWN;
-}
-
 static bool has_effect(const struct raft_spec *spec, const struct raft_fields_row *row)
 {
     unsigned nodes = (row->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ? SERVERS : OWN;
@@ -59,7 +53,7 @@ static bool has_effect(const struct raft_spec *spec, const struct raft_fields_ro
             nodes = effects[i].nodes;
         }
     }
-    return (nodes & kind_of_nodes(spec)) != 0;
+    return (nodes & 1U << raft_spec_kind(spec)) != 0;
 }
 
 static bool is_in_files(const struct raft_fields_row *row)
@@ -255,7 +249,7 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
     if (row != NULL && !has_effect(spec, row)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID, "%s has no effect on these nodes%s", field,
-            kind_of_nodes(spec) == SERVERS
+            raft_spec_has_servers(spec)
                 ? "; configure a socket server through the \"run\" or \"files\" field"
                 : "");
     }
@@ -333,13 +327,14 @@ static bool has_word(const struct raft_spec *spec, const char *word)
 /* Returns why the nodes could reach the ports or files of another cluster; NULL = they cannot. */
 static const char *find_sharing(const struct raft_spec *spec)
 {
-    if (raft_spec_is_watched(spec)) {
+    if (raft_spec_is_connected(spec)) {
         return "the nodes are remote, so raftctl cannot start them";
     }
-    if (spec->recipe[0] != 0 && !has_word(spec, "{all}") && !has_word(spec, "{peers}")) {
+    if (raft_spec_has_servers(spec) && !has_word(spec, "{all}") && !has_word(spec, "{peers}")) {
         return "the servers would not find each other on free ports: pass them {all} or {peers}";
     }
-    if (spec->program[0] != 0 && spec->program_folder[0] != 0 && !has_word(spec, "{folder}")) {
+    if (raft_spec_runs_program(spec) && spec->program_folder[0] != 0 &&
+        !has_word(spec, "{folder}")) {
         return "several clusters could overwrite each other's files in program_folder: use a "
                "command that runs in any directory";
     }
@@ -402,9 +397,9 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
     raft_json_add_string(settings, "nodes", text);
 
     snprintf(text, sizeof text, "%" PRIu64, spec->election_timeout / 1000);
-    if (kind_of_nodes(spec) == OWN) {
+    if (!raft_spec_is_foreign(spec)) {
         raft_text_append(text, sizeof text, "-%" PRIu64, raft_timing_longest(spec) / 1000);
-    } else if (kind_of_nodes(spec) == SERVERS) {
+    } else if (raft_spec_has_servers(spec)) {
         raft_text_append(text, sizeof text, " (assumed)");
         add_server(settings, spec);
     }

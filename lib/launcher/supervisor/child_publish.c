@@ -41,7 +41,7 @@ bool raft_child_is_end_wanted(const struct raft_child *child)
 void raft_child_report(struct raft_supervisor *supervisor, const struct raft_child *child,
                        const char *text)
 {
-    bool is_watcher = raft_spec_is_watched(&supervisor->spec);
+    bool is_watcher = raft_spec_is_connected(&supervisor->spec);
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS,
                                    .node = child->id,
                                    .process = {.state = child->state,

@@ -341,7 +341,7 @@ static bool has_not_run(const struct raft_supervisor *supervisor, const struct r
     }
 
     /* The adapter exits with this code if it could not start the user's program. */
-    return supervisor->spec.program[0] != 0 && child->exit_code == RAFT_SHM_EXIT_CONFIG &&
+    return raft_spec_runs_program(&supervisor->spec) && child->exit_code == RAFT_SHM_EXIT_CONFIG &&
            child->failure[0] != 0;
 }
 
@@ -466,7 +466,7 @@ static void act(struct raft_supervisor *supervisor, struct raft_child *child,
 void raft_child_signal(struct raft_supervisor *supervisor, struct raft_child *child, int signal)
 {
     if (child->process.pidfd >= 0) {
-        bool has_program = supervisor->spec.program[0] != 0;
+        bool has_program = raft_spec_runs_program(&supervisor->spec);
         if (has_program) { /* Signals its processes, except the keeper (process/process.h). */
             raft_process_signal_below(child->process.pid, signal);
         }
@@ -513,8 +513,8 @@ void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *
 
     if (child->state == RAFT_SHM_PROCESS_STARTING) {
         /* A user's program may compile itself first, so its start has no time limit. */
-        bool may_build =
-            supervisor->spec.program[0] != 0 && (child->process.ready >= 0 || !child->ours);
+        bool may_build = raft_spec_runs_program(&supervisor->spec) &&
+                         (child->process.ready >= 0 || !child->ours);
         if (may_build || raft_process_works(child->process.pid, &child->used_ms)) {
             child->deadline = now + RAFT_CHILD_START_MS; /* A large state takes longer. */
             return;

@@ -71,7 +71,8 @@ static bool cut_disk(struct raft_supervisor *supervisor, struct raft_child *chil
     }
 
     struct raft_disk_loss loss;
-    if (!is_locked || !raft_power_cut(disk, folder, supervisor->spec.recipe[0] != 0, &loss)) {
+    if (!is_locked ||
+        !raft_power_cut(disk, folder, raft_spec_has_servers(&supervisor->spec), &loss)) {
         return false;
     }
 

@@ -329,7 +329,7 @@ static bool lower_index_after_restore(const struct raft_supervisor *supervisor, 
         if (read_record(supervisor, &supervisor->children[i], &record) && knows_leader(&record) &&
             raft_config_is_valid(&record.config)) {
             may_be_restored |= record.role == RAFT_ROLE_LEADER &&
-                               (raft_spec_is_watched(spec) || looks_recovered(spec, &record));
+                               (raft_spec_is_connected(spec) || looks_recovered(spec, &record));
             newest = MAX(newest, record.config_index);
         }
     }
@@ -357,7 +357,7 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
 
     /* After a restore, an equal index may be another configuration. In a watched cluster,
      * watch_hosts() must run again: a watcher may be missing, or a host may have become silent. */
-    bool takes_equal_index = may_be_restored || raft_spec_is_watched(&supervisor->spec);
+    bool takes_equal_index = may_be_restored || raft_spec_is_connected(&supervisor->spec);
 
     bool is_found = false;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -437,7 +437,7 @@ void raft_members_copy(struct raft_supervisor *supervisor)
     }
 
     bool is_changed = index != supervisor->spec.members_index;
-    if (raft_spec_is_watched(&supervisor->spec)) {
+    if (raft_spec_is_connected(&supervisor->spec)) {
         watch_hosts(supervisor, slot, &config, is_changed);
     }
 
@@ -502,7 +502,7 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
 
     /* The members of a watched cluster can change at any time, without a request to us. */
     return now < supervisor->expects_change_until || is_awaited(supervisor) ||
-           raft_spec_is_watched(&supervisor->spec);
+           raft_spec_is_connected(&supervisor->spec);
 }
 
 void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now)

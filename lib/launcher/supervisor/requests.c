@@ -253,7 +253,7 @@ static uint64_t choose_wait_ms(const struct raft_spec *spec,
     }
 
     /* Only a user's program or a node with a held disk may never become ready. */
-    if (spec->program[0] == 0 && !spec->disk_faults) {
+    if (!raft_spec_runs_program(spec) && !spec->disk_faults) {
         return 0;
     }
 
@@ -351,7 +351,8 @@ static struct raft_json *answer_why(struct raft_supervisor *supervisor,
     }
 
     raft_ports_advise(supervisor, request);
-    if (supervisor->spec.program[0] != 0 && request->failed != 0) { /* Its reason may be cut. */
+    if (raft_spec_runs_program(&supervisor->spec) &&
+        request->failed != 0) { /* Its reason may be cut. */
         raft_text_append(request->refused, sizeof request->refused,
                          " (raftctl logs n%u shows its full output)", request->ids[0]);
     }

@@ -21,7 +21,7 @@ static bool has_store(const struct raft_supervisor *supervisor, raft_id id)
     char path[PATH_MAX + 16];
     struct stat about;
     raft_paths_node_new(&supervisor->paths, id, path, sizeof path); /* marks a new node */
-    if (access(path, F_OK) == 0 || raft_spec_is_watched(&supervisor->spec)) {
+    if (access(path, F_OK) == 0 || raft_spec_is_connected(&supervisor->spec)) {
         return true;
     }
 

@@ -132,7 +132,7 @@ static bool is_holding(const struct raft_view_node *node)
 /* Does a cut only delay messages? A server's relay stalls a stream, and delivers it later. */
 static bool can_stall(const struct raft_view *view)
 {
-    return !raft_view_can(view, RAFT_CAN_USE_TRANSPORT);
+    return raft_view_has_servers(view);
 }
 
 /* Does a fault drop all on this link, and has it done so since the message was sent? On a frozen

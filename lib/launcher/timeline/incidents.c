@@ -22,7 +22,7 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
                                                   const struct raft_view *view)
 {
     const struct raft_outages *outages = &timeline->outages;
-    if (timeline->reading.is_watched) {
+    if (timeline->reading.is_connected) {
         return RAFT_INCIDENTS_CONNECTED;
     }
     if (outages->has_unseen_waits) {

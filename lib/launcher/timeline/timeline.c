@@ -270,7 +270,7 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
     }
 
     /* A connected cluster has no list of failovers or outages. */
-    if (reading->is_watched) {
+    if (reading->is_connected) {
         return;
     }
 
@@ -322,7 +322,7 @@ void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_arch
     }
 
     collect_changes(timeline);
-    if (reading->is_watched) {
+    if (reading->is_connected) {
         return;
     }
 

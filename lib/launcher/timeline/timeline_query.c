@@ -30,7 +30,7 @@ const char *raft_timeline_role_name(enum raft_timeline_state state)
 bool raft_timeline_has_vanished(const struct raft_view *view, const struct raft_view_node *node)
 {
     /* node->process was checked with the kernel; service.process is what the table says. */
-    return !view->supervised && raft_view_can(view, RAFT_CAN_CONTROL) &&
+    return !view->supervised && !raft_view_is_connected(view) &&
            node->process == RAFT_SHM_PROCESS_DOWN &&
            node->service.process != RAFT_SHM_PROCESS_DOWN &&
            node->service.process != RAFT_SHM_PROCESS_NONE;
@@ -88,7 +88,7 @@ void raft_timeline_add_outages(const struct raft_timeline *timeline,
         raft_json_add(rows, NULL, raft_outage_json(raft_outage_at(list, i), timeline->begin));
     }
 
-    bool is_measured = !timeline->reading.is_watched;
+    bool is_measured = !timeline->reading.is_connected;
     struct raft_json *sums = raft_json_add_object(json, "outage_summary");
     raft_json_add_known(sums, "count", is_measured, (int64_t)summary.count);
     raft_json_add_number(sums, "longest_ms", is_measured ? (double)summary.longest_us / 1000 : NAN);

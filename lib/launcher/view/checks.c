@@ -14,7 +14,6 @@
 
 #include <stdlib.h>
 
-#include "shm/abilities.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/marks.h"
@@ -180,13 +179,6 @@ static void load_passed_counts(struct raft_live *live, const struct raft_shm *sh
     raft_json_free(&passed);
 }
 
-/* Do the nodes run elsewhere, so that raftctl only watches them? */
-static bool is_remote(const struct raft_shm *shm)
-{
-    struct raft_shm_cluster cluster;
-    return raft_shm_cluster_read(shm, &cluster) && (cluster.lacks & RAFT_CAN_CONTROL) != 0;
-}
-
 static bool reads_traffic(const struct raft_shm *shm)
 {
     struct raft_shm_cluster cluster;
@@ -236,7 +228,7 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
     struct raft_shm_event event;
     uint64_t lost = checks->cursor.lost;
     while (checks->cursor.next <= last_seq && raft_shm_event_next(shm, &checks->cursor, &event)) {
-        if (checks->cursor.lost > lost && is_remote(shm)) {
+        if (checks->cursor.lost > lost && raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
             raft_live_forget_terms(checks->live);
         }
         raft_view_checks_event(checks, &event);
@@ -271,7 +263,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     /* A leader's log is compared with what nodes have applied, also those in later slots. */
     uint32_t passes = is_first_read ? 2 : 1;
 
-    if (is_remote(shm)) {
+    if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
         raft_live_set_remote(checks->live);
     }
     if (reads_traffic(shm)) {
@@ -289,7 +281,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     check_events(checks, shm, last_seq);
     uint32_t contradicted = check_contradictions(checks->live, shm);
 
-    if (is_remote(shm)) {
+    if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
         check_leaders_of_one_term(checks->live, shm);
     }
 

@@ -27,11 +27,6 @@
 #include "view/members.h"
 #include "view/traffic.h"
 
-static bool is_watched(const struct raft_view *view)
-{
-    return !raft_view_can(view, RAFT_CAN_CONTROL);
-}
-
 /* Is the term known, and not possibly older than the role? raft_view_knows() demands that both bits
  * are clear in the mask `unknown`. */
 static bool has_sure_term(const struct raft_view_node *node)
@@ -133,7 +128,7 @@ bool raft_view_has_other_founding(const struct raft_view_node *node)
 bool raft_view_is_contested(const struct raft_view *view)
 {
     uint32_t leaders = 0;
-    bool terms_decide = !is_watched(view);
+    bool terms_decide = !raft_view_is_connected(view);
     bool has_doubtful_leader = false;
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -159,10 +154,10 @@ static bool has_rival(const struct raft_view *view, const struct raft_view_node 
 {
     for (const struct raft_view_node *other = view->nodes; other < view->nodes + view->nodes_count;
          other++) {
-        bool is_excluded =
-            has_sure_term(other) &&
-            (is_watched(view) ? has_sure_term(voter) && other->node.term != voter->node.term
-                              : has_sure_term(leader) && other->node.term < leader->node.term);
+        bool is_excluded = has_sure_term(other) &&
+                           (raft_view_is_connected(view)
+                                ? has_sure_term(voter) && other->node.term != voter->node.term
+                                : has_sure_term(leader) && other->node.term < leader->node.term);
         if (other != leader && raft_view_has_role(other, RAFT_ROLE_LEADER) && !is_excluded &&
             !raft_faults_is_cut(&view->faults, view->now, other->id, voter->id)) {
             return true;
@@ -190,15 +185,17 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
 {
     /* A voter's lower term is accepted as an old reading, except from a watched server. */
     bool has_terms = has_sure_term(voter) && has_sure_term(leader);
-    bool has_foreign_term = has_terms && (is_watched(view) ? voter->node.term != leader->node.term
-                                                           : voter->node.term > leader->node.term);
+    bool has_foreign_term =
+        has_terms && (raft_view_is_connected(view) ? voter->node.term != leader->node.term
+                                                   : voter->node.term > leader->node.term);
 
     bool is_follower =
         raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_be_follower(view, leader, voter);
 
     /* A term has one leader, so a voter of the same term follows this one. That does not hold among
      * watched servers, which may be of different clusters. */
-    bool term_decides = has_terms && voter->node.term == leader->node.term && !is_watched(view);
+    bool term_decides =
+        has_terms && voter->node.term == leader->node.term && !raft_view_is_connected(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
                               ? voter->node.leader == leader->id
                               : term_decides || !has_rival(view, leader, voter);
@@ -309,7 +306,7 @@ static bool has_better_claim(const struct raft_view *view, const struct raft_vie
 
     raft_time heard_a = raft_view_majority_heard(view, a, RAFT_MEMBER_VOTER);
     raft_time heard_b = raft_view_majority_heard(view, b, RAFT_MEMBER_VOTER);
-    bool may_be_foreign = raft_view_is_polled(a) && is_watched(view);
+    bool may_be_foreign = raft_view_is_polled(a) && raft_view_is_connected(view);
     bool term_decides = has_sure_term(a) && has_sure_term(b) &&
                         (!may_be_foreign || (heard_a == 0) == (heard_b == 0));
 

@@ -164,7 +164,7 @@ static bool is_known(const struct raft_field *field, const struct raft_view *vie
         (is_lag && node->lag < 0) ||
         (is_digest && (raft_view_is_polled(node) || node->node.digest == 0)) ||
         (is_promise && !raft_view_can(view, RAFT_CAN_REPORT) && node->node.promised_term == 0) ||
-        (is_restarts && !raft_view_can(view, RAFT_CAN_CONTROL));
+        (is_restarts && raft_view_is_connected(view));
     return !is_missing && (!is_in_record || raft_field_knows(view, node, field->needs));
 }
 
@@ -289,8 +289,7 @@ static void print_state(const struct raft_field_cell *cell)
         name = "stale leader";
     } else if (node->node.role == RAFT_ROLE_FOLLOWER && !raft_view_is_voter(node) &&
                raft_view_knows_voters(cell->view)) {
-        bool is_local_server =
-            raft_view_is_polled(node) && raft_view_can(cell->view, RAFT_CAN_CONTROL);
+        bool is_local_server = raft_view_is_polled(node) && !raft_view_is_connected(cell->view);
         const char *non_member = is_local_server ? "no vote" : "no member";
         name = node->member != 0 ? raft_view_member_name(node->member) : non_member;
     }
@@ -329,7 +328,7 @@ static void print_heartbeat(const struct raft_field_cell *cell)
 
 static void print_pid(const struct raft_field_cell *cell)
 {
-    uint32_t pid = raft_view_can(cell->view, RAFT_CAN_CONTROL) ? cell->node->service.pid : 0;
+    uint32_t pid = !raft_view_is_connected(cell->view) ? cell->node->service.pid : 0;
     write_text(cell, pid != 0 && !raft_view_is_down(cell->node) ? "%u" : "-", pid);
 }
 
@@ -347,7 +346,7 @@ static void print_endpoint(const struct raft_field_cell *cell)
              is_http ? service->http_host : service->host);
 
     write_text(cell, "-");
-    if (is_used && endpoint.port != 0 && raft_view_can(cell->view, RAFT_CAN_CONTROL)) {
+    if (is_used && endpoint.port != 0 && !raft_view_is_connected(cell->view)) {
         raft_endpoint_text(&endpoint, cell->text, cell->bytes);
     }
 }

@@ -111,8 +111,8 @@ void raft_view_find_members(struct raft_view *view)
 
 bool raft_view_lists_other_voters(const struct raft_view *view, const struct raft_view_node *node)
 {
-    return raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL) &&
-           shows_voters(node) && node->node.config_index == view->config_index &&
+    return raft_view_is_polled(node) && !raft_view_is_connected(view) && shows_voters(node) &&
+           node->node.config_index == view->config_index &&
            !raft_config_equals(&node->node.config, &view->config);
 }
 
@@ -173,7 +173,7 @@ bool raft_view_has_unknown_voters(const struct raft_view *view)
 bool raft_view_knows_voters(const struct raft_view *view)
 {
     return !raft_view_has_unknown_voters(view) &&
-           (raft_view_can(view, RAFT_CAN_CONTROL) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
+           (!raft_view_is_connected(view) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
 }
 
 bool raft_view_expects_vote(const struct raft_view *view, const struct raft_view_node *node)

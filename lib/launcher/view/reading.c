@@ -226,7 +226,7 @@ static void judge_claim(struct raft_reading *reading, struct raft_reading_node *
                         bool is_elected_without_term)
 {
     struct raft_reading_state *state = &node->state;
-    if (state->role != RAFT_READING_LEADER || state->is_replaced || reading->is_watched) {
+    if (state->role != RAFT_READING_LEADER || state->is_replaced || reading->is_connected) {
         return;
     }
 
@@ -520,7 +520,7 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
     uint32_t change = event->data.change;
     keep_states(reading);
 
-    reading->is_watched |= change == RAFT_SHM_CHANGE_WATCHER || change == RAFT_SHM_CHANGE_ANEW;
+    reading->is_connected |= change == RAFT_SHM_CHANGE_WATCHER || change == RAFT_SHM_CHANGE_ANEW;
 
     /* The links of a replaced fault do not work before the next one is made. */
     if ((event->type == RAFT_SHM_EVENT_FAULT && change != RAFT_SHM_CHANGE_REPLACED) ||
@@ -543,7 +543,7 @@ void raft_reading_begin(struct raft_reading *reading, const struct raft_view *vi
 {
     reading->is_complete = true;
     reading->is_inferred = !raft_view_can(view, RAFT_CAN_REPORT);
-    reading->is_watched = !raft_view_can(view, RAFT_CAN_CONTROL);
+    reading->is_connected = raft_view_is_connected(view);
     reading->election_timeout = view->cluster.election_timeout;
 }
 

@@ -10,7 +10,7 @@
 /* lacks: the mask of a cluster. Only such servers show a new role without a probe. */
 static inline bool raft_view_is_of_traffic(uint32_t lacks)
 {
-    return (lacks & RAFT_CAN_USE_TRANSPORT) != 0 && (lacks & RAFT_CAN_SHOW_AT_ONCE) == 0;
+    return raft_kinds[raft_kind_of(lacks)].is_server && (lacks & RAFT_CAN_SHOW_AT_ONCE) == 0;
 }
 
 static inline bool raft_view_reads_traffic(const struct raft_view *view)

@@ -58,7 +58,7 @@ bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *
     *usage = (struct raft_process_usage){.cpu_us = 0};
 
     /* The process of a node that runs elsewhere only probes it. */
-    if (!raft_view_can(view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_connected(view)) {
         return false;
     }
 

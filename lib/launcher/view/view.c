@@ -11,7 +11,7 @@
  * Not all nodes report their state:
  *   - A "program" is a user's own Raft. Its state is inferred from its messages.
  *   - A "polled" node is a server, such as etcd, that is asked for its state by probes.
- *   - A "watched" server also runs elsewhere, so its cluster lacks RAFT_CAN_CONTROL. Its process
+ *   - A "connected" server (RAFT_KIND_CONNECTED) also runs elsewhere. Its process
  *     here only probes it. It is "silent" if these probes get no usable answer.
  */
 #include "view/view.h"
@@ -144,7 +144,7 @@ void raft_view_judge(struct raft_view *view)
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_view_node *node = &view->nodes[i];
-        node->is_silent = !raft_view_can(view, RAFT_CAN_CONTROL) && !has_answered(node);
+        node->is_silent = raft_view_is_connected(view) && !has_answered(node);
         if (raft_view_is_up(node) && !node->is_silent) {
             view->up++;
         }
@@ -359,7 +359,7 @@ static void find_leader(struct raft_view *view)
 static bool may_be_foreign(const struct raft_view *view, const struct raft_view_node *node)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    bool is_own_voter = raft_view_can(view, RAFT_CAN_CONTROL) && raft_view_is_voter(node);
+    bool is_own_voter = !raft_view_is_connected(view) && raft_view_is_voter(node);
     return node->cause.kind == RAFT_SHM_CAUSE_FOREIGN ||
            (raft_view_is_polled(node) && !is_own_voter && leader != NULL && node != leader &&
             !raft_view_follows(leader, node));
@@ -374,7 +374,7 @@ static bool may_hide_leader(const struct raft_view *view, const struct raft_view
     bool shows_leader = raft_view_knows(node, RAFT_KNOWN_LEADER);
     bool may_lead = raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_ROLE) &&
                     !(is_polled && shows_leader);
-    bool may_follow_other = is_polled && !raft_view_can(view, RAFT_CAN_CONTROL) &&
+    bool may_follow_other = is_polled && raft_view_is_connected(view) &&
                             raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && !shows_leader;
     bool may_vote = raft_view_is_voter(node) || (may_lead && raft_view_has_unknown_voters(view));
     return may_vote && (may_lead || may_follow_other || node->is_silent);
@@ -453,7 +453,7 @@ static bool is_stale_leader(const struct raft_view *view, const struct raft_view
     if (raft_view_is_contested(view)) {
         return false;
     }
-    if (raft_view_is_polled(node) && raft_view_can(view, RAFT_CAN_CONTROL)) {
+    if (raft_view_is_polled(node) && !raft_view_is_connected(view)) {
         return true;
     }
 
@@ -613,7 +613,7 @@ static enum raft_health judge_health(const struct raft_view *view)
 
     /* An older copy of cluster.json lacks members, which then do not run. */
     trouble |= members < view->config.count && raft_view_can(view, RAFT_CAN_MANAGE) &&
-               raft_view_can(view, RAFT_CAN_CONTROL);
+               !raft_view_is_connected(view);
 
     if (alive == 0) {
         return RAFT_HEALTH_DOWN;

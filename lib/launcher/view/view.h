@@ -21,7 +21,6 @@
 #include "faults/clients.h"
 #include "faults/faults.h"
 #include "raft/known.h"
-#include "shm/abilities.h"
 #include "shm/cause.h"
 #include "shm/reach.h"
 #include "shm/shm.h"
@@ -165,6 +164,22 @@ bool raft_view_has_role(const struct raft_view_node *node, enum raft_role role);
 
 /* Does its state come from probes only, and not from its messages? */
 bool raft_view_is_polled(const struct raft_view_node *node);
+
+/* The kind of the nodes, and what follows from it; see raft_kinds. */
+static inline enum raft_kind raft_view_kind(const struct raft_view *view)
+{
+    return raft_kind_of(view->cluster.lacks);
+}
+
+static inline bool raft_view_has_servers(const struct raft_view *view)
+{
+    return raft_kinds[raft_view_kind(view)].is_server;
+}
+
+static inline bool raft_view_is_connected(const struct raft_view *view)
+{
+    return raft_view_kind(view) == RAFT_KIND_CONNECTED;
+}
 
 /* Can the nodes of the cluster do this? */
 bool raft_view_can(const struct raft_view *view, enum raft_ability ability);

@@ -12,8 +12,8 @@
 #include "control/control.h"
 #include "raft/known.h"
 #include "server/internal.h"
-#include "shm/abilities.h"
 #include "shm/cause.h"
+#include "shm/node_kinds.h"
 
 enum { TEXT_BYTES_MAX = 96 };
 

@@ -11,7 +11,7 @@
 #include "control/control.h"
 #include "server/discovery.h"
 #include "server/internal.h"
-#include "shm/abilities.h"
+#include "shm/node_kinds.h"
 
 /* The names of a member's kinds in requests and answers, and their flags. */
 static const struct {
@@ -328,10 +328,7 @@ struct raft_json *raft_server_render_config(const struct raft_server *server,
                                             const struct raft_status *status)
 {
     struct raft_json *json = raft_json_object();
-    struct raft_shm_cluster cluster;
-
-    if (!raft_shm_cluster_read(server->options.shm, &cluster) ||
-        (cluster.lacks & RAFT_CAN_USE_TRANSPORT) == 0) {
+    if (!raft_kinds[raft_shm_kind(server->options.shm)].is_server) {
         raft_json_add_integer(json, "index", (int64_t)status->config_index);
         raft_json_add_bool(json, "committed", status->config_committed);
     } else { /* A server such as etcd does not show which entry has its members. */

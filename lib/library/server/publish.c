@@ -17,10 +17,10 @@
 #include "publish/publish.h"
 #include "raft/known.h"
 #include "server/internal.h"
-#include "shm/abilities.h"
 #include "shm/bell.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "shm/node_kinds.h"
 #include "shm/timers.h"
 
 /* A busy node rewrites even an unchanged record this often, to update the times of heartbeats. */
@@ -101,22 +101,15 @@ static void add_contact(const struct raft_server_publisher *publisher, struct ra
                          raft_shm_last_contact(&publisher->record));
 }
 
-/* Returns whether the node is a third-party server. What it has committed is read from its probes
- * or its streams, and may be late or missing. So its outages are not timed by its commits. */
-static bool is_server(const struct raft_server_publisher *publisher)
-{
-    struct raft_shm_cluster cluster;
-    return raft_shm_cluster_read(publisher->shm, &cluster) &&
-           (cluster.lacks & RAFT_CAN_USE_TRANSPORT) != 0;
-}
-
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
     struct raft_shm_event event =
         raft_publish_role(from, to, term, knows_term(&publisher->record, term));
     add_contact(publisher, &event);
-    event.data.reports_stalls = to == RAFT_ROLE_LEADER && !is_server(publisher);
+    /* A server's commits come from its probes or streams, and may be late or missing. */
+    enum raft_kind kind = raft_shm_kind(publisher->shm);
+    event.data.reports_stalls = to == RAFT_ROLE_LEADER && !raft_kinds[kind].is_server;
     if (to == RAFT_ROLE_LEADER && publisher->elected != 0) {
         raft_time ago = raft_shm_now(publisher->shm) - publisher->elected;
         event.data.elected_ago_us = ago <= UINT32_MAX ? (uint32_t)ago : 0;
@@ -124,7 +117,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 
     publisher->elected = 0;
     publisher->record.role = to;
-    if (to == RAFT_ROLE_LEADER && (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) {
+    if (to == RAFT_ROLE_LEADER && raft_kinds[kind].is_foreign) {
         publisher->record.substate = RAFT_SUBSTATE_SENT_HEARTBEAT; /* A program reports none. */
     }
     set_term(&publisher->record, term);
@@ -170,7 +163,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
 
     publisher->record.leader = leader;
     if (publisher->record.role == RAFT_ROLE_FOLLOWER &&
-        (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0) { /* It reports no substates. */
+        raft_kinds[raft_shm_kind(publisher->shm)].is_foreign) { /* It reports no substates. */
         publisher->record.substate = leader != 0 ? RAFT_SUBSTATE_JOINED : RAFT_SUBSTATE_STARTING;
     }
     set_term(&publisher->record, term);
@@ -218,11 +211,11 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
 static void note_votes(struct raft_server_publisher *publisher, enum raft_trace_code code,
                        uint64_t votes)
 {
-    bool is_program = (publisher->record.unknown & RAFT_KNOWN_INVARIANTS) != 0;
     if (code == RAFT_TRACE_ELECTION_STARTED) {
         publisher->elected = 0;
-    } else if (code == RAFT_TRACE_VOTE_RECEIVED && is_program && publisher->elected == 0 &&
-               votes > publisher->record.config.count / 2) {
+    } else if (code == RAFT_TRACE_VOTE_RECEIVED && publisher->elected == 0 &&
+               votes > publisher->record.config.count / 2 &&
+               raft_kinds[raft_shm_kind(publisher->shm)].is_foreign) {
         publisher->elected = raft_shm_now(publisher->shm);
     }
 }
@@ -400,7 +393,8 @@ static void report_stall(struct raft_server_publisher *publisher,
     struct raft_stall *stall = &publisher->stall;
     struct raft_shm_event event;
     while (raft_stall_next(stall, &sample, &event)) {
-        if (event.data.change != RAFT_SHM_CHANGE_READY || !is_server(publisher)) {
+        if (event.data.change != RAFT_SHM_CHANGE_READY ||
+            !raft_kinds[raft_shm_kind(publisher->shm)].is_server) {
             (void)raft_server_publish_event(publisher, &event);
         }
     }

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "shm/abilities.h"
 #include "shm/clients.h"
 #include "shm/layout.h"
+#include "shm/node_kinds.h"
 
 /* A try to read fails if the writer publishes once and begins another write in the meantime. After
  * a few tries the reader also yields the processor. */
@@ -207,6 +207,12 @@ static uint32_t complete_lacks(const struct raft_shm_cluster *record)
     /* This decodes an old table: its supervisor set this bit for all servers, and only for them. */
     const uint32_t old_server_mark = RAFT_CAN_CUT;
     return lacks | of_programs | ((lacks & old_server_mark) != 0 ? of_servers : 0);
+}
+
+enum raft_kind raft_shm_kind(const struct raft_shm *shm)
+{
+    struct raft_shm_cluster cluster;
+    return raft_kind_of(raft_shm_cluster_read(shm, &cluster) ? cluster.lacks : 0);
 }
 
 bool raft_shm_cluster_read(const struct raft_shm *shm, struct raft_shm_cluster *record)

@@ -166,7 +166,7 @@ struct raft_shm_cluster {
     uint32_t going_down;  /* 1 while `down` runs */
     uint32_t edited;      /* 1: a user has changed a node or its folder, as in cluster.json */
     uint32_t has_program; /* 1: the nodes run a program of the user */
-    uint32_t lacks;       /* mask of what the nodes cannot do (shm/abilities.h) */
+    uint32_t lacks;       /* mask of what the nodes cannot do (shm/node_kinds.h) */
 };
 
 struct raft_shm_clock {

@@ -23,9 +23,9 @@
 #include "faults/split.h"
 #include "player/internal.h"
 #include "publish/publish.h"
-#include "shm/abilities.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "shm/node_kinds.h"
 #include "shm/timers.h"
 #include "story/view.h"
 

@@ -105,8 +105,8 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     const char *at = strstr(name, host);
 
     /* If raftctl runs the servers, they share one host, so only the port is compared. */
-    bool is_host =
-        spec->program[0] != 0 || (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
+    bool is_host = raft_spec_runs_program(spec) ||
+                   (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
 
     bool is_port = false;
     if (raft_text_number(colon != NULL ? colon + 1 : name, &port) && port != 0) {
@@ -135,7 +135,7 @@ static bool can_use_number(const struct raft_probe_reading *reading, const char 
     }
 
     /* raftctl has not numbered servers that run elsewhere. A plain 0 still means no leader. */
-    if (raft_spec_is_watched(spec)) {
+    if (raft_spec_is_connected(spec)) {
         return strcmp(name, "0") == 0;
     }
 

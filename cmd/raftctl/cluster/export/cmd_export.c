@@ -255,7 +255,7 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
 
     if (raft_spec_is_foreign(&plan->spec)) {
         fatal(plan->call, EXIT_USAGE, "cluster %s runs %s, but only built-in nodes can be exported",
-              plan->spec.name, plan->spec.recipe[0] != 0 ? "socket servers" : "stdio nodes");
+              plan->spec.name, raft_kinds[raft_spec_kind(&plan->spec)].plural);
     }
 
     if (is_from_file && format == &export_systemd) {

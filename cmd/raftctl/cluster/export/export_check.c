@@ -95,7 +95,7 @@ bool export_is_local(const struct raft_spec *spec)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_endpoint endpoint = spec->nodes[i].endpoint;
-        if (raft_spec_is_watched(spec)) { /* `endpoint` is only its local watcher's. */
+        if (raft_spec_is_connected(spec)) { /* `endpoint` is only its local watcher's. */
             snprintf(endpoint.host, sizeof endpoint.host, "%s", spec->nodes[i].server.host);
         }
         if (!is_own_machine(&endpoint, false)) {

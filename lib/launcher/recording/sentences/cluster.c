@@ -19,7 +19,7 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
 
     /* Nodes that run elsewhere have not started at this moment, so nothing is said about their
      * logs. */
-    if (recording->facts.list[0].is_watched) {
+    if (recording->facts.list[0].is_connected) {
         SAY("raftctl starts watching %s.", group.names);
         return;
     }

@@ -105,7 +105,7 @@ bool raft_running_is_hidden(const struct raft_paths *paths)
     return world.is_hidden;
 }
 
-bool raft_running_is_elsewhere(const struct raft_paths *paths)
+bool raft_running_is_connected(const struct raft_paths *paths)
 {
     (void)paths;
     return !raft_view_can(&world.view, RAFT_CAN_CONTROL);

@@ -61,7 +61,7 @@ static void expect(struct raft_fact fact, const char *text, const char *part)
 static void a_start_compares_only_logs_that_are_reported(void **state)
 {
     (void)state;
-    expect(FACT(START, 4, .is_watched = 1), "raftctl starts watching n4.", "");
+    expect(FACT(START, 4, .is_connected = 1), "raftctl starts watching n4.", "");
     add(FACT(START, 2, .term = 0));
     expect(FACT(START, 4, .term = 0), "2 nodes start with equal logs.", "no leader yet");
     raft_scene_append(&nodes[3], 1, 4, 1); /* n8 does not start. */

@@ -117,7 +117,7 @@ static void a_new_watcher_of_a_running_node_makes_no_step(void **state)
                       .data.change = RAFT_SHM_CHANGE_WATCHER));
     assert_true(TELL(PROCESS, 3, .process.state = RAFT_SHM_PROCESS_UP,
                      .data.change = RAFT_SHM_CHANGE_WATCHER));
-    assert_true(fact->is_watched);
+    assert_true(fact->is_connected);
 }
 
 int main(void)

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "shm/abilities.h"
+#include "shm/node_kinds.h"
 #include "spec/spec_faults.h"
 #include "spec/spec_file.h"
 #include "unit/files_fixture.h"

@@ -17,7 +17,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "shm/abilities.h"
+#include "shm/node_kinds.h"
 #include "spec/recipe.h"
 #include "spec/spec_file.h"
 

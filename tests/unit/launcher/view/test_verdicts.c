@@ -298,7 +298,7 @@ static void watched_nodes_may_be_restored_without_notice(void **state)
                                         .data.change = RAFT_SHM_CHANGE_ANEW};
     struct raft_view_checks checks;
     (void)state;
-    raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.lacks = RAFT_CAN_CONTROL});
+    raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.lacks = RAFT_CONNECTED_LACKS});
     raft_view_checks_init(&checks);
     for (raft_term term = 9; term >= 8; term--) {
         publish(3, (struct raft_shm_node){.incarnation = 1, .term = term});

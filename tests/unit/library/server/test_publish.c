@@ -13,6 +13,7 @@
 
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/node_kinds.h"
 
 enum { SLOT = 4, WRITES = 5000 };
 
@@ -152,7 +153,7 @@ static void a_program_with_a_leader_is_not_starting(void **state)
 {
     struct raft_shm_node record;
     (void)state;
-    publisher.record.unknown = RAFT_KNOWN_INVARIANTS;
+    raft_shm_cluster_write(shm, &(struct raft_shm_cluster){.lacks = RAFT_PROGRAM_LACKS});
     publisher.observer.leader(publisher.observer.context, 2, 3);
     assert_true(raft_shm_node_read(shm, SLOT, &record));
     assert_int_equal(record.substate, RAFT_SUBSTATE_JOINED);
@@ -180,6 +181,7 @@ static void a_new_leader_of_a_program_has_the_time_of_its_deciding_vote(void **s
     const struct raft_node_observer *observer = &publisher.observer;
     struct raft_shm_event event;
     (void)state;
+    raft_shm_cluster_write(shm, &(struct raft_shm_cluster){.lacks = RAFT_PROGRAM_LACKS});
     publisher.record.config.count = 5;
     cursor = (struct raft_shm_cursor){.next = 1};
     for (uint64_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -19,8 +19,8 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "shm/abilities.h"
 #include "shm/layout.h"
+#include "shm/node_kinds.h"
 #include "unit/files_fixture.h"
 
 enum { KILLS = 320, SLOT = 4 };

@@ -407,7 +407,7 @@ static void a_connected_cluster_has_no_measured_outages(void **state)
 {
     (void)state;
     view.cluster.lacks = RAFT_CAN_CONTROL;
-    report.timeline.reading.is_watched = true;
+    report.timeline.reading.is_connected = true;
     TELL(499, ROLE, 2, .role.to = RAFT_ROLE_LEADER, .role.term = 1);
     TELL(600, ROLE, 2, .role.term = 2);
     TELL(700, CLUSTER, 2, .voters.has_others = 1, .data.change = RAFT_SHM_CHANGE_VOTERS);

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * The features that the nodes of a cluster may have. The field `lacks` of the cluster's record
- * lists the missing ones. Commands check for a feature, never for the kind of node.
+ * The kinds of node that a cluster can consist of, and the abilities of such nodes.
  *
- * The bits are stored in the status table. An older supervisor leaves a new bit 0, so
- * raft_shm_cluster_read() must derive it from the older bits.
+ * No file stores the kind: raft_spec_kind() derives it from the description, and raft_kind_of()
+ * from `lacks`, the mask of missing abilities in the status table. An older supervisor leaves a new
+ * bit of that mask 0, so raft_shm_cluster_read() must derive it from the older bits.
  */
-#ifndef RAFT_SHM_ABILITIES_H
-#define RAFT_SHM_ABILITIES_H
+#ifndef RAFT_SHM_NODE_KINDS_H
+#define RAFT_SHM_NODE_KINDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
 
 enum raft_ability {
     RAFT_CAN_MANAGE = 1 << 0,       /* poke, snapshot, transfer, campaign, member, del */
@@ -37,10 +40,45 @@ enum raft_ability {
     RAFT_CAN_TAKE_COMMANDS = 1 << 19, /* else put, get and cas each need a step of the recipe */
     RAFT_CAN_ALL = 2 * RAFT_CAN_TAKE_COMMANDS - 1,
 
-    /* What a program with JSON lines lacks. For a server, see raft_recipe_lacks(). */
     RAFT_PROGRAM_LACKS = RAFT_CAN_MANAGE | RAFT_CAN_BREAK_INSIDE | RAFT_CAN_FREEZE |
                          RAFT_CAN_DEDUPLICATE | RAFT_CAN_STORE_TEXT | RAFT_CAN_SHOW_VALUE |
-                         RAFT_CAN_DIGEST | RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT
+                         RAFT_CAN_DIGEST | RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT,
+    RAFT_CONNECTED_LACKS = RAFT_CAN_ALL & ~RAFT_CAN_STORE_TEXT,
+    RAFT_SERVER_LACKS = RAFT_CONNECTED_LACKS & ~RAFT_CAN_CONTROL
 };
+
+enum raft_kind { RAFT_KIND_BUILT_IN, RAFT_KIND_STDIO, RAFT_KIND_SERVER, RAFT_KIND_CONNECTED };
+
+static const struct {
+    const char *plural;     /* for messages */
+    const char *executable; /* what the supervisor starts for each node */
+    uint32_t lacks;         /* a recipe can add some of these abilities: raft_recipe_lacks() */
+    bool is_foreign;        /* raftctl observes the node's Raft from outside */
+    bool runs_program;      /* the executable runs a command line of the user */
+    bool is_server;         /* the node has its own ports and protocol, which a recipe describes */
+} raft_kinds[] = {
+    [RAFT_KIND_BUILT_IN] = {"built-in nodes", "raftnode", .lacks = 0},
+    [RAFT_KIND_STDIO] = {"stdio nodes", "raftadapter", RAFT_PROGRAM_LACKS, .is_foreign = true,
+                         .runs_program = true},
+    [RAFT_KIND_SERVER] = {"socket servers", "raftserver", RAFT_SERVER_LACKS, .is_foreign = true,
+                          .runs_program = true, .is_server = true},
+    [RAFT_KIND_CONNECTED] = {"socket servers", "raftserver", RAFT_CONNECTED_LACKS,
+                             .is_foreign = true, .is_server = true},
+};
+
+static inline enum raft_kind raft_kind_of(uint32_t lacks)
+{
+    if ((lacks & RAFT_CAN_CONTROL) != 0) {
+        return RAFT_KIND_CONNECTED;
+    }
+    if ((lacks & RAFT_CAN_USE_TRANSPORT) != 0) {
+        return RAFT_KIND_SERVER;
+    }
+    return (lacks & RAFT_CAN_SHOW_LOG) != 0 ? RAFT_KIND_STDIO : RAFT_KIND_BUILT_IN;
+}
+
+/* Returns the kind of a table's nodes. Without a cluster record, they count as built-in. */
+struct raft_shm;
+enum raft_kind raft_shm_kind(const struct raft_shm *shm);
 
 #endif
