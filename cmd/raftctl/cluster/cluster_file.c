@@ -126,14 +126,6 @@ void cluster_file_warn_unused(const struct call *call, uint32_t nodes)
     }
 }
 
-static bool is_same_file(const char *left, const char *right)
-{
-    struct stat one;
-    struct stat other;
-    return stat(left, &one) == 0 && stat(right, &other) == 0 && one.st_dev == other.st_dev &&
-           one.st_ino == other.st_ino;
-}
-
 void cluster_file_remember(const struct call *call, const char *path)
 {
     char note[PATH_MAX + 8];
@@ -141,7 +133,7 @@ void cluster_file_remember(const struct call *call, const char *path)
     const char *own = find_default();
     snprintf(note, sizeof note, "%s/origin", call->paths.data);
 
-    if (own != NULL && is_same_file(own, path) && realpath(own, origin) != NULL &&
+    if (own != NULL && raft_file_is_same(own, path) && realpath(own, origin) != NULL &&
         !raft_file_replace(note, (struct raft_span){origin, strlen(origin)}, 0)) {
         call_warn(call, "cannot write %s: %s", note, strerror(errno));
     }
@@ -155,7 +147,7 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX])
 
     return own != NULL && !options_given(&call->options, "cluster") &&
            raft_file_read(note, origin, PATH_MAX) > 0 && access(origin, F_OK) == 0 &&
-           !is_same_file(own, origin);
+           !raft_file_is_same(own, origin);
 }
 
 void cluster_file_protect(const struct call *call)

@@ -35,15 +35,6 @@ static bool is_unsafe(const struct call *call)
     return has_failed;
 }
 
-static void add_bool_or_null(struct raft_json *json, const char *key, bool is_known, bool value)
-{
-    if (is_known) {
-        raft_json_add_bool(json, key, value);
-    } else {
-        raft_json_add_null(json, key);
-    }
-}
-
 /* What ls shows of one cluster. */
 struct listed_cluster {
     const char *name;
@@ -142,9 +133,9 @@ static void add_to_json(struct raft_json *list, const struct listed_cluster *row
     struct raft_json *json = raft_json_add_object(list, NULL);
     raft_json_add_string(json, "name", row->name);
     raft_json_add_bool(json, "current", row->is_current);
-    add_bool_or_null(json, "running", row->is_state_known, row->runs);
+    raft_json_add_bool_or_null(json, "running", row->is_state_known, row->runs);
     raft_json_add_string(json, "health", raft_health_name(row->health));
-    add_bool_or_null(json, "frozen", row->is_state_known, row->is_frozen);
+    raft_json_add_bool_or_null(json, "frozen", row->is_state_known, row->is_frozen);
     raft_json_add_known(json, "nodes", spec != NULL, spec != NULL ? spec->nodes_count : 0);
     raft_json_add_known(json, "up", row->is_up_known, row->up);
     raft_json_add_id(json, "leader", 'n', row->leader);

@@ -462,12 +462,6 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
     write_spec(call, spec);
 }
 
-static const char *base_name(const char *folder)
-{
-    const char *slash = strrchr(folder, '/');
-    return slash != NULL ? slash + 1 : folder;
-}
-
 /* For a cluster with a recipe. The ports of its servers cannot change, so must_move is refused. The
  * ports of the raftserver processes beside them are replaced if one is taken. */
 static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool must_move)
@@ -513,7 +507,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
         fatal(call, EXIT_REFUSED,
               "%s is a copy of cluster %s (%s), which keeps base port %u; start the copy as a "
               "separate cluster with: raftctl -c %s up --base-port %u",
-              name, base_name(original), original, former_port, name, raft_ports_find_base(&spec));
+              name, basename(original), original, former_port, name, raft_ports_find_base(&spec));
     }
 
     must_succeed(call, raft_data_copy_hard_links(&call->paths, message, sizeof message), message);
@@ -534,7 +528,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
 
     if (is_copy) {
         say(call, "%s is a copy of cluster %s (%s); it is now a separate cluster with base port %u",
-            name, base_name(original), original, base);
+            name, basename(original), original, base);
     } else if (base != former_port) {
         say(call, "cluster %s now uses base port %u", name, base);
     }

@@ -110,8 +110,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
 
     current_player = player;
     int code = EXIT_DONE;
-    const char *slash = strrchr(name, '/');
-    const char *title = slash != NULL ? slash + 1 : name;
+    const char *title = basename(name);
     const char *svg = options_text(&call->options, "svg", NULL);
     const char *page = options_text(&call->options, "report", NULL);
     bool has_position = options_given(&call->options, "at");

@@ -42,8 +42,7 @@ void sim_name_program(struct sim_search *search)
     }
 
     for (int i = 0; i < options->argc; i++) {
-        const char *slash = strrchr(options->argv[i], '/');
-        const char *base = slash != NULL ? slash + 1 : options->argv[i];
+        const char *base = basename(options->argv[i]);
         add_word(search, i == 0 ? " --" : "", options->argv[i]);
 
         /* Only the program or an existing file gives the name, up to its first unusual character. A

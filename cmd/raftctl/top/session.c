@@ -30,11 +30,6 @@ static bool ends_step(const char *at)
     return at[0] == '\0' || (at[0] == ';' && (at[1] == ' ' || at[1] == '\0'));
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Returns the length of the name of this node, such as n3, if it stands at this place of a step.
  * Else 0. Keys and values are no names, nor are the ends of a range such as n1-n3. */
 static size_t match_node(const char *step, const char *at, raft_id id)
@@ -42,7 +37,7 @@ static size_t match_node(const char *step, const char *at, raft_id id)
     char name[16];
     char verb[16];
     size_t bytes = (size_t)snprintf(name, sizeof name, "n%u", id);
-    if (at == step || !begins_with(at, name)) {
+    if (at == step || !raft_text_starts_with(at, name)) {
         return 0;
     }
 
@@ -50,12 +45,12 @@ static size_t match_node(const char *step, const char *at, raft_id id)
     const struct command *command = command_find(verb);
 
     /* The arguments of a client's command are data, except for the node after --at or --via. */
-    bool is_data =
-        command != NULL && command->app != NULL &&
-        !(at - step > 5 && (begins_with(at - 5, "--at ") || begins_with(at - 6, "--via ")));
+    bool is_data = command != NULL && command->app != NULL &&
+                   !(at - step > 5 && (raft_text_starts_with(at - 5, "--at ") ||
+                                       raft_text_starts_with(at - 6, "--via ")));
 
     /* In a link such as n1-n2, a dash separates two nodes. Elsewhere it makes a range. */
-    bool has_links = command == &command_link || begins_with(step, "partition cut ");
+    bool has_links = command == &command_link || raft_text_starts_with(step, "partition cut ");
     const char *borders = has_links ? " ,;:>=!-" : " ,;:>=!";
     bool is_word = strchr(borders, at[-1]) != NULL && strchr(borders, at[bytes]) != NULL;
     return is_word && !is_data ? bytes : 0;
@@ -97,7 +92,7 @@ static const struct fault_verb *find_fault(const char *line, raft_id id)
 
         bool is_named = at > step && (match_node(step, at, id) > 0 || strcmp(at, " leader") == 0);
         for (size_t i = 0; is_named && i < sizeof fault_verbs / sizeof fault_verbs[0]; i++) {
-            if (begins_with(step, fault_verbs[i].words)) {
+            if (raft_text_starts_with(step, fault_verbs[i].words)) {
                 return &fault_verbs[i];
             }
         }

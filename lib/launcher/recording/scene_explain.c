@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/bits.h"
 #include "base/text.h"
 #include "recording/scene.h"
 #include "shm/reach.h"
@@ -60,11 +61,6 @@ struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_
     return group;
 }
 
-static uint32_t count_places(uint64_t places)
-{
-    return (uint32_t)__builtin_popcountll(places);
-}
-
 const char *raft_scene_entries(const struct raft_terms *log, raft_index first, raft_index last,
                                char text[RAFT_SCENE_ENTRIES])
 {
@@ -101,7 +97,7 @@ static uint64_t find_running(const struct raft_scene *scene)
             frozen |= UINT64_C(1) << i;
         }
     }
-    return count_places(frozen) == scene->count ? running : running & ~frozen;
+    return raft_count_bits(frozen) == scene->count ? running : running & ~frozen;
 }
 
 /* Returns the mask of the running voters on the side that has a majority; 0 = none has. */
@@ -143,7 +139,7 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
     if (running == 0) {
         WRITE("No voter is running.");
     } else if (sentence->places == running) {
-        WRITE("%u of %u voters %s up. An election or a commit needs %u.", count_places(running),
+        WRITE("%u of %u voters %s up. An election or a commit needs %u.", raft_count_bits(running),
               voters, voters == 1 ? "is" : "are", quorum);
     } else if (sentence->places != 0) {
         WRITE(scene->has_bad_links
@@ -151,9 +147,10 @@ void raft_scene_explain_majority(const struct raft_scene *scene,
                     "them apart."
                   : "Only the side of %s has a majority, which requires %u of %u voters.",
               raft_scene_group(scene, sentence->places).names, quorum, voters);
-    } else if (count_places(running) < quorum) {
+    } else if (raft_count_bits(running) < quorum) {
         WRITE("Only %u of %u voters %s up. An election or a commit needs %u.",
-              count_places(running), voters, count_places(running) == 1 ? "is" : "are", quorum);
+              raft_count_bits(running), voters, raft_count_bits(running) == 1 ? "is" : "are",
+              quorum);
     } else {
         WRITE("No side has %u running voters, so none has a majority.", quorum);
     }
@@ -174,7 +171,7 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
 {
     char entry[RAFT_SCENE_ENTRIES];
     raft_term term = raft_terms_at(&leader->log, index);
-    uint32_t copies = count_places(raft_scene_holders(scene, index, term));
+    uint32_t copies = raft_count_bits(raft_scene_holders(scene, index, term));
     uint32_t voters = raft_scene_voters(scene);
     const char *noun = voters == scene->count ? "nodes" : "voters";
     enum raft_scene_answer answer = raft_scene_is_committed(scene, leader, index);
@@ -212,7 +209,7 @@ static bool explain_old_term(const struct raft_scene *scene, const struct raft_s
     /* the newest entry of an older term */
     raft_index index = raft_terms_find(&leader->log, leader->log.last, leader->term - 1);
     raft_term term = raft_terms_at(&leader->log, index);
-    uint32_t copies = count_places(raft_scene_holders(scene, index, term));
+    uint32_t copies = raft_count_bits(raft_scene_holders(scene, index, term));
 
     /* A committed entry of the leader's own term has committed all older ones too. */
     bool is_own_committed = index < leader->log.last &&

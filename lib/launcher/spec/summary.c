@@ -9,12 +9,6 @@
 #include "base/words.h"
 #include "spec/timing.h"
 
-static const char *skip_folders(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash != NULL ? slash + 1 : path;
-}
-
 /* The name may end with a version, as python3.11 does. */
 static bool is_interpreter(const char *name)
 {
@@ -31,7 +25,7 @@ static bool is_interpreter(const char *name)
 
 void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT])
 {
-    raft_text_format(text, RAFT_SUMMARY_TEXT, "%s", count > 0 ? skip_folders(words[0]) : "");
+    raft_text_format(text, RAFT_SUMMARY_TEXT, "%s", count > 0 ? basename(words[0]) : "");
 
     if (!is_interpreter(text)) {
         return;
@@ -44,7 +38,7 @@ void raft_summary_program(const char *const *words, size_t count, char text[RAFT
             continue;
         }
         if (strchr(words[i], ' ') == NULL) { /* Else it may be code, as after sh -c. */
-            raft_text_append(text, RAFT_SUMMARY_TEXT, " %s", skip_folders(words[i]));
+            raft_text_append(text, RAFT_SUMMARY_TEXT, " %s", basename(words[i]));
         }
         return;
     }

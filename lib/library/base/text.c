@@ -226,6 +226,11 @@ static size_t escape_byte(uint8_t byte, char escape[8])
     return (size_t)snprintf(escape, 8, "\\x%02x", (unsigned)byte);
 }
 
+bool raft_text_starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
 {
     size_t used = strlen(text);

@@ -38,6 +38,8 @@ void raft_text_print_bytes(FILE *file, struct raft_span text);
 /* Returns the length of the first line if a text is wrapped at spaces, to at most `room` bytes. */
 size_t raft_text_wrap(const char *text, size_t room);
 
+bool raft_text_starts_with(const char *text, const char *prefix);
+
 /* Adds to a terminated text, as much as fits. */
 void raft_text_append(char *text, size_t bytes, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/text.h"
 #include "faults/clients.h"
 
@@ -177,11 +178,6 @@ static uint64_t find_present(const struct split_plan *plan)
     return plan->all & ~plan->clients & ~RAFT_FAULT_LATER_BIT;
 }
 
-static uint32_t count_bits(uint64_t mask)
-{
-    return (uint32_t)__builtin_popcountll(mask);
-}
-
 /* HALVES and RANDOM. RANDOM first shuffles the nodes (Fisher-Yates). */
 static enum raft_error shape_halves(struct split_plan *plan)
 {
@@ -227,7 +223,8 @@ static uint64_t find_largest_group(const struct split_plan *plan, uint64_t named
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t largest = find_present(plan) & ~named;
     for (uint32_t i = spec->groups_count; i-- > 0;) {
-        if (count_bits(spec->groups[i] & ~plan->clients) > count_bits(largest & ~plan->clients)) {
+        if (raft_count_bits(spec->groups[i] & ~plan->clients) >
+            raft_count_bits(largest & ~plan->clients)) {
             largest = spec->groups[i];
         }
     }
@@ -292,7 +289,7 @@ static enum raft_error shape_bridge(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
     uint64_t bridge = spec->groups_count == 0 ? 0 : spec->groups[0];
-    if (count_bits(bridge) > 1) {
+    if (raft_count_bits(bridge) > 1) {
         return refuse(plan, "only one node can be the bridge");
     }
 
@@ -303,7 +300,7 @@ static enum raft_error shape_bridge(struct split_plan *plan)
     uint64_t half = 0;
     for (uint32_t i = 0; i < spec->slots_count; i++) {
         uint64_t bit = bit_at(plan, i, 0);
-        bool has_room = count_bits(half) < (spec->slots_count - 1) / 2;
+        bool has_room = raft_count_bits(half) < (spec->slots_count - 1) / 2;
         if (bit != bridge && has_room) {
             half |= bit;
         }
@@ -346,7 +343,7 @@ static enum raft_error shape_majority_ring(struct split_plan *plan)
 static enum raft_error shape_star(struct split_plan *plan)
 {
     const struct raft_partition_spec *spec = plan->spec;
-    if (spec->groups_count == 0 || count_bits(spec->groups[0]) != 1) {
+    if (spec->groups_count == 0 || raft_count_bits(spec->groups[0]) != 1) {
         return refuse(plan, "specify exactly one node as the hub");
     }
 

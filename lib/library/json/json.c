@@ -133,6 +133,11 @@ void raft_json_add_bool(struct raft_json *to, const char *key, bool value)
     add_value(to, key, json_boolean(value));
 }
 
+void raft_json_add_bool_or_null(struct raft_json *to, const char *key, bool is_known, bool value)
+{
+    add_value(to, key, is_known ? json_boolean(value) : json_null());
+}
+
 void raft_json_add_null(struct raft_json *to, const char *key)
 {
     add_value(to, key, json_null());

@@ -39,6 +39,7 @@ void raft_json_add_id(struct raft_json *to, const char *key, char kind, uint64_t
 void raft_json_add_number(struct raft_json *to, const char *key,
                           double value); /* not finite = null */
 void raft_json_add_bool(struct raft_json *to, const char *key, bool value);
+void raft_json_add_bool_or_null(struct raft_json *to, const char *key, bool is_known, bool value);
 void raft_json_add_null(struct raft_json *to, const char *key);
 
 /* Add an empty object or array, and return it for the caller to fill. */

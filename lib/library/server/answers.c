@@ -31,15 +31,6 @@ static void add_errors(struct raft_json *self, struct raft_server *server)
     }
 }
 
-static void add_bool_or_null(struct raft_json *to, const char *key, bool is_known, bool value)
-{
-    if (is_known) {
-        raft_json_add_bool(to, key, value);
-    } else {
-        raft_json_add_null(to, key);
-    }
-}
-
 /* Returns false for a third-party server such as etcd, which ignores the cluster's timeouts. */
 static bool has_cluster_timing(const struct raft_server *server)
 {
@@ -87,8 +78,8 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
     add_timers(self, server, status);
 
     struct raft_json *reads = raft_json_add_object(self, "reads");
-    add_bool_or_null(reads, "by_lease", is_native, server->options.node.core.lease_reads);
-    add_bool_or_null(reads, "lease", is_native, status->core.lease);
+    raft_json_add_bool_or_null(reads, "by_lease", is_native, server->options.node.core.lease_reads);
+    raft_json_add_bool_or_null(reads, "lease", is_native, status->core.lease);
 
     bool is_probed_server = (status->unknown & RAFT_SHM_POLLED) != 0;
     if (!is_probed_server) {
@@ -103,7 +94,7 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
 
     struct raft_json *snapshot = raft_json_add_object(self, "snapshot");
     raft_json_add_known(snapshot, "bytes", is_native, (int64_t)status->core.snapshot.bytes);
-    add_bool_or_null(snapshot, "taking", is_native, status->taking_snapshot);
+    raft_json_add_bool_or_null(snapshot, "taking", is_native, status->taking_snapshot);
     raft_json_add_known(snapshot, "fetched_bytes", is_native, (int64_t)status->fetched_bytes);
 
     struct raft_json *messages = raft_json_add_object(self, "messages");

@@ -8,6 +8,7 @@
  * log (chain.h). A set "can go on" if it is a quorum, and stays one when joining nodes become
  * voters.
  */
+#include "base/bits.h"
 #include "base/text.h"
 #include "check/audit.h"
 #include <stdio.h>
@@ -16,15 +17,14 @@
 enum { VOTER = 1, OLD_VOTER = 2, LEARNER = 4, JOINING = 8, MEMBER_BYTES = 5 };
 
 static uint64_t members_of(const struct raft_check_config *config);
-static uint32_t count_members(uint64_t set);
 static uint32_t majority(uint64_t half);
 static bool halves_intersect(uint64_t a, uint64_t b);
 static bool would_vote(const struct raft_audit_node *node, struct raft_last last);
 
 bool raft_check_config_is_quorum(const struct raft_check_config *config, uint64_t set)
 {
-    return count_members(set & config->voters) >= majority(config->voters) &&
-           (config->old == 0 || count_members(set & config->old) >= majority(config->old));
+    return raft_count_bits(set & config->voters) >= majority(config->voters) &&
+           (config->old == 0 || raft_count_bits(set & config->old) >= majority(config->old));
 }
 
 /* The set intersects every quorum, unless the other nodes are a quorum by themselves. */
@@ -156,14 +156,9 @@ static uint64_t members_of(const struct raft_check_config *config)
     return config->voters | config->old | config->learners;
 }
 
-static uint32_t count_members(uint64_t set)
-{
-    return (uint32_t)__builtin_popcountll(set);
-}
-
 static uint32_t majority(uint64_t half)
 {
-    return count_members(half) / 2 + 1;
+    return raft_count_bits(half) / 2 + 1;
 }
 
 /* Does every majority of a share a node with every majority of b? Each majority first takes the
@@ -171,12 +166,12 @@ static uint32_t majority(uint64_t half)
  * shared. */
 static bool halves_intersect(uint64_t a, uint64_t b)
 {
-    uint32_t only_a = count_members(a & ~b);
-    uint32_t only_b = count_members(b & ~a);
+    uint32_t only_a = raft_count_bits(a & ~b);
+    uint32_t only_b = raft_count_bits(b & ~a);
     uint32_t shared_needed_a = majority(a) > only_a ? majority(a) - only_a : 0;
     uint32_t shared_needed_b = majority(b) > only_b ? majority(b) - only_b : 0;
 
-    return shared_needed_a + shared_needed_b > count_members(a & b);
+    return shared_needed_a + shared_needed_b > raft_count_bits(a & b);
 }
 
 struct raft_check_names raft_check_names(uint64_t set)

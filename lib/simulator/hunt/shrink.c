@@ -51,11 +51,6 @@ static uint32_t count_lines(const char *story)
     return lines;
 }
 
-static bool begins_with(const char *line, const char *words)
-{
-    return strncmp(line, words, strlen(words)) == 0;
-}
-
 /* -- one edit ---------------------------------------------------------------------------------- */
 
 /* Returns a copy in which `text` replaces `count` lines from `first` on. The caller frees it. */
@@ -150,7 +145,7 @@ static void keep_last_round(struct shrinker *shrinker)
 {
     /* The last line is skipped: it is the check that has failed. */
     for (uint32_t line = shrinker->lines - 2; line > HEAD_LINES; line--) {
-        if (begins_with(find_line(shrinker->story, line), "verify all\n")) {
+        if (raft_text_starts_with(find_line(shrinker->story, line), "verify all\n")) {
             (void)try_without(shrinker, HEAD_LINES, line);
             return;
         }
@@ -208,12 +203,12 @@ static bool leave_out(struct shrinker *shrinker)
 /* Reads "run for 5ms". */
 static bool read_wait(const char *line, uint64_t *ms)
 {
-    if (!begins_with(line, "run for ")) {
+    if (!raft_text_starts_with(line, "run for ")) {
         return false;
     }
 
     const char *at = line + strlen("run for ");
-    return raft_text_digits(&at, ms) && begins_with(at, "ms\n");
+    return raft_text_digits(&at, ms) && raft_text_starts_with(at, "ms\n");
 }
 
 /* Returns true if this line and the next one were waits, and have become one. */
@@ -242,7 +237,7 @@ static bool drop_option(struct shrinker *shrinker, uint32_t place)
     const char *end = strchr(line, '\n');
 
     /* The options of a breakpoint are filters. Without one it would hit more messages. */
-    if (begins_with(line, "break ")) {
+    if (raft_text_starts_with(line, "break ")) {
         return false;
     }
 

@@ -85,11 +85,6 @@ const char *raft_adapter_main_error(const char *errors)
     return line;
 }
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool line_has(const char *line, const char *text)
 {
     return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
@@ -104,12 +99,12 @@ static const char *find_next_line(const char *line)
 /* A stack trace is indented. Node.js ends it with a brace and its version. */
 static bool is_stack_trace(const char *line)
 {
-    return strchr(" \t}", *line) != NULL || starts_with(line, "Node.js v");
+    return strchr(" \t}", *line) != NULL || raft_text_starts_with(line, "Node.js v");
 }
 
 static bool begins_help(const char *line)
 {
-    return starts_with(line, "Usage:") || starts_with(line, "Usage of ");
+    return raft_text_starts_with(line, "Usage:") || raft_text_starts_with(line, "Usage of ");
 }
 
 /* What a pass over stderr has found so far. */
@@ -187,7 +182,8 @@ static void quote_cause(const char *line, char *text, size_t bytes)
     size_t length = strcspn(line, "\n");
     raft_text_append(joined, sizeof joined, "%.*s", (int)length, line);
 
-    if (starts_with(line, "thread '") && starts_with(line + length - 1, ":\n")) {
+    if (raft_text_starts_with(line, "thread '") &&
+        raft_text_starts_with(line + length - 1, ":\n")) {
         const char *next = find_next_line(line);
         raft_text_append(joined, sizeof joined, " %.*s", (int)strcspn(next, "\n"), next);
     }

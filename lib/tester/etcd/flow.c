@@ -23,6 +23,7 @@
 
 #include "base/bytes.h"
 #include "base/reader.h"
+#include "base/text.h"
 #include "etcd/etcd.h"
 
 /* The forms of a frame: a test of the link, an append without its first fields, a whole message. */
@@ -183,11 +184,6 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
     return line + size + 2;
 }
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* What the decoder needs of the head of a request or response. */
 struct etcd_head {
     size_t bytes;      /* with its blank line */
@@ -214,12 +210,13 @@ static bool has_known_version(struct raft_span head)
 
 static bool asks_for_appends(const struct raft_etcd_flow *flow)
 {
-    return starts_with(flow->request, "GET /raft/stream/msgapp/");
+    return raft_text_starts_with(flow->request, "GET /raft/stream/msgapp/");
 }
 
 static bool asks_for_stream(const struct raft_etcd_flow *flow)
 {
-    return asks_for_appends(flow) || starts_with(flow->request, "GET /raft/stream/message/");
+    return asks_for_appends(flow) ||
+           raft_text_starts_with(flow->request, "GET /raft/stream/message/");
 }
 
 /* Reads a whole head. Returns why the decoder must stop, or NULL. Go always writes the headers in
@@ -234,9 +231,9 @@ static const char *read_head(const struct raft_etcd_flow *flow, struct raft_span
 {
     *head = (struct etcd_head){
         .bytes = text.bytes,
-        .is_post = starts_with(text.data, "POST /raft HTTP/"),
-        .is_response = starts_with(text.data, "HTTP/"),
-        .is_stream = starts_with(text.data, "HTTP/1.1 200 ") && asks_for_stream(flow),
+        .is_post = raft_text_starts_with(text.data, "POST /raft HTTP/"),
+        .is_response = raft_text_starts_with(text.data, "HTTP/"),
+        .is_stream = raft_text_starts_with(text.data, "HTTP/1.1 200 ") && asks_for_stream(flow),
         .is_chunked = find_after(text, "\nTransfer-Encoding: chunked") != NULL,
     };
 

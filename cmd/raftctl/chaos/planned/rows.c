@@ -65,21 +65,16 @@ static bool has_finding(const struct chaos_row *row)
     return row->result == CHAOS_FAILED || row->result == CHAOS_INCONCLUSIVE;
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool is_command_useful(const struct chaos *chaos, const struct chaos_row *row,
                               const char *command)
 {
-    if (begins_with(command, "raftctl put")) {
+    if (raft_text_starts_with(command, "raftctl put")) {
         return chaos_can_put(chaos);
     }
-    if (begins_with(command, "raftctl get")) {
+    if (raft_text_starts_with(command, "raftctl get")) {
         return chaos_can_get(chaos);
     }
-    if (begins_with(command, "raftctl trace")) {
+    if (raft_text_starts_with(command, "raftctl trace")) {
         return row->shows_election;
     }
     return true;
