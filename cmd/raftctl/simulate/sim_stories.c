@@ -205,7 +205,8 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     sim_warn_always(call, raft_player_unchecked(player));
 
     record_sim_play(&sim, player);
-    struct raft_json *list = record_sim_json(&sim, basename(name), bytes_max);
+    const char *slash = strrchr(name, '/');
+    struct raft_json *list = record_sim_json(&sim, slash != NULL ? slash + 1 : name, bytes_max);
     raft_json_extend(recordings, list);
 
     record_sim_free(&sim);
