@@ -149,6 +149,12 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
     case RAFT_VIRTUAL_SOCKETS:
         raft_virtual_fail(end, cause, "the program uses a socket");
         break;
+    case RAFT_VIRTUAL_CPU_TIME:
+        raft_virtual_fail(end, cause,
+                          "the program keeps reading the processor time that it has used, as with "
+                          "clock(), and virtual time has none\nif it measures timeouts that way, "
+                          "use CLOCK_MONOTONIC or std::chrono::steady_clock");
+        break;
     case RAFT_VIRTUAL_SIGNALS:
         raft_virtual_fail(end, cause, "the program uses signal %d (%s)", number, strsignal(number));
         break;

@@ -287,7 +287,7 @@ static bool output_line(struct raft_virtual_node *node, bool is_stderr,
 {
     struct raft_virtual_partial_line *partial = &node->partial_lines[is_stderr];
     *output = (struct raft_virtual_output){
-        is_stderr, from_shim_time(node, node->write.time), {partial->text, partial->bytes}};
+        is_stderr, from_shim_time(node, node->write.time), {partial->text, partial->bytes}, NULL};
     partial->text[partial->bytes] = 0;
     partial->bytes = 0;
     return true;

@@ -10,9 +10,12 @@
  * Call raft_virtual_prepare() once, and raft_virtual_open() in each worker process. A run begins
  * with raft_virtual_reset(); then the caller starts, runs, reads and kills nodes.
  *
+ * A "server" is a program that has sockets in place of stdin and stdout. It exchanges frames
+ * (frame.h), and each of its nodes has a command of its own.
+ *
  * Times are in ns on the node's own clock, which the caller keeps: to let a clock jump, pass a
- * later time. The module knows lines, not messages. No function hangs. Processes and folders end
- * with the thread that made them, also after kill -9. Linux 5.11 or later on x86-64.
+ * later time. The module knows lines and frames, not messages. No function hangs. Processes and
+ * folders end with the thread that made them, also after kill -9. Linux 5.11 or later on x86-64.
  */
 #ifndef RAFT_VIRTUAL_VIRTUAL_H
 #define RAFT_VIRTUAL_VIRTUAL_H
@@ -22,6 +25,7 @@
 
 #include "base/span.h"
 #include "disk/change.h"
+#include "virtual/frame.h"
 
 #define RAFT_VIRTUAL_NEVER UINT64_MAX
 /* The name under which a node sees its folder, which is its working folder: the data_dir for init.
@@ -45,7 +49,8 @@ enum raft_virtual_cause {
     RAFT_VIRTUAL_SPINS,    /* it computes for seconds without a system call */
     RAFT_VIRTUAL_BLOCKS,   /* it waits for something outside of the simulation */
     RAFT_VIRTUAL_CHILDREN, /* it starts another process */
-    RAFT_VIRTUAL_SOCKETS,  /* it uses the network */
+    RAFT_VIRTUAL_SOCKETS,  /* it uses the network; a server: in a way that is not emulated */
+    RAFT_VIRTUAL_CPU_TIME, /* a server: it measures time by the processor time that it has used */
     RAFT_VIRTUAL_SIGNALS,  /* it uses signals */
     RAFT_VIRTUAL_FILES,    /* it writes outside of its folder */
     RAFT_VIRTUAL_LIMIT,    /* it has too many threads or files */
@@ -65,7 +70,24 @@ struct raft_virtual_end {
     char text[RAFT_VIRTUAL_TEXT];
 };
 
+/* A file that a server finds in its folder. Each start writes it if it is missing. */
+struct raft_virtual_file {
+    const char *name; /* relative; its folders are made */
+    const char *text;
+};
+
+/* How one node of a server starts, in a cluster of one size. All of it is copied. */
+struct raft_virtual_command {
+    char *const *argv;        /* final: the node's folder is RAFT_VIRTUAL_FOLDER */
+    char *const *environment; /* NULL: that of this process */
+    const struct raft_virtual_file *files;
+    size_t files_count;
+};
+
 struct raft_virtual_options {
+    /* Not NULL: the program is a server, and this is its command 0, in place of the `argv` and
+     * `environment` below. */
+    const struct raft_virtual_command *server;
     const char *shim;         /* the path of raftshim; NULL: beside this program */
     char *const *argv;        /* words that name files of the current folder become absolute */
     char *const *environment; /* NULL: that of this process */
@@ -81,6 +103,12 @@ struct raft_virtual;         /* templates, lives and folders of one cluster, for
  * run once in real time for this. NULL: *end says why. */
 struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_options *options,
                                                   struct raft_virtual_end *end);
+/* Adds a command to a server, and sets *number for raft_virtual_life. If command 0 is a wrapper,
+ * this one is run once in real time too, up to its first use of the network; so add commands before
+ * forking workers. Clusters that are open can use it. False: *end says why. */
+bool raft_virtual_add_command(struct raft_virtual_program *program,
+                              const struct raft_virtual_command *command, uint32_t *number,
+                              struct raft_virtual_end *end);
 void raft_virtual_release(struct raft_virtual_program **program);
 /* Clusters that are opened later see more processors, and the real /proc and /sys. Their runs may
  * not repeat. */
@@ -98,6 +126,10 @@ struct raft_virtual_life {
     uint64_t seed;        /* decides its random numbers and the order of its threads */
     uint64_t now;         /* its clock at the start; the date is a fixed day plus this clock */
     uint32_t switch_odds; /* threads also change at 1 of so many system calls; 0: when one waits */
+    uint32_t command;     /* of a server */
+    /* The size of a TCP socket's send buffer and of its receive buffer, unless the program sets
+     * them. 0: as on Linux's loopback, where they hold 2.5 MB together. */
+    uint32_t buffer_bytes;
 };
 
 /* Begins a life of a node (below RAFT_VIRTUAL_NODES) that is down. It is due at once. False:
@@ -109,11 +141,22 @@ struct raft_virtual_turn {
     uint64_t now;     /* its clock goes forward to this time, never back */
     uint64_t horizon; /* until its first line, it may go on through its timers up to this time */
     struct raft_span line; /* for stdin, without the line end; no bytes: no input */
-    /* After a line of stdout it stops before its next change of a file, so that a kill can come
-     * between the two. */
+    /* After a line of stdout (of a server: after a frame) it stops before its next change of a
+     * file, so that a kill can come between the two. */
     bool stops_at_line;
     uint32_t stops_before; /* It also stops before these calls: bits of enum raft_file_call. */
 };
+
+/* Keeps a frame and its data for the next turn of a server, which is then due at once. Does nothing
+ * if the node is down. */
+void raft_virtual_give(struct raft_virtual *cluster, uint32_t node, const struct raft_frame *frame,
+                       const void *data);
+
+/* Finds the node for the address `to` of an OPEN or a DATAGRAM: the sender if it has opened that
+ * port in this run, else the last node that has. It may have closed the port since, or be down.
+ * The sender may be RAFT_VIRTUAL_NODES, for a client. False: no node has opened it. */
+bool raft_virtual_route(const struct raft_virtual *cluster, uint32_t sender,
+                        const struct raft_frame *frame, uint32_t *node);
 
 /* Lets the node work until all its threads wait. System calls take 1 us each, and a busy node is
  * stopped 1 ms after the horizon. False: the life has ended, and raft_virtual_end() says why. Its
@@ -125,9 +168,13 @@ struct raft_virtual_output {
     bool is_stderr;
     uint64_t time;         /* of the write that ended the line */
     struct raft_span line; /* without the line end; a NUL follows. Valid until the next read. */
+    /* Not NULL: `line` is the data of this frame, without a NUL. The frame is well formed, and an
+     * OPEN has a new id. The caller must check that any other fits a connection of this node. */
+    const struct raft_frame *frame;
 };
 
-/* Takes the next line of the node's last turn. False: no more. The next turn drops unread lines. */
+/* Takes the next line or frame of the node's last turn. False: no more. The next turn drops what is
+ * unread. For a server, stdout counts as stderr. */
 bool raft_virtual_read(struct raft_virtual *cluster, uint32_t node,
                        struct raft_virtual_output *output);
 
@@ -147,7 +194,9 @@ const struct raft_virtual_end *raft_virtual_end(const struct raft_virtual *clust
  * nothing. If the node then crashes or hangs, the refusal may be the cause. */
 const char *raft_virtual_denied(const struct raft_virtual *cluster);
 
-/* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down. */
+/* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down.
+ * When a server ends, in this or any other way, its sockets are closed as by a kernel, and
+ * raft_virtual_read() returns the frames for that. After a power cut the caller ignores them. */
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t node);
 
 /* Ends a node that is up, after its runtime (Go, Java or Python) has printed the stacks of its
