@@ -75,6 +75,27 @@ int strcmp(const char *a, const char *b)
     return (unsigned char)*a - (unsigned char)*b;
 }
 
+void append_number(char *text, unsigned long number, const char *suffix)
+{
+    unsigned long unit = 1;
+    while (number / unit >= 10) {
+        unit *= 10;
+    }
+
+    for (text += strlen(text); unit > 0; unit /= 10) {
+        *text++ = (char)('0' + number / unit % 10);
+    }
+    memcpy(text, suffix, strlen(suffix) + 1);
+}
+
+long copy_out(void *to, const void *from, size_t bytes)
+{
+    if (to != NULL) {
+        from != NULL ? memcpy(to, from, bytes) : memset(to, 0, bytes);
+    }
+    return 0;
+}
+
 long whole_pages(long bytes)
 {
     return (bytes + PAGE - 1) & -PAGE;

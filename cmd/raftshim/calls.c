@@ -18,7 +18,7 @@
 
 #include "shim.h"
 
-enum { HAS_RESTORER = 0x04000000, HEAP_BYTES = 1 << 30, SIGNALS = 64, MASK_BYTES = 8 };
+enum { HAS_RESTORER = 0x04000000, HEAP_BYTES = 1 << 30, SIGNALS = 64 };
 enum { JAVA_INTERRUPT = SIGNALS - 2 };
 
 /* The kernel's struct sigaction. */
@@ -31,15 +31,6 @@ struct shim_action {
 
 static struct shim_action actions[SIGNALS + 1]; /* the program's handlers, for faults and stacks */
 static bool traps_cpuid;
-
-/* Writes the result of a call, unless `to` is NULL; `from` NULL gives zeros. Returns 0. */
-static long copy_out(void *to, const void *from, size_t bytes)
-{
-    if (to != NULL) {
-        from != NULL ? memcpy(to, from, bytes) : memset(to, 0, bytes);
-    }
-    return 0;
-}
 
 /* Answers brk() from a heap of our own. Returns the end of the heap. */
 static long answer_brk(long wanted)
@@ -97,6 +88,41 @@ static long answer_sigaction(const union shim_word *a)
     return copy_out(a[2].p, &old, sizeof old);
 }
 
+/* Answers sigprocmask(). The mask matters only for SIGPIPE. */
+static long mask_signals(const union shim_word *a)
+{
+    uint64_t old = current->blocked_signals;
+    const uint64_t *given = a[1].p;
+    if (given != NULL && a[0].i == SIG_BLOCK) {
+        current->blocked_signals |= *given;
+    } else if (given != NULL && a[0].i == SIG_UNBLOCK) {
+        current->blocked_signals &= ~*given;
+    } else if (given != NULL) {
+        current->blocked_signals = *given;
+    }
+    return copy_out(a[2].p, &old, sizeof old);
+}
+
+/* Delivers the SIGPIPE of a write to a socket. One that is blocked is dropped. */
+static void raise_sigpipe(void *context)
+{
+    const struct shim_action *action = &actions[SIGPIPE];
+    current->owes_sigpipe = false;
+    if ((long)action->handler == (long)SIG_IGN ||
+        (current->blocked_signals >> (SIGPIPE - 1) & 1) != 0) {
+        return;
+    }
+
+    if ((long)action->handler == (long)SIG_DFL) {
+        end_life(RAFT_VIRTUAL_SIGNALED, SIGPIPE, "");
+    }
+
+    /* The handler may make system calls, and the kernel may still have the signal stack of a thread
+     * that ran while this one waited. */
+    REAL(sigaltstack, (&(stack_t){current->signal_stack, 0, SIGNAL_STACK}));
+    action->handler(SIGPIPE, &(siginfo_t){.si_signo = SIGPIPE}, context);
+}
+
 /* Answers a signal that the program sends to itself; no handler is called. Go's SIGURG asks for a
  * preemption, which is not needed here. Ruby and Java signal a thread only to end its wait. */
 static long send_signal(int tid, int signal)
@@ -133,10 +159,17 @@ static long connect_socket(const struct sockaddr_un *address)
     if (address->sun_family != AF_UNIX || (skip_prefix(address->sun_path, "/var/run/") == NULL &&
                                            skip_prefix(address->sun_path, "/run/") == NULL &&
                                            skip_prefix(address->sun_path, "/dev/log") == NULL)) {
-        end_life(RAFT_VIRTUAL_SOCKETS, 0, "");
+        refuse_socket("a Unix socket");
     }
 
     return hide_path(address->sun_path);
+}
+
+/* The getaddrinfo() of the C library asks netlink for the interfaces, and works without an answer.
+ * Go asks only if the program does. */
+static long deny_netlink(void)
+{
+    return deny(EAFNOSUPPORT, "a netlink socket", channel->is_server && !channel->is_go);
 }
 
 /* With _FORTIFY_SOURCE, a longjmp() out of a signal handler aborts unless it sees SS_ONSTACK. */
@@ -154,16 +187,11 @@ static long machine_call(long number, const union shim_word *a, greg_t stack_poi
         .totalram = 4L << 30, .freeram = 2L << 30, .mem_unit = 1};
     switch (number) {
     case SYS_getrandom: return fill_random(a[0].p, a[1].n);
-    case SYS_getpid:
-    case SYS_getpgrp: return own_pid;
-    case SYS_getppid: return own_pid - 1;
     case SYS_getcpu:
         return copy_out(a[0].p, NULL, sizeof(int)), copy_out(a[1].p, NULL, sizeof(int));
-    case SYS_sched_getaffinity:
-        return copy_out(a[2].p, &(long){(1L << count_processors()) - 1}, MASK_BYTES), MASK_BYTES;
     case SYS_clock_getres:
         return copy_out(a[1].p, &(struct timespec){0, 1}, sizeof(struct timespec));
-    case SYS_getrusage: return copy_out(a[1].p, NULL, sizeof(struct rusage));
+    case SYS_getrusage: return note_cpu_time(), copy_out(a[1].p, NULL, sizeof(struct rusage));
     case SYS_times: return copy_out(a[0].p, NULL, sizeof(struct tms)), now / (10 * MS);
     case SYS_sysinfo: return copy_out(a[0].p, &machine, sizeof machine);
     case SYS_brk: return answer_brk(a[0].n);
@@ -175,13 +203,15 @@ static long machine_call(long number, const union shim_word *a, greg_t stack_poi
     case SYS_madvise: /* Other advice is ignored: it may hinder a fork, or make it slow. */
         return a[2].i == MADV_DONTNEED ? NOT_OURS : 0;
     case SYS_rt_sigaction: return answer_sigaction(a);
-    case SYS_rt_sigprocmask: return copy_out(a[2].p, NULL, MASK_BYTES);
+    case SYS_rt_sigprocmask: return mask_signals(a);
     case SYS_sigaltstack: return describe_signal_stack(a[1].p, stack_pointer);
     case SYS_kill:
+    case SYS_rt_sigqueueinfo:
         return a[0].i == own_pid || a[0].i == 0 ? send_signal(0, a[1].i)
                                                 : deny(ESRCH, "kill() of another process", false);
     case SYS_tkill: return send_signal(a[0].i, a[1].i);
-    case SYS_tgkill: return send_signal(a[1].i, a[2].i);
+    case SYS_tgkill:
+    case SYS_rt_tgsigqueueinfo: return send_signal(a[1].i, a[2].i);
     default: return NOT_OURS;
     }
 }
@@ -189,7 +219,6 @@ static long machine_call(long number, const union shim_word *a, greg_t stack_poi
 /* Answers the calls that do nothing, fail, or end the life in virtual time. */
 static long refused_call(long number, const union shim_word *a)
 {
-    static const short without_effect[] = {SYS_set_robust_list, SYS_sched_setaffinity};
     static const struct {
         short number;
         char name[20];
@@ -214,12 +243,6 @@ static long refused_call(long number, const union shim_word *a)
         }
     }
 
-    for (size_t i = 0; i < sizeof without_effect / sizeof *without_effect; i++) {
-        if (number == without_effect[i]) {
-            return 0;
-        }
-    }
-
     const struct itimerval *timer = a[1].p;
     switch (number) {
     case SYS_clone3: /* Only the C library uses these two, and it works without them. */
@@ -236,16 +259,21 @@ static long refused_call(long number, const union shim_word *a)
         }
         return NOT_OURS;
     case SYS_timer_create: return make_timer(a[1].p, a[2].p);
+    case SYS_set_robust_list:
     case SYS_timer_settime:
     case SYS_timer_delete: return 0;
     case SYS_socket: /* Runtimes make sockets only to learn whether there is IPv6. */
-        return a[0].i == AF_NETLINK ? deny(EAFNOSUPPORT, "a netlink socket", false) : NOT_OURS;
+        return a[0].i == AF_NETLINK ? deny_netlink() : NOT_OURS;
     case SYS_connect: return connect_socket(a[1].p);
-    case SYS_bind:
+    case SYS_bind: /* Go's library for journald binds a Unix socket without a name when it loads. */
+        if (a[2].i == sizeof(sa_family_t)) {
+            return deny(EACCES, "a Unix socket", true);
+        }
+        refuse_socket("a Unix socket");
     case SYS_listen:
     case SYS_sendto:
     case SYS_sendmsg:
-    case SYS_sendmmsg: end_life(RAFT_VIRTUAL_SOCKETS, 0, "");
+    case SYS_sendmmsg: refuse_socket("a Unix socket");
     default: return NOT_OURS;
     }
 }
@@ -292,6 +320,9 @@ static void on_call(int signal, siginfo_t *info, void *context)
         result = file_call(number, a);
     }
     if (result == NOT_OURS) {
+        result = id_call(number, a);
+    }
+    if (result == NOT_OURS) {
         result = machine_call(number, a, r[REG_RSP]);
     }
     if (result == NOT_OURS) {
@@ -299,6 +330,9 @@ static void on_call(int signal, siginfo_t *info, void *context)
     }
 
     r[REG_RAX] = result != NOT_OURS ? result : path_call(number, a);
+    if (current->owes_sigpipe) {
+        raise_sigpipe(context);
+    }
 }
 
 /* Emulates cpuid. Hides RDRAND and RDSEED, which cannot be trapped, and the number of the core (EBX
@@ -326,6 +360,12 @@ static void answer_cpuid(greg_t *r)
     r[REG_RDX] = leaf == 0xb || leaf == 0x1f ? 0 : out[3];
 }
 
+/* The shim is linked far from all else, so the upper half of an address tells. */
+static bool is_in_shim(greg_t address)
+{
+    return address >> 32 == (long)gate_begin >> 32;
+}
+
 /* Emulates the instruction, or calls the program's handler. It must not switch threads before that
  * call: only sigreturn tells the kernel the signal stack, and the handler may make system calls. */
 static void on_fault(int signal, siginfo_t *info, void *context)
@@ -347,6 +387,8 @@ static void on_fault(int signal, siginfo_t *info, void *context)
     } else if (traps_cpuid && skip_prefix(code, "\x0f\xa2") != NULL) { /* cpuid */
         answer_cpuid(r);
         r[REG_RIP] += 2;
+    } else if (channel->is_server && is_in_shim(r[REG_RIP])) { /* The kernel would say EFAULT. */
+        refuse_socket("an invalid pointer in a system call");
     } else if ((long)actions[signal].handler > (long)SIG_IGN) { /* neither SIG_DFL nor SIG_IGN */
         actions[signal].handler(signal, info, context); /* Go and Java make an exception of it. */
     } else {

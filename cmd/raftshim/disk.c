@@ -5,6 +5,7 @@
  * (driver.c). Syncs are answered here without the kernel, except msync() and synchronous writes.
  */
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include "disk/model.h"
 #include "shim.h"
@@ -143,6 +144,19 @@ static long answer_sync(long number, const union shim_word *a)
     }
 }
 
+/* Answers fallocate() with a hole, or returns NOT_OURS. In memory, real blocks would be filled with
+ * zeros, which takes etcd longer than all the rest of its start. */
+static long allocate_sparsely(const union shim_word *a)
+{
+    struct stat about = {0};
+    long end;
+    if (a[1].i != 0 || a[2].n < 0 || a[3].n <= 0 || __builtin_add_overflow(a[2].n, a[3].n, &end) ||
+        REAL(fstat, a[0].fd, &about) < 0 || end <= about.st_size) {
+        return NOT_OURS;
+    }
+    return REAL(ftruncate, a[0].fd, end) == 0 ? 0 : NOT_OURS;
+}
+
 long disk_call(long number, const union shim_word *a)
 {
     const struct raft_disk_call call = {
@@ -165,6 +179,9 @@ long disk_call(long number, const union shim_word *a)
         channel->is_blind = !raft_disk_enter(&disk, &call);
     }
 
+    if (number == SYS_fallocate) {
+        result = allocate_sparsely(a);
+    }
     if (result == NOT_OURS) {
         result = call_kernel(number, a);
     }

@@ -28,7 +28,7 @@ bool is_life;
 long own_pid;
 bool owes_stacks;
 
-static char output[RAFT_CHANNEL_OUTPUT]; /* Each life inherits what the template has written. */
+static char output[sizeof channel->output]; /* Each life inherits what the template has written. */
 static size_t output_bytes;
 static bool is_last_turn;
 static uint32_t turns;                      /* the last value seen of channel->turns */
@@ -121,6 +121,7 @@ void end_life(enum raft_virtual_cause cause, int number, const char *detail)
     copy_text(channel->detail, sizeof channel->detail, detail);
     channel->cause = cause;
     channel->number = number;
+    close_sockets();
     hand_over_output();
     if (!is_life) { /* The end of a life is reported by its template. */
         reply(RAFT_CHANNEL_ENDED);
@@ -211,6 +212,10 @@ void yield_to_driver(long due)
 
     turns = await_change(&channel->turns, turns);
     if (channel->must_end) {
+        if (channel->is_server) {
+            close_sockets();
+            hand_over_output();
+        }
         REAL(exit_group, 0);
     }
 
@@ -223,11 +228,22 @@ void yield_to_driver(long due)
         last_line = now;
     }
 
-    add_input(channel->input, channel->input_bytes);
+    if (channel->is_server) {
+        add_frames(channel->input, channel->input_bytes);
+    } else {
+        add_input(channel->input, channel->input_bytes);
+    }
 
     if (channel->wants_stacks) { /* A thread must wake up: its next call runs the handler. */
         begin_last_turn();
         interrupt_any();
+    }
+}
+
+void stop_template(void)
+{
+    if (!is_life) {
+        yield_to_driver(now);
     }
 }
 
@@ -241,9 +257,33 @@ void before_file_change(const struct raft_disk_change *change)
     }
 }
 
+void make_room_for_frame(void)
+{
+    while (output_bytes + RAFT_FRAME_BYTES > RAFT_CHANNEL_OUTPUT) {
+        yield_to_driver(now); /* empties the buffer */
+    }
+}
+
+/* A frame counts as a line: the driver must see it before the clock jumps or a file changes. */
+char *write_frame(const struct raft_frame *frame)
+{
+    const struct raft_channel_write head = {now, (uint32_t)sizeof *frame + frame->bytes,
+                                            RAFT_CHANNEL_FRAME};
+    char *to = output + output_bytes;
+    memcpy(to, &head, sizeof head);
+    memcpy(to + sizeof head, frame, sizeof *frame);
+
+    output_bytes += sizeof head + head.bytes;
+    has_line = true;
+    channel->calls_left -= frame->bytes / 256;
+    return to + sizeof head + sizeof *frame;
+}
+
 void write_output(bool is_stderr, const char *from, long bytes)
 {
-    is_stderr = is_stderr || is_last_turn; /* Java prints its stacks on stdout. */
+    /* A server's stdout is a log too, and Java prints its stacks there. */
+    is_stderr = is_stderr || channel->is_server || is_last_turn;
+
     /* If the program complains about an optional name, the driver shows that name too. */
     if (is_stderr && optional_denied[0] != 0 && contains(from, bytes, optional_denied)) {
         deny(0, optional_denied, false);
@@ -251,8 +291,8 @@ void write_output(bool is_stderr, const char *from, long bytes)
 
     while (bytes > 0) {
         struct raft_channel_write head = {now, bytes < PIECE_BYTES ? (uint32_t)bytes : PIECE_BYTES,
-                                          is_stderr};
-        if (output_bytes + sizeof head + head.bytes > sizeof output) {
+                                          is_stderr ? RAFT_CHANNEL_STDERR : RAFT_CHANNEL_STDOUT};
+        if (output_bytes + sizeof head + head.bytes > RAFT_CHANNEL_OUTPUT) {
             yield_to_driver(now); /* empties the buffer */
             continue;
         }

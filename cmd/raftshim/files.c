@@ -2,8 +2,9 @@
  *
  * Emulates the system calls on standard streams, pipes, socket pairs, eventfd, timerfd, epoll and
  * /dev/urandom. They are in our memory, so a fork shares none of them. A real descriptor of the
- * same kind reserves the number and answers fstat(). A write never waits. `a` is the
- * arguments of a system call; the result NOT_OURS passes the call on (calls.c).
+ * same kind reserves the number and answers fstat(). A write never waits. The sockets of a server
+ * are files too, but sockets.c answers their calls. `a` is the arguments of a system call; the
+ * result NOT_OURS passes the call on (calls.c).
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -13,15 +14,17 @@
 #include <sys/select.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
+#include <unistd.h>
 
 #include "shim.h"
 
-enum { FILES = FD_SETSIZE, STREAM_BYTES = 4 * RAFT_CHANNEL_INPUT };
-enum file_kind { STREAM, STDOUT, STDERR, EVENTFD, TIMER, EPOLL, RANDOM };
+enum { FILES = FD_SETSIZE, STREAM_BYTES = 4 * RAFT_CHANNEL_INPUT, KERNEL_TERMIOS_BYTES = 36 };
+enum { FAILURES = POLLHUP | POLLERR | POLLNVAL };
+enum file_kind { STREAM, STDOUT, STDERR, EVENTFD, TIMER, EPOLL, RANDOM, SOCKET };
 
 struct shim_file {
     enum file_kind kind;
-    int users; /* descriptors; 0: the slot is free */
+    int users; /* descriptors, and calls that wait on a socket; 0: the slot is free */
     int clock; /* of a timer */
     bool is_nonblocking;
     bool is_semaphore;
@@ -35,6 +38,7 @@ struct shim_file {
     long count;   /* what a read of an eventfd or a timer returns */
     long due;     /* next expiration of a timer */
     long interval;
+    struct shim_socket *socket;
 };
 
 /* A descriptor in an epoll set. */
@@ -81,6 +85,18 @@ long add_random(long fd)
     return add_file(fd, RANDOM, 0);
 }
 
+long add_socket(struct shim_socket *socket, int flags)
+{
+    long fd = add_file(REAL(socket, AF_UNIX, SOCK_STREAM | (flags & SOCK_CLOEXEC)), SOCKET, flags);
+    if (fd < 0) {
+        close_socket(socket);
+        return fd;
+    }
+
+    file_by_fd[fd]->socket = socket;
+    return fd;
+}
+
 static long add_pair(long result, const int *fds, long flags, bool is_socket)
 {
     if (result == 0) {
@@ -105,14 +121,8 @@ static void end_input(struct shim_file *f)
     note_change(f);
 }
 
-static void release_fd(int fd)
+static void release_file(struct shim_file *f)
 {
-    struct shim_file *f = find_file(fd);
-    if (f == NULL) {
-        return;
-    }
-
-    file_by_fd[fd] = NULL;
     if (--f->users > 0) {
         return;
     }
@@ -126,6 +136,19 @@ static void release_fd(int fd)
     if (f->peer != NULL) {
         f->peer->peer = NULL;
         end_input(f->peer);
+    }
+
+    if (f->kind == SOCKET) {
+        close_socket(f->socket);
+    }
+}
+
+static void release_fd(int fd)
+{
+    struct shim_file *f = find_file(fd);
+    if (f != NULL) {
+        file_by_fd[fd] = NULL;
+        release_file(f);
     }
 }
 
@@ -141,10 +164,21 @@ long duplicate(int old, long fd)
     return fd;
 }
 
+/* As under `raftctl up`, a server's output seems to be a terminal, so that it is not buffered.
+ * Large runtimes do not buffer it, and would ask more of a terminal. */
+static bool has_terminal(void)
+{
+    return channel->is_server && !is_large_runtime();
+}
+
 void files_begin(void)
 {
     int ends[2] = {-1, -1};
     REAL(pipe, ends);
+    if (has_terminal()) { /* The C library asks isatty() only of a character device. */
+        REAL(dup2, STDOUT_FILENO, ends[1]); /* /dev/null */
+    }
+
     add_file(REAL(dup2, ends[0], 0), STREAM, 0);
     add_file(REAL(dup2, ends[1], 1), STDOUT, 0);
     add_file(REAL(dup2, ends[1], 2), STDERR, 0);
@@ -180,6 +214,14 @@ static int events_of(struct shim_file *f, long *until)
 {
     if (f == NULL || f->kind == RANDOM) {
         return POLLIN | POLLOUT;
+    }
+
+    if (f->kind == SOCKET) {
+        return socket_events(f->socket, &f->changes);
+    }
+
+    if (f->kind == EPOLL) {
+        return (int)deny(0, "a wait for an epoll descriptor", false);
     }
 
     /* A timer expires only here, when it is looked at. A periodic one counts all periods that have
@@ -277,14 +319,24 @@ static long after_ms(int ms)
     return ms < 0 ? NEVER : now + (long)ms * MS;
 }
 
-static long poll_files(struct pollfd *list, int count, long deadline)
+static bool is_closed(int fd)
+{
+    return find_file(fd) == NULL && REAL(fcntl, fd, F_GETFD) == -EBADF;
+}
+
+/* `always` has the events that are reported without being asked for. */
+static long poll_files(struct pollfd *list, int count, long deadline, int always)
 {
     for (;;) {
         long until = deadline;
         long ready = 0;
         for (struct pollfd *p = list; p < list + count; p++) {
-            int events = p->fd < 0 ? 0 : events_of(find_file(p->fd), &until);
-            p->revents = (short)(events & (p->events | POLLHUP));
+            int events = 0;
+            if (p->fd >= 0) {
+                events = is_closed(p->fd) ? POLLNVAL : events_of(find_file(p->fd), &until);
+            }
+
+            p->revents = (short)(events & (p->events | always));
             if (p->revents != 0) {
                 ready++;
             }
@@ -303,7 +355,7 @@ static long poll_files(struct pollfd *list, int count, long deadline)
 static long select_files(const union shim_word *a, long deadline)
 {
     /* The events for the arguments 1 to 3 of select(): read, write, except. */
-    const short events[] = {0, POLLIN | POLLHUP, POLLOUT, POLLPRI};
+    const short events[] = {0, POLLIN | FAILURES, POLLOUT | FAILURES, POLLPRI};
     struct pollfd list[FILES * 3];
     int count = 0;
     long ready = 0;
@@ -316,7 +368,13 @@ static long select_files(const union shim_word *a, long deadline)
         }
     }
 
-    if (poll_files(list, count, deadline) < 0) {
+    for (const struct pollfd *p = list; p < list + count; p++) {
+        if (is_closed(p->fd)) {
+            return -EBADF;
+        }
+    }
+
+    if (poll_files(list, count, deadline, 0) < 0) {
         return -EINTR;
     }
 
@@ -357,8 +415,12 @@ static long select_with_timeout(const union shim_word *a, long ns_per_unit)
 static long change_watch(struct shim_file *epoll, int change, int fd, struct epoll_event *event)
 {
     struct shim_watch *w = watches;
-    while (w < watches_end && (w->epoll != epoll || w->fd != fd)) {
+    while (w < watches_end && (w->epoll != epoll || w->fd != fd || w->file != find_file(fd))) {
         w++;
+    }
+
+    if (is_closed(fd)) {
+        return -EBADF;
     }
 
     if (find_file(fd) == NULL || w == watches + FILES) {
@@ -377,6 +439,7 @@ static long change_watch(struct shim_file *epoll, int change, int fd, struct epo
             watches_end++;
         }
         *w = (struct shim_watch){epoll, find_file(fd), fd, *event, .seen = -1};
+        w->event.events |= POLLHUP | POLLERR;
     }
 
     wake_file_waiters();
@@ -392,7 +455,7 @@ static long await_watches(const struct shim_file *epoll, const union shim_word *
         for (struct shim_watch *w = watches; w < watches_end && count < a[2].i; w++) {
             uint32_t wanted = w->event.events;
             uint32_t events = w->epoll == epoll ? (uint32_t)events_of(w->file, &until) : 0;
-            events &= wanted != 0 ? wanted | POLLHUP : 0; /* 0: a one-shot watch has fired. */
+            events &= wanted; /* It is 0 after a one-shot watch has fired. */
 
             /* An edge-triggered watch reports a file again only after it has changed. */
             if (events != 0 && ((wanted & EPOLLET) == 0 || w->seen != w->file->changes)) {
@@ -442,7 +505,10 @@ static long set_timer(struct shim_file *f, int flags, struct itimerspec timer, v
 static long control_file(struct shim_file *f, long number, const union shim_word *a)
 {
     int request = a[1].i;
-    if (number == SYS_ioctl && request == FIONREAD) {
+    bool is_terminal = (f->kind == STDOUT || f->kind == STDERR) && has_terminal();
+    if (number == SYS_ioctl && request == TCGETS && is_terminal) {
+        copy_out(a[2].p, NULL, KERNEL_TERMIOS_BYTES);
+    } else if (number == SYS_ioctl && request == FIONREAD) {
         *(int *)a[2].p = (int)(f->tail - f->head);
     } else if (number == SYS_ioctl && request == FIONBIO) {
         f->is_nonblocking = *(int *)a[2].p != 0;
@@ -469,8 +535,22 @@ static long shut_down(struct shim_file *f, int how)
     return 0;
 }
 
+/* As on Linux, a socket stays open while a call waits on it, even if another thread closes it. */
+static long call_on_socket(struct shim_file *f, long number, const union shim_word *a)
+{
+    f->users++;
+    long result = socket_call(f->socket, number, a, !f->is_nonblocking);
+    release_file(f);
+    return result;
+}
+
 static long call_on_file(struct shim_file *f, long number, const union shim_word *a)
 {
+    long result = f->kind == SOCKET ? call_on_socket(f, number, a) : NOT_OURS;
+    if (result != NOT_OURS) {
+        return result;
+    }
+
     struct msghdr *message = a[1].p;
     switch (number) {
     case SYS_read: return read_file(f, a[1].p, a[2].n, 0);
@@ -501,9 +581,19 @@ static long call_on_file(struct shim_file *f, long number, const union shim_word
     }
 }
 
+static bool is_socket(int fd)
+{
+    return find_file(fd) != NULL && file_by_fd[fd]->kind == SOCKET;
+}
+
 /* Refuses a copy from or to an emulated file: the kernel can copy only between real ones. */
 static long copy_between(int one, int other, const char *name)
 {
+    /* Go and Rust then copy with read() and write(). */
+    if (is_socket(one) || is_socket(other)) {
+        return deny(EINVAL, name, false);
+    }
+
     if (find_file(one) != NULL || find_file(other) != NULL) {
         return deny(ENOSYS, name, false);
     }
@@ -514,6 +604,7 @@ long file_call(long number, const union shim_word *a)
 {
     long fd;
     switch (number) {
+    case SYS_socket: return channel->is_server ? open_socket(a) : NOT_OURS;
     case SYS_pipe:
     case SYS_pipe2:
         return add_pair(call_kernel(number, a), a[0].p, number == SYS_pipe ? 0 : a[1].n, false);
@@ -535,11 +626,14 @@ long file_call(long number, const union shim_word *a)
     case SYS_dup:
     case SYS_dup2:
     case SYS_dup3: return duplicate(a[0].fd, call_kernel(number, a));
-    case SYS_sendfile: return copy_between(a[0].fd, a[1].fd, "sendfile()");
+    case SYS_sendfile:
+        return is_socket(a[0].fd) && find_file(a[1].fd) == NULL
+                   ? call_on_socket(file_by_fd[a[0].fd], number, a)
+                   : copy_between(a[0].fd, a[1].fd, "sendfile()");
     case SYS_splice: return copy_between(a[0].fd, a[2].fd, "splice()");
     case SYS_copy_file_range: return copy_between(a[0].fd, a[2].fd, "copy_file_range()");
-    case SYS_poll: return poll_files(a[0].p, a[1].i, after_ms(a[2].i));
-    case SYS_ppoll: return poll_files(a[0].p, a[1].i, deadline_of(a[2].p, false, 0));
+    case SYS_poll: return poll_files(a[0].p, a[1].i, after_ms(a[2].i), FAILURES);
+    case SYS_ppoll: return poll_files(a[0].p, a[1].i, deadline_of(a[2].p, false, 0), FAILURES);
     case SYS_select: return select_with_timeout(a, 1000);
     case SYS_pselect6: return select_with_timeout(a, 1);
     default:

@@ -166,12 +166,12 @@ void start(long *first)
     char **argv = (char **)first + 1;
 
     driver_begin();
+    program_path = argv[1];
     threads_begin();
     files_begin();
     paths_begin();
     calls_begin();
 
-    program_path = argv[1];
     load_elf(program_path, &program);
     if (program.interpreter[0] != 0) {
         load_elf(program.interpreter, &linker);

@@ -16,6 +16,7 @@
  */
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 
 #include "shim.h"
 
@@ -232,12 +233,14 @@ static long read_link(int at, const union shim_word *a)
 }
 
 /* Returns a descriptor with a fixed text, or NOT_OURS. Node.js throws an exception if it cannot
- * read its use of memory. The C library counts the processors when a thread needs memory. */
+ * read its use of memory. The C library counts the processors when a thread needs memory. Go and
+ * Java read the limit of a backlog. */
 static long open_fake_file(const char *path)
 {
     const char processors[] = {'0', '-', (char)('0' + count_processors() - 1), '\n', 0};
     const char *const texts[][2] = {
         {"/proc/self/stat", "1 (node) R 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 1 0 0 4096 1 0\n"},
+        {"/proc/sys/net/core/somaxconn", "4096\n"},
         {"/sys/devices/system/cpu/online", processors},
         {"/sys/devices/system/cpu/possible", processors}};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
@@ -254,8 +257,8 @@ static long open_fake_file(const char *path)
 void find_real_path(long fd, char real[PATH_MAX])
 {
     char link[32] = "/proc/self/fd/";
-    for (long unit = 1000000000; unit > 0 && fd >= 0; unit /= 10) { /* Appends fd in decimal. */
-        link[strlen(link)] = fd >= unit || unit == 1 ? "0123456789"[fd / unit % 10] : '\0';
+    if (fd >= 0) {
+        append_number(link, (unsigned long)fd, "");
     }
     long bytes = REAL(readlink, link, real, PATH_MAX - 1);
     real[bytes > 0 ? bytes : 0] = 0;
@@ -317,14 +320,6 @@ struct shim_path {
     const char *given; /* by the program */
     const char *real;  /* the same, with the real path of the node's folder */
 };
-
-/* The template stops before it first uses the folder. Each life goes on from here. */
-static void stop_template(void)
-{
-    if (!is_life) {
-        yield_to_driver(now);
-    }
-}
 
 /* A write must lead into the folder. Returns the result of the call, or NOT_OURS. */
 static long confine_write(const struct shim_path *path)
@@ -480,6 +475,14 @@ static void fix_stat(struct stat *about)
     }
 }
 
+/* NATS tells its peers how much space it has. */
+static void fix_statfs(struct statfs *about)
+{
+    enum { BLOCKS = 1 << 22 };
+    about->f_blocks = about->f_bfree = about->f_bavail = about->f_files = about->f_ffree = BLOCKS;
+    memset(&about->f_fsid, 0, sizeof about->f_fsid);
+}
+
 long path_call(long number, union shim_word *a)
 {
     char buffers[2][PATH_MAX];
@@ -507,6 +510,8 @@ long path_call(long number, union shim_word *a)
     }
     if (number == SYS_stat || number == SYS_lstat || number == SYS_fstat) {
         fix_stat(a[1].p);
+    } else if (number == SYS_statfs || number == SYS_fstatfs) {
+        fix_statfs(a[1].p);
     } else if (number == SYS_newfstatat) {
         fix_stat(a[2].p);
     } else if (number == SYS_statx) {

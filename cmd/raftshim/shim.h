@@ -32,7 +32,7 @@
 #define SECOND   1000000000L
 #define DATE     1700000000L /* s: 14 November 2023 */
 #define NOT_OURS (-5000L)    /* as a result: the real kernel answers this call */
-enum { PAGE = 4096, MS = 1000000, SIGNAL_STACK = 1 << 18 };
+enum { PAGE = 4096, MS = 1000000, SIGNAL_STACK = 1 << 18, MASK_BYTES = 8 };
 
 /* An argument of a system call. `a` is the array of a call's arguments, in the manual's order. */
 union shim_word {
@@ -55,6 +55,9 @@ long trapped_call(long number); /* as if the program made it */
 void swap_stacks(void **save, void *next);
 const char *skip_prefix(const char *text, const char *start); /* the rest of text; NULL: no match */
 bool contains(const char *text, long bytes, const char *part);
+void append_number(char *text, unsigned long number, const char *suffix); /* in decimal */
+/* Writes the result of a call, unless `to` is NULL; `from` NULL gives zeros. Returns 0. */
+long copy_out(void *to, const void *from, size_t bytes);
 long whole_pages(long bytes);  /* rounds up to a multiple of PAGE */
 long next_address(long bytes); /* the next free one; it is the same in each run */
 void *allocate(long bytes);
@@ -69,13 +72,14 @@ _Noreturn void start(long *first);
 /* driver.c */
 extern struct raft_channel *channel;
 extern long horizon;   /* up to this time the program goes on without the driver */
-extern bool has_line;  /* stdout has a line that the driver has not seen */
+extern bool has_line;  /* there is a frame or a line of stdout that the driver has not seen */
 extern long last_line; /* the time of the last line in or out */
 extern bool is_life;   /* false: the template is starting */
 extern long own_pid;   /* what the program sees */
 void driver_begin(void);
 void copy_text(char *to, size_t room, const char *text); /* cuts a long text */
 void yield_to_driver(long due); /* ends the turn or the start; returns in the next turn */
+void stop_template(void);       /* ends the start; each life goes on from here */
 void before_file_change(const struct raft_disk_change *change);
 /* Makes this turn the last one: the program prints its stacks, and then ends. */
 void begin_last_turn(void);
@@ -84,6 +88,9 @@ extern bool owes_stacks; /* the program's handler for that has yet to be called 
  * An optional one is reported only if the program prints its name on stderr. */
 long deny(int error, const char *what, bool is_optional);
 void write_output(bool is_stderr, const char *from, long bytes);
+/* May end the turn, and so change any socket. Call it before write_frame(), which never does. */
+void make_room_for_frame(void);
+char *write_frame(const struct raft_frame *frame); /* returns the place for its data */
 _Noreturn void end_life(enum raft_virtual_cause cause, int number, const char *detail);
 
 /* threads.c */
@@ -100,7 +107,9 @@ struct shim_thread {
     int *futex;
     unsigned futex_bits;
     int empty_polls; /* since its last wait */
+    uint64_t blocked_signals;
     bool is_interrupted;
+    bool owes_sigpipe; /* its present call raises that signal */
 };
 extern struct shim_thread *current;
 extern long now;   /* CLOCK_MONOTONIC in ns */
@@ -109,12 +118,14 @@ void threads_begin(void);
 void count_call(void); /* adds the time of one system call, and may switch threads */
 bool block(enum thread_state state, long deadline); /* false: the deadline has come */
 bool await_files(long deadline);                    /* false: interrupted */
+bool has_thread(int tid);
 void interrupt(int tid);
 void interrupt_any(void);
 long note_empty_poll(long result);
 void wake_file_waiters(void);
 long thread_call(long number, const union shim_word *a, ucontext_t *context);
 long deadline_of(const struct timespec *when, bool is_absolute, int clock); /* NULL: NEVER */
+void note_cpu_time(void); /* the program reads the processor time that it has used */
 long read_clock(int clock, struct timespec *to);
 long read_timeofday(struct timeval *to);
 long read_seconds(long *to);
@@ -124,7 +135,21 @@ void files_begin(void);
 void add_input(const char *from, long bytes);
 long add_random(long fd);
 long duplicate(int old, long fd); /* notes that fd is a copy of old; returns fd */
+struct shim_socket;
+long add_socket(struct shim_socket *socket, int flags); /* returns its new descriptor */
 long file_call(long number, const union shim_word *a);
+
+/* sockets.c, for servers; see sockets.h */
+long open_socket(const union shim_word *a);
+long socket_call(struct shim_socket *s, long number, const union shim_word *a, bool waits);
+int socket_events(const struct shim_socket *s, long *changes); /* what poll() would say */
+void close_socket(struct shim_socket *s);
+void close_sockets(void);
+void add_frames(const char *from, long bytes);
+_Noreturn void refuse_socket(const char *feature); /* ends the life; a stdio node has no feature */
+
+/* ids.c */
+long id_call(long number, const union shim_word *a);
 
 /* paths.c */
 void paths_begin(void);

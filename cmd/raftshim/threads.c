@@ -25,6 +25,7 @@ enum { THREADS = 4096, EMPTY_POLLS = 8, CLOCK_READS = 1000, SAVED_REGISTERS = 6 
 /* The cost of reading the clock and of a system call; how far a busy turn may pass its horizon. */
 enum { CLOCK_NS = 200, CALL_NS = 1000, SLICE_NS = MS };
 enum { POLL_NS_MIN = 2 * MS, POLL_NS_MAX = 20 * MS, SILENCE_PARTS = 16 };
+enum { SHORT_SLEEP_NS = 50000, CPU_READS_PER_SECOND = 20 };
 
 static struct shim_thread threads[THREADS];
 static struct shim_thread *last_thread = threads; /* All threads behind it are free. */
@@ -129,6 +130,16 @@ bool await_files(long deadline)
     return !current->is_interrupted;
 }
 
+bool has_thread(int tid)
+{
+    for (const struct shim_thread *t = threads; t <= last_thread; t++) {
+        if (t->state != FREE && t->tid == tid) {
+            return true;
+        }
+    }
+    return tid == own_pid;
+}
+
 void interrupt(int tid)
 {
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
@@ -184,6 +195,21 @@ static long yield(void)
     return note_empty_poll(0);
 }
 
+/* So is a server that sleeps again and again for less than the slack of Linux's timers. Go's
+ * runtime does that too, but slows down by itself. */
+static long sleep_until(long deadline)
+{
+    int polls = current->empty_polls;
+    bool is_poll = channel->is_server && !channel->is_go && deadline - now < SHORT_SLEEP_NS;
+    bool is_woken = block(SLEEPS, deadline);
+    if (!is_poll) {
+        return is_woken;
+    }
+
+    current->empty_polls = polls;
+    return note_empty_poll(0);
+}
+
 void wake_file_waiters(void)
 {
     for (struct shim_thread *t = threads; t <= last_thread; t++) {
@@ -228,6 +254,7 @@ static long clone_thread(const union shim_word *a, ucontext_t *context)
                               (int)own_pid + ++count,
                               .signal_stack = stack,
                               .fs = a[4].n,
+                              .blocked_signals = current->blocked_signals,
                               .sp = new_frame - SAVED_REGISTERS * sizeof(void *),
                               .clear_tid = a[0].n & CLONE_CHILD_CLEARTID ? a[3].p : NULL};
 
@@ -321,9 +348,9 @@ long thread_call(long number, const union shim_word *a, ucontext_t *context)
     case SYS_pause:
     case SYS_rt_sigsuspend: return block(SLEEPS, NEVER);
     case SYS_rt_sigtimedwait: block(SLEEPS, deadline_of(a[2].p, false, 0)); return -EAGAIN;
-    case SYS_nanosleep: return block(SLEEPS, deadline_of(a[0].p, false, 0));
+    case SYS_nanosleep: return sleep_until(deadline_of(a[0].p, false, 0));
     case SYS_clock_nanosleep:
-        return block(SLEEPS, deadline_of(a[2].p, a[1].n & TIMER_ABSTIME, a[0].i));
+        return sleep_until(deadline_of(a[2].p, a[1].n & TIMER_ABSTIME, a[0].i));
     case SYS_clock_gettime: return read_clock(a[0].i, a[1].p);
     case SYS_gettimeofday: return read_timeofday(a[0].p);
     case SYS_time: return read_seconds(a[0].p);
@@ -347,11 +374,38 @@ long deadline_of(const struct timespec *when, bool is_absolute, int clock)
     return when->tv_sec * SECOND + when->tv_nsec + (is_absolute ? -origin_of(clock) : now);
 }
 
+/* Virtual time has no processor time. A server that reads it often has its timers on it. One that
+ * reads it rarely may only report it, so that is noted in case the server fails. Large runtimes
+ * read it for their own statistics. */
+void note_cpu_time(void)
+{
+    static long second;
+    static int reads; /* in that second */
+    if (!channel->is_server || is_large_runtime()) {
+        return;
+    }
+
+    if (reads > 0) {
+        deny(0, "the processor time that it has used", false);
+    }
+
+    reads = now / SECOND == second ? reads + 1 : 1;
+    second = now / SECOND;
+    if (reads > CPU_READS_PER_SECOND) {
+        end_life(RAFT_VIRTUAL_CPU_TIME, 0, "");
+    }
+}
+
 /* The program calls these three instead of the vDSO, on its own stack and without a trap. */
 long read_clock(int clock, struct timespec *to)
 {
     if (++clock_reads == CLOCK_READS) {
         trapped_call(SYS_sched_yield); /* It spins on the clock. */
+    }
+
+    /* The negative ones are those of pthread_getcpuclockid() and clock_getcpuclockid(). */
+    if (clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID || clock < 0) {
+        note_cpu_time();
     }
 
     now += CLOCK_NS;

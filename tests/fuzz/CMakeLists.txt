@@ -16,7 +16,7 @@ foreach(source ${programs})
         add_executable(${name} ${source} ${parts})
         target_link_options(${name} PRIVATE -fsanitize=fuzzer)
         # Not raft_all: these modules and what they need are little more than half of the code.
-        target_link_libraries(${name} PRIVATE raft_story raft_supervisor raft_recording raft_probe raft_etcd raft_traffic)
+        target_link_libraries(${name} PRIVATE raft_story raft_supervisor raft_recording raft_probe raft_etcd raft_traffic raft_virtual)
         add_dependencies(fuzzers ${name})
         # libFuzzer stores new inputs in the first directory.
         set(found ${PROJECT_BINARY_DIR}/found/${short})

@@ -15,14 +15,21 @@
 
 enum { RAFT_CHANNEL_INPUT = 1 << 24, RAFT_CHANNEL_OUTPUT = 1 << 20 };
 
+/* The shim cannot end a turn while it answers the frames of the input or closes its sockets. So a
+ * turn gets a limited number of frames, and the output has a reserve for what these cause. */
+enum { RAFT_CHANNEL_FRAMES = 4096, RAFT_CHANNEL_RESERVE = 1 << 20 };
+
 /* A reply adds one of these to `replies`. ENDED is for a life, or a template during its start. */
 enum { RAFT_CHANNEL_ENDED = 1, RAFT_CHANNEL_WAITS = 2 };
 
-/* The output is a sequence of these, each followed by its bytes. */
+enum { RAFT_CHANNEL_STDOUT, RAFT_CHANNEL_STDERR, RAFT_CHANNEL_FRAME };
+
+/* The output is a sequence of these, each followed by its bytes. The input is a line, or for a
+ * server a sequence of frames, each followed by its data. */
 struct raft_channel_write {
     int64_t time;
     uint32_t bytes;
-    uint32_t is_stderr;
+    uint32_t kind; /* RAFT_CHANNEL_STDOUT and so on */
 };
 
 struct raft_channel {
@@ -31,8 +38,12 @@ struct raft_channel {
     uint32_t switch_odds;
     uint32_t turns_before; /* `turns` at the time of the fork */
     int32_t driver;        /* pid */
-    uint8_t hides_rdrand;  /* traps cpuid, so that the program does not find RDRAND */
+    uint32_t node;
+    uint32_t life; /* of the node in this run, from 1; 0: the template */
+    uint32_t buffer_bytes;
+    uint8_t hides_rdrand; /* traps cpuid, so that the program does not find RDRAND */
     uint8_t is_go;
+    uint8_t is_server;
     uint8_t has_no_limits; /* see raft_virtual_lift_limits() */
     char working[4096];    /* the working folder; "" = that of the node */
     uint64_t seed;
@@ -63,8 +74,23 @@ struct raft_channel {
     char detail[256];   /* completes the sentence of the cause */
     char denied[128];   /* the newest file or call that the program may have missed; "" = none */
 
-    char output[RAFT_CHANNEL_OUTPUT];
+    char output[RAFT_CHANNEL_OUTPUT + RAFT_CHANNEL_RESERVE];
     char input[RAFT_CHANNEL_INPUT];
 };
+
+/* Returns the id of the first connection that a life opens. The others follow it. */
+static inline uint64_t raft_channel_first_connection(uint32_t node, uint32_t life)
+{
+    return RAFT_FRAME_FIRST_CONNECTION * (node + 1) + ((uint64_t)life << 32);
+}
+
+/* Each node chooses ports from its own range, which ends where that of the next one begins. The
+ * nodes of usual clusters get the most. */
+static inline uint32_t raft_channel_first_port(uint32_t node)
+{
+    enum { USUAL_NODES = 9, MANY = 2816, FEW = 128 };
+    uint32_t usual = node < USUAL_NODES ? node : USUAL_NODES;
+    return RAFT_FRAME_FIRST_PORT + usual * MANY + (node - usual) * FEW;
+}
 
 #endif

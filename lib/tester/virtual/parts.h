@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the files of this module share: the prepared program, temporary folders and templates.
+ * What the files of this module share: the prepared program, its commands, temporary folders and
+ * templates.
  */
 #ifndef RAFT_VIRTUAL_PARTS_H
 #define RAFT_VIRTUAL_PARTS_H
@@ -8,7 +9,6 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "base/words.h"
 #include "virtual/channel.h"
 
 /* A temporary folder. A process of its own removes it when all holders of `guard` have ended. */
@@ -19,15 +19,24 @@ struct raft_virtual_folder {
     pid_t owner;   /* the process that has made the folder */
 };
 
+/* A command as raftshim runs it. It owns all its lists and texts. */
+struct raft_command {
+    char path[PATH_MAX]; /* of the file that is loaded, without links */
+    char **argv;
+    char **environment;
+    char **files; /* pairs of a name and a text */
+};
+
 struct raft_virtual_program {
     char shim[PATH_MAX];
-    char path[PATH_MAX]; /* of the file that is loaded, without links */
-    struct raft_words words;
-    char **environment; /* owned, as its texts are */
+    struct raft_command **commands; /* A stdio node has one. */
+    size_t commands_count;
+    size_t commands_capacity;
     int64_t calls_max;
     uint32_t spin_ms;
     bool hides_rdrand;
     bool is_go;
+    bool is_server;
     bool has_no_limits;
     char working[PATH_MAX];            /* the folder of all nodes; "" = each has its own */
     struct raft_virtual_folder folder; /* of a wrapper, which may have built the program there */
@@ -49,7 +58,32 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
 void raft_virtual_empty_folder(const char *path);
 void raft_virtual_remove_folder(struct raft_virtual_folder *folder);
 
+/* command.c. A list is an array of texts that ends with NULL. */
+void raft_command_free_list(char **list);
+/* Returns a copy of a list in which each `old` is replaced by `new`. */
+char **raft_command_replace(char *const *list, const char *old, const char *new);
+/* Returns the environment for a program whose temporary files belong in `folder`. */
+char **raft_command_environment(char *const *from, const char *folder);
+/* Sets arguments and environment. With a folder, a word that names a file in it becomes an absolute
+ * path, as for `raftctl up`. False: *end says why. */
+bool raft_command_set(struct raft_command *command, char *const *argv, char *const *environment,
+                      const char *folder, struct raft_virtual_end *end);
+void raft_command_set_files(struct raft_command *command, const struct raft_virtual_command *from);
+/* Sets command->path, or "" if there is no such file. A name without / is searched in PATH. */
+void raft_command_find_executable(struct raft_command *command);
+/* Writes the files that a folder lacks. False: *end says why. */
+bool raft_command_write_files(const struct raft_command *command, const char *folder,
+                              struct raft_virtual_end *end);
+void raft_command_destroy(struct raft_command **command);
+
+/* wrapper.c. Runs a wrapper in real time, and replaces the command by that of the program which it
+ * starts. Makes program->folder if needed. False: *end says why. */
+bool raft_command_unwrap(struct raft_virtual_program *program, struct raft_command *command,
+                         struct raft_virtual_end *end);
+
 struct raft_template_start {
+    const struct raft_command *command;
+    uint32_t node;
     const char *folder;
     int guard; /* a pipe; the folder is removed when all processes have closed it */
     uint64_t seed;

@@ -3,112 +3,25 @@
  * Finds the real program of a command, and tests that it runs in virtual time. Begin with
  * prepare().
  *
- * raftshim cannot run a "wrapper": a script, a version manager, `go run` or npm, which starts the
- * program as another process. So the steps are:
- * 1. Try the command in raftshim. If it runs, it is the program.
- * 2. Else run it in real time, with one byte in its stdin, until that byte has been read.
- * 3. Find the "reader": its last descendant that still has our stdin and stdout.
- * 4. Take the reader's file, arguments and environment from /proc, and try these in raftshim.
+ * The command is tried in raftshim first. If it fails there, it may be a "wrapper" that starts the
+ * program as another process. Then wrapper.c finds that program, which is tried in its place.
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "base/text.h"
-#include "process/family.h"
-#include "process/process.h"
-#include "spec/program.h"
 #include "virtual/parts.h"
 
 enum { CALLS_MAX = 3000000, SPIN_MS = 5000, TRY_NS = 100000000, TAIL_BYTES = 700 };
-enum { POLL_MS = 5, SLEEP_MS = 30000, BUILD_MS = 600000, LIST_BYTES = 1 << 20, LIST_MAX = 8192 };
-enum { READER_TRIES = 100 };
-
-static void free_list(char **list)
-{
-    for (char **text = list; text != NULL && *text != NULL; text++) {
-        free(*text);
-    }
-    free((void *)list);
-}
-
-/* Copies an environment without PWD, OLDPWD and GOMAXPROCS. Sets TMPDIR to this folder, and turns
- * on Python's fault handler. */
-static char **copy_environment(char *const *from, const char *folder)
-{
-    size_t count = 0;
-    while (from[count] != NULL) {
-        count++;
-    }
-
-    char **list = (char **)raft_calloc(count + 3, sizeof *list);
-    char **to = list;
-    for (; *from != NULL; from++) {
-        if (strncmp(*from, "TMPDIR=", 7) != 0 && strncmp(*from, "PWD=", 4) != 0 &&
-            strncmp(*from, "OLDPWD=", 7) != 0 && strncmp(*from, "GOMAXPROCS=", 11) != 0 &&
-            strncmp(*from, "PYTHONFAULTHANDLER=", 19) != 0) {
-            *to++ = raft_strdup(*from);
-        }
-    }
-
-    *to++ = raft_strdup("PYTHONFAULTHANDLER=1"); /* for raft_virtual_quit() */
-    *to = raft_calloc(PATH_MAX, 1);
-    raft_text_append(*to, PATH_MAX, "TMPDIR=%s", folder);
-    return list;
-}
-
-/* Sets the program's words and environment. A word that names a file of the folder becomes an
- * absolute path, as for `raftctl up`. */
-static bool set_command(struct raft_virtual_program *program, char *const *argv,
-                        char *const *environment, const char *folder, struct raft_virtual_end *end)
-{
-    const struct raft_words_rules rules = {.value = NULL};
-    char line[RAFT_SPEC_PROGRAM_BYTES];
-    size_t count = 0;
-    while (argv[count] != NULL) {
-        count++;
-    }
-
-    free_list(program->environment);
-    program->environment = copy_environment(environment, RAFT_VIRTUAL_FOLDER);
-    raft_words_finish(&program->words);
-
-    /* The error in case this function fails; the calls below may replace its text. */
-    *end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM,
-                                     .text = "no program was specified"};
-    return count > 0 &&
-           raft_spec_program_make(argv, count, folder, line, end->text, sizeof end->text) ==
-               RAFT_OK &&
-           raft_words_split(line, &rules, &program->words, end->text, sizeof end->text);
-}
-
-/* Sets program->path, or "" if there is no such file. A name without / is searched in PATH. */
-static void find_executable(struct raft_virtual_program *program)
-{
-    const char *name = program->words.words[0];
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s", name);
-    for (const char *at = strchr(name, '/') == NULL ? getenv("PATH") : NULL;
-         at != NULL && *at != 0;) {
-        size_t bytes = strcspn(at, ":");
-        (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
-        at = access(path, X_OK) == 0 ? NULL : at + bytes + (at[bytes] == ':');
-    }
-
-    if (realpath(path, program->path) == NULL) {
-        program->path[0] = 0;
-    }
-}
 
 static bool file_contains(const char *path, const char *text)
 {
@@ -126,10 +39,12 @@ static bool file_contains(const char *path, const char *text)
 /* Runs the program without input for TRY_NS of virtual time. Returns whether it still lives. */
 static bool try_program(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
+    const char *path = program->commands[0]->path;
+
     /* C++'s std::random_device takes the instruction RDRAND if cpuid offers it. Only such programs
      * get a trap for cpuid, because in a virtual machine it makes a turn up to twice as slow. */
-    program->hides_rdrand = file_contains(program->path, "random_device");
-    program->is_go = file_contains(program->path, "\xff Go buildinf:");
+    program->hides_rdrand = file_contains(path, "random_device");
+    program->is_go = file_contains(path, "\xff Go buildinf:");
 
     struct raft_virtual *cluster = raft_virtual_open(program, end);
     struct raft_virtual_output output;
@@ -141,6 +56,10 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
     raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
     for (;;) {
         while (raft_virtual_read(cluster, 0, &output)) {
+            if (output.frame != NULL) {
+                continue;
+            }
+
             raft_text_append(tail, sizeof tail, "\n%.*s", TAIL_BYTES,
                              (const char *)output.line.data);
             size_t bytes = strlen(tail);
@@ -162,7 +81,9 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
     *end = *raft_virtual_end(cluster, 0);
     if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED ||
         end->cause == RAFT_VIRTUAL_DENIED) {
-        raft_text_append(end->text, sizeof end->text, " before it received any input%s", tail);
+        raft_text_append(end->text, sizeof end->text, " %s%s",
+                         program->is_server ? "while it started" : "before it received any input",
+                         tail);
     }
 
     raft_virtual_close(&cluster);
@@ -179,174 +100,6 @@ static void blame_limits(struct raft_virtual_program *program, struct raft_virtu
         try_program(program, &ignored)) {
         raft_virtual_fail(end, RAFT_VIRTUAL_DENIED, RAFT_VIRTUAL_NEEDS_MORE);
     }
-}
-
-static bool has_same_file(pid_t pid, int fd, int ours)
-{
-    char path[64];
-    struct stat theirs;
-    struct stat about;
-    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", pid, fd);
-    return stat(path, &theirs) == 0 && fstat(ours, &about) == 0 && theirs.st_dev == about.st_dev &&
-           theirs.st_ino == about.st_ino;
-}
-
-/* Returns the last descendant that has our stdin and stdout; 0 if there is none. */
-static pid_t find_reader(pid_t first, const struct raft_program_options *options)
-{
-    pid_t pids[256] = {first};
-    pid_t reader = 0;
-    for (size_t i = 0, count = 1; i < count; i++) {
-        char path[PATH_MAX];
-        char children[1024];
-        if (has_same_file(pids[i], STDIN_FILENO, options->input) &&
-            has_same_file(pids[i], STDOUT_FILENO, options->output)) {
-            reader = pids[i];
-        }
-
-        (void)snprintf(path, sizeof path, "/proc/%d/task", pids[i]);
-        DIR *threads = opendir(path);
-        for (const char *name; (name = raft_file_next(&threads)) != NULL;) {
-            (void)snprintf(path, sizeof path, "/proc/%d/task/%s/children", pids[i], name);
-            char *at = raft_file_read(path, children, sizeof children) > 0 ? children : "";
-            while (count < sizeof pids / sizeof *pids &&
-                   (pids[count] = (pid_t)strtol(at, &at, 10)) > 0) {
-                count++;
-            }
-        }
-    }
-    return reader;
-}
-
-/* Reads a file of /proc whose texts each end with a NUL byte. */
-static char **read_list(pid_t pid, const char *name)
-{
-    char path[64];
-    char *text = raft_malloc(LIST_BYTES);
-    char **list = (char **)raft_calloc(LIST_MAX + 1, sizeof *list);
-
-    (void)snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
-    size_t bytes = raft_file_read(path, text, LIST_BYTES);
-    for (size_t at = 0, count = 0; at < bytes && count < LIST_MAX; at += strlen(text + at) + 1) {
-        list[count++] = raft_strdup(text + at);
-    }
-
-    free(text);
-    return list;
-}
-
-/* Takes the file, the arguments and the environment of this process as the real program. */
-static bool copy_command_of(struct raft_virtual_program *program, pid_t pid,
-                            struct raft_virtual_end *end)
-{
-    char path[64];
-    char **argv = read_list(pid, "cmdline");
-    char **environment = read_list(pid, "environ");
-
-    (void)snprintf(path, sizeof path, "/proc/%d/exe", pid);
-    bool is_taken = argv[0] != NULL && realpath(path, program->path) != NULL;
-    if (!is_taken) {
-        raft_virtual_fail(
-            end, RAFT_VIRTUAL_CHILDREN,
-            "the command starts other processes, and none of them has both stdin and stdout");
-    } else if (strchr(argv[0], '/') == NULL) { /* It was found in another PATH than ours. */
-        free(argv[0]);
-        argv[0] = raft_strdup(program->path);
-    }
-
-    (void)snprintf(path, sizeof path, "/proc/%d/cwd", pid);
-    is_taken = is_taken && set_command(program, argv, environment, path, end);
-
-    free_list(argv);
-    free_list(environment);
-    return is_taken;
-}
-
-/* A child that was just forked has its parent's stdin and stdout until it redirects them, so
- * this looks again if the reader has changed meanwhile. */
-static bool copy_command_of_reader(struct raft_virtual_program *program, pid_t first,
-                                   const struct raft_program_options *options,
-                                   struct raft_virtual_end *end)
-{
-    pid_t reader = find_reader(first, options);
-    for (int tries = 1;; tries++) {
-        bool is_taken = copy_command_of(program, reader, end);
-        pid_t taken = reader;
-        reader = find_reader(first, options);
-        if (reader == taken || tries == READER_TRIES) {
-            return is_taken;
-        }
-    }
-}
-
-/* Waits until the command has read the one byte in its stdin. It may compile for minutes first. */
-static bool await_read(const struct raft_program *running,
-                       const struct raft_program_options *options, struct raft_virtual_end *end)
-{
-    struct pollfd ended = {.fd = raft_program_fd(running), .events = POLLIN};
-    int unread = 1;
-    int code = 0;
-    int signal = 0;
-    uint64_t work = 0;
-
-    /* Gives up after SLEEP_MS in which all its processes only slept, or after BUILD_MS in all. */
-    for (int slept_ms = 0, ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS; ms += POLL_MS) {
-        if (raft_program_has_ended(running, &code, &signal)) {
-            char tail[TAIL_BYTES + 1] = "";
-            off_t bytes = lseek(options->errors, 0, SEEK_END);
-            ssize_t got = pread(options->errors, tail, TAIL_BYTES,
-                                bytes > TAIL_BYTES ? bytes - TAIL_BYTES : 0);
-            bool ends_with_newline = got > 0 && tail[got - 1] == '\n';
-            tail[ends_with_newline ? got - 1 : TAIL_BYTES] = 0;
-            return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM,
-                                     "the program ended %s %d before it received any input%s%s",
-                                     signal != 0 ? "by signal" : "with exit code",
-                                     signal != 0 ? signal : code, got > 0 ? "\n" : "", tail);
-        }
-
-        if (ioctl(options->input, FIONREAD, &unread) == 0 && unread == 0) {
-            return true;
-        }
-
-        poll(&ended, 1, POLL_MS);
-        slept_ms =
-            raft_family_sleeps((pid_t)raft_program_pid(running), &work) ? slept_ms + POLL_MS : 0;
-    }
-    return raft_virtual_fail(end, RAFT_VIRTUAL_BLOCKS, "the program does not read its stdin");
-}
-
-/* Runs a wrapper, such as a script, in real time and takes the program that it starts. */
-static bool unwrap_command(struct raft_virtual_program *program, const char *folder,
-                           struct raft_virtual_end *end)
-{
-    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
-    char **environment = copy_environment(program->environment, program->folder.path);
-    struct raft_program *running = NULL;
-    int input[2] = {-1, -1};
-    bool is_found = pipe2(input, O_CLOEXEC) == 0 && write(input[1], " ", 1) == 1;
-
-    struct raft_program_options options = {.argv = argv,
-                                           .environment = environment,
-                                           .folder = folder,
-                                           .input = input[0],
-                                           .output = memfd_create("stdout", MFD_CLOEXEC),
-                                           .errors = memfd_create("stderr", MFD_CLOEXEC)};
-    memcpy(argv, program->words.words, program->words.count * sizeof *argv);
-
-    *end =
-        (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM, .text = "cannot create a pipe"};
-    is_found = is_found &&
-               raft_program_start(&options, &running, end->text, sizeof end->text) == RAFT_OK &&
-               await_read(running, &options, end) &&
-               copy_command_of_reader(program, (pid_t)raft_program_pid(running), &options, end);
-
-    raft_program_end(&running);
-    raft_file_close(&input[0]);
-    raft_file_close(&input[1]);
-    raft_file_close(&options.output);
-    raft_file_close(&options.errors);
-    free_list(environment);
-    return is_found;
 }
 
 /* raftshim is at the given path, or else beside our own executable. */
@@ -384,23 +137,25 @@ static bool may_be_wrapper(enum raft_virtual_cause cause)
            cause == RAFT_VIRTUAL_DENIED;
 }
 
-/* Chooses the folder in which the wrapper runs, and takes the program that it starts there. */
-static bool unwrap_in_folder(struct raft_virtual_program *program, struct raft_virtual_end *end)
+/* False: *end says why. The command is appended in any case. */
+static bool append_command(struct raft_virtual_program *program,
+                           const struct raft_virtual_command *given, struct raft_virtual_end *end)
 {
-    if (!raft_virtual_make_folder(&program->folder, false, end)) {
+    struct raft_command *command = raft_calloc(1, sizeof *command);
+    program->commands = (struct raft_command **)raft_array_reserve(
+        (void *)program->commands, &program->commands_capacity, program->commands_count + 1,
+        sizeof(void *));
+    program->commands[program->commands_count++] = command;
+
+    raft_command_set_files(command, given);
+    if (!raft_command_set(command, given->argv,
+                          given->environment != NULL ? given->environment : environ,
+                          program->is_server ? NULL : ".", end)) {
         return false;
     }
 
-    if (program->working[0] != 0) {
-        return unwrap_command(program, program->working, end);
-    }
-
-    if (unwrap_command(program, program->folder.path, end)) {
-        return true;
-    }
-
-    /* Tries the current folder last, because the program may make files before it reads. */
-    return end->cause == RAFT_VIRTUAL_NO_PROGRAM && unwrap_command(program, ".", end);
+    raft_command_find_executable(command);
+    return true;
 }
 
 static bool prepare(struct raft_virtual_program *program,
@@ -413,8 +168,9 @@ static bool prepare(struct raft_virtual_program *program,
 #endif
     find_shim(program, options->shim);
 
-    char *const *environment = options->environment != NULL ? options->environment : environ;
-    if (!set_command(program, options->argv, environment, ".", end)) {
+    const struct raft_virtual_command stdio = {options->argv, options->environment, NULL, 0};
+    program->is_server = options->server != NULL;
+    if (!append_command(program, program->is_server ? options->server : &stdio, end)) {
         return false;
     }
 
@@ -422,12 +178,11 @@ static bool prepare(struct raft_virtual_program *program,
         return false;
     }
 
-    find_executable(program);
     if (try_program(program, end)) {
         return true;
     }
 
-    if (!may_be_wrapper(end->cause) || !unwrap_in_folder(program, end)) {
+    if (!may_be_wrapper(end->cause) || !raft_command_unwrap(program, program->commands[0], end)) {
         return false;
     }
 
@@ -449,6 +204,23 @@ struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_opti
     return program;
 }
 
+bool raft_virtual_add_command(struct raft_virtual_program *program,
+                              const struct raft_virtual_command *command, uint32_t *number,
+                              struct raft_virtual_end *end)
+{
+    ASSERT(program->is_server);
+    bool has_wrapper = program->folder.remover != 0;
+    *number = (uint32_t)program->commands_count;
+
+    if (append_command(program, command, end) &&
+        (!has_wrapper || raft_command_unwrap(program, program->commands[*number], end))) {
+        return true;
+    }
+
+    raft_command_destroy(&program->commands[--program->commands_count]);
+    return false;
+}
+
 void raft_virtual_lift_limits(struct raft_virtual_program *program, bool is_lifted)
 {
     program->has_no_limits = is_lifted;
@@ -458,8 +230,10 @@ void raft_virtual_release(struct raft_virtual_program **program)
 {
     if (*program != NULL) {
         raft_virtual_remove_folder(&(*program)->folder);
-        raft_words_finish(&(*program)->words);
-        free_list((*program)->environment);
+        for (size_t i = 0; i < (*program)->commands_count; i++) {
+            raft_command_destroy(&(*program)->commands[i]);
+        }
+        free((void *)(*program)->commands);
         free(*program);
         *program = NULL;
     }

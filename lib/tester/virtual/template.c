@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/process.h"
+#include "base/words.h"
 #include "virtual/parts.h"
 
 enum { POLL_MS = 50, GUARD_FD = 3 }; /* GUARD_FD: where raftshim gets start->guard */
@@ -51,10 +52,13 @@ bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cau
 static int spawn(struct raft_template *template, const struct raft_virtual_program *program,
                  const struct raft_template_start *start, int memory)
 {
-    char *argv[RAFT_WORDS_MAX + 3] = {"raftshim", (char *)program->path};
+    const struct raft_command *command = start->command;
+    char *argv[RAFT_WORDS_MAX + 3] = {"raftshim", (char *)command->path};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
-    memcpy(argv + 2, program->words.words, program->words.count * sizeof *argv);
+    for (size_t i = 0; command->argv[i] != NULL; i++) {
+        argv[i + 2] = command->argv[i];
+    }
 
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, memory, STDIN_FILENO);
@@ -67,7 +71,7 @@ static int spawn(struct raft_template *template, const struct raft_virtual_progr
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
 
     int error = posix_spawn(&template->pid, program->shim, &actions, &attributes, argv,
-                            program->environment);
+                            command->environment);
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);
     return error;
@@ -87,6 +91,8 @@ bool raft_template_start(struct raft_template *template, const struct raft_virtu
         channel->driver = getpid();
         channel->hides_rdrand = program->hides_rdrand;
         channel->is_go = program->is_go;
+        channel->is_server = program->is_server;
+        channel->node = start->node;
         channel->has_no_limits = program->has_no_limits;
         memcpy(channel->working, program->working, strlen(program->working));
         channel->seed = start->seed;
@@ -147,7 +153,12 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
         raft_virtual_fail(end, cause, "the program starts another process");
         break;
     case RAFT_VIRTUAL_SOCKETS:
-        raft_virtual_fail(end, cause, "the program uses a socket");
+        if (channel->is_server) {
+            raft_virtual_fail(end, cause,
+                              "the program uses %s, which virtual time does not support", detail);
+        } else {
+            raft_virtual_fail(end, cause, "the program uses a socket");
+        }
         break;
     case RAFT_VIRTUAL_CPU_TIME:
         raft_virtual_fail(end, cause,
@@ -159,10 +170,9 @@ static void explain_end(const struct raft_channel *channel, struct raft_virtual_
         raft_virtual_fail(end, cause, "the program uses signal %d (%s)", number, strsignal(number));
         break;
     case RAFT_VIRTUAL_FILES:
-        raft_virtual_fail(end, cause,
-                          "the program writes to %s, which is outside the node's own directory "
-                          "(data_dir in init)",
-                          detail);
+        raft_virtual_fail(
+            end, cause, "the program writes to %s, which is outside the node's own directory (%s)",
+            detail, channel->is_server ? "{folder}" : "data_dir in init");
         break;
     case RAFT_VIRTUAL_LIMIT:
         raft_virtual_fail(end, cause, "the program has more than %d %s", number, detail);

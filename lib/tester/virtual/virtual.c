@@ -7,7 +7,7 @@
  * 3. A life runs only while we wait for it: that is a "turn". We put the time and a line of input
  *    into the "channel", our shared memory, wake the life, and wait for its reply.
  * 4. The channel then has the write() calls of the turn, which raft_virtual_read() splits into
- *    lines.
+ *    lines. A server has frames in place of its input and among its output.
  *
  * Callers use the node's clock. The shim has its own, which goes on from that of the template.
  */
@@ -25,24 +25,28 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "disk/cut.h"
+#include "virtual/output.h"
 #include "virtual/parts.h"
+#include "virtual/ports.h"
 
 /* A program seeds its random numbers while it starts, so all forks of a template draw the same
  * numbers. Therefore no two lives of a run share a template. Starting one costs as much as a whole
  * run, so a node keeps those of its first lives. To save memory, each later life starts a new
  * template in SHARED_SLOT. */
 enum { SHARED_SLOT = 16 };
+enum { BUFFER_BYTES_MAX = 4 << 20 }; /* as on Linux */
 
 #define TIME_MAX (UINT64_C(1) << 61) /* ns; sums of such times fit into an int64_t */
 
-struct raft_virtual_partial_line {
-    char *text;
-    size_t bytes;
-    size_t capacity;
+/* The templates of a node for one command. */
+struct raft_virtual_templates {
+    struct raft_virtual_templates *next;
+    uint32_t command;
+    struct raft_template slots[SHARED_SLOT + 1];
 };
 
 struct raft_virtual_node {
-    struct raft_template templates[SHARED_SLOT + 1];
+    struct raft_virtual_templates *templates;
     struct raft_template *template; /* of its last life; NULL: none */
     bool is_up;
     bool is_stopped; /* its last turn ended before all its threads waited */
@@ -52,12 +56,13 @@ struct raft_virtual_node {
     uint32_t lives;        /* in this run */
     bool swaps_templates;  /* in this run, those of its lives 1 and 2, 3 and 4, and so on */
     uint64_t start_time;   /* its clock at the start of the life */
+    uint64_t last_turn;    /* the time that it was last given */
     uint64_t due;          /* when it needs its next turn, on its clock */
     struct raft_virtual_end end;
-    size_t read_bytes; /* bytes of the channel's output that were read */
-    size_t output_bytes;
-    struct raft_channel_write write; /* the write() that is being read; `bytes` are left of it */
-    struct raft_virtual_partial_line partial_lines[2]; /* of stdout and stderr */
+    struct raft_output_reader output;
+    char *frames; /* for its next turn, each followed by its data */
+    size_t frames_bytes;
+    size_t frames_capacity;
 };
 
 struct raft_virtual {
@@ -67,6 +72,7 @@ struct raft_virtual {
     int64_t calls_left; /* system calls that all nodes together may still make in this run */
     char denied[sizeof((struct raft_channel *)NULL)->denied];
     bool has_synced;
+    struct raft_virtual_ports ports;
     struct raft_virtual_node nodes[RAFT_VIRTUAL_NODES];
 };
 
@@ -84,6 +90,16 @@ struct raft_virtual *raft_virtual_open(const struct raft_virtual_program *progra
     return cluster;
 }
 
+static void end_templates(struct raft_virtual_node *node)
+{
+    for (struct raft_virtual_templates *set; (set = node->templates) != NULL; free(set)) {
+        node->templates = set->next;
+        for (int slot = 0; slot <= SHARED_SLOT; slot++) {
+            raft_template_end(&set->slots[slot]);
+        }
+    }
+}
+
 void raft_virtual_close(struct raft_virtual **cluster)
 {
     if (*cluster == NULL) {
@@ -93,14 +109,12 @@ void raft_virtual_close(struct raft_virtual **cluster)
     for (uint32_t i = 0; i < RAFT_VIRTUAL_NODES; i++) {
         struct raft_virtual_node *node = &(*cluster)->nodes[i];
         raft_virtual_kill(*cluster, i);
-        for (int slot = 0; slot <= SHARED_SLOT; slot++) {
-            raft_template_end(&node->templates[slot]);
-        }
+        end_templates(node);
         if (node->has_folder) {
             raft_disk_close(&node->disk);
         }
-        free(node->partial_lines[0].text);
-        free(node->partial_lines[1].text);
+        raft_output_finish(&node->output);
+        free(node->frames);
     }
 
     raft_virtual_remove_folder(&(*cluster)->folder);
@@ -119,6 +133,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
     cluster->calls_left = cluster->program->calls_max;
     cluster->denied[0] = 0;
     cluster->has_synced = false;
+    cluster->ports.count = 0;
 }
 
 static void name_folder(const struct raft_virtual *cluster, uint32_t node, char path[PATH_MAX])
@@ -126,35 +141,51 @@ static void name_folder(const struct raft_virtual *cluster, uint32_t node, char 
     (void)snprintf(path, PATH_MAX, "%s/%02u", cluster->folder.path, node);
 }
 
-static void begin_reading(struct raft_virtual_node *node, int64_t bytes)
+static void begin_reading(struct raft_virtual_node *node)
 {
+    const struct raft_channel *channel = node->template->channel;
+    int64_t bytes = channel->output_bytes;
+
     /* The program can overwrite the channel, so the length is checked. */
-    node->output_bytes = bytes > 0 && bytes <= RAFT_CHANNEL_OUTPUT ? (size_t)bytes : 0;
-    node->read_bytes = 0;
-    node->write.bytes = 0;
+    bool is_valid = bytes > 0 && (size_t)bytes <= sizeof channel->output;
+    raft_output_begin_turn(&node->output,
+                           (struct raft_span){channel->output, is_valid ? (size_t)bytes : 0});
+}
+
+static struct raft_virtual_templates *find_templates(struct raft_virtual_node *node,
+                                                     uint32_t command)
+{
+    struct raft_virtual_templates **at = &node->templates;
+    while (*at != NULL && (*at)->command != command) {
+        at = &(*at)->next;
+    }
+
+    if (*at == NULL) {
+        *at = raft_calloc(1, sizeof **at);
+        (*at)->command = command;
+    }
+    return *at;
 }
 
 /* Chooses the template of the node's next life, and starts it if needed. False: that has failed. */
-static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64_t seed)
+static bool choose_template(struct raft_virtual *cluster, uint32_t index,
+                            const struct raft_virtual_life *life)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
 
     /* A template has drawn the same random numbers in each run. So the seed chooses between two
      * orders of the templates. */
     if (node->lives == 0) {
-        node->swaps_templates = (seed ^ seed >> 32) % 2 != 0;
+        node->swaps_templates = (life->seed ^ life->seed >> 32) % 2 != 0;
     }
     uint64_t number = node->swaps_templates ? node->lives ^ 1 : node->lives;
     node->lives++;
 
-    struct raft_template *template = &node->templates[number < SHARED_SLOT ? number : SHARED_SLOT];
+    struct raft_virtual_templates *set = find_templates(node, life->command);
+    struct raft_template *template = &set->slots[number < SHARED_SLOT ? number : SHARED_SLOT];
     char path[PATH_MAX];
     node->template = template;
-    if (template->pid != 0 && number < SHARED_SLOT) {
-        return true;
-    }
 
-    raft_template_end(template);
     name_folder(cluster, index, path);
     node->has_folder =
         node->has_folder || (mkdir(path, 0700) == 0 && raft_disk_open(&node->disk, path));
@@ -163,7 +194,19 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index, uint64
                                  strerror(errno));
     }
 
-    const struct raft_template_start start = {.folder = path,
+    const struct raft_command *command = cluster->program->commands[life->command];
+    if (!raft_command_write_files(command, path, &node->end)) {
+        return false;
+    }
+
+    if (template->pid != 0 && number < SHARED_SLOT) {
+        return true;
+    }
+
+    raft_template_end(template);
+    const struct raft_template_start start = {.command = command,
+                                              .node = index,
+                                              .folder = path,
                                               .guard = cluster->folder.guard,
                                               .seed = number * RAFT_VIRTUAL_NODES + index,
                                               .new_since = cluster->opened};
@@ -174,17 +217,22 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
                         const struct raft_virtual_life *life)
 {
     ASSERT(index < RAFT_VIRTUAL_NODES && !cluster->nodes[index].is_up && life->now < TIME_MAX);
+    ASSERT(life->command < cluster->program->commands_count);
     struct raft_virtual_node *node = &cluster->nodes[index];
     node->is_stopped = false;
-    node->start_time = node->due = life->now;
-    node->partial_lines[0].bytes = node->partial_lines[1].bytes = 0;
+    node->start_time = node->last_turn = node->due = life->now;
+    node->frames_bytes = 0;
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
 
-    node->is_up = choose_template(cluster, index, life->seed);
+    node->is_up = choose_template(cluster, index, life);
     struct raft_channel *channel = node->template->channel;
-    bool may_have_said_why = !node->is_up && channel != NULL; /* in the output of a failed start */
-    begin_reading(node, may_have_said_why ? channel->output_bytes : 0);
+    uint64_t first_connection = raft_channel_first_connection(index, node->lives);
+    raft_output_begin_life(&node->output, cluster->program->is_server ? first_connection : 0);
+
     if (!node->is_up) {
+        if (channel != NULL) { /* The output of a failed start may say why. */
+            begin_reading(node);
+        }
         raft_template_kill(node->template);
         return false;
     }
@@ -192,6 +240,9 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->seed = life->seed;
     channel->date = (int64_t)life->now;
     channel->switch_odds = life->switch_odds;
+    channel->life = node->lives;
+    channel->buffer_bytes =
+        life->buffer_bytes < BUFFER_BYTES_MAX ? life->buffer_bytes : BUFFER_BYTES_MAX;
     channel->turns_before = channel->turns;
     channel->cause = RAFT_VIRTUAL_ALIVE;
     channel->replies = 0;
@@ -239,18 +290,62 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     return node->is_up;
 }
 
+/* Moves as many frames into the channel as one turn can take. */
+static void hand_over_frames(struct raft_virtual_node *node)
+{
+    size_t bytes = 0;
+    for (int count = 0; count < RAFT_CHANNEL_FRAMES && bytes < node->frames_bytes; count++) {
+        struct raft_frame frame;
+        memcpy(&frame, node->frames + bytes, sizeof frame);
+        if (bytes + sizeof frame + frame.bytes > RAFT_CHANNEL_INPUT) {
+            break;
+        }
+        bytes += sizeof frame + frame.bytes;
+    }
+
+    memcpy(node->template->channel->input, node->frames, bytes);
+    node->template->channel->input_bytes = (int64_t)bytes;
+    node->frames_bytes -= bytes;
+    memmove(node->frames, node->frames + bytes, node->frames_bytes);
+}
+
+/* Checks the frames of a turn before the caller reads any, and notes the ports that they open.
+ * False: *end says what is wrong. */
+static bool check_frames(struct raft_virtual *cluster, uint32_t index, struct raft_virtual_end *end)
+{
+    struct raft_output_reader ahead = cluster->nodes[index].output;
+    while (raft_output_next_frame(&ahead)) {
+        if (!raft_virtual_ports_note(&cluster->ports, index, &ahead.frame)) {
+            return raft_virtual_fail(end, RAFT_VIRTUAL_LIMIT, "the program has more than %d ports",
+                                     RAFT_VIRTUAL_PORTS_MAX);
+        }
+    }
+
+    return !ahead.is_damaged ||
+           raft_virtual_fail(end, RAFT_VIRTUAL_SOCKETS,
+                             "the program has overwritten the memory of its virtual sockets");
+}
+
+static void drop_output(struct raft_virtual *cluster, uint32_t index)
+{
+    struct raft_virtual_output unread;
+    while (raft_virtual_read(cluster, index, &unread)) {
+    }
+}
+
 bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
                       const struct raft_virtual_turn *turn)
 {
     ASSERT(index < RAFT_VIRTUAL_NODES && cluster->nodes[index].is_up);
     struct raft_virtual_node *node = &cluster->nodes[index];
     struct raft_channel *channel = node->template->channel;
-    struct raft_virtual_output unread;
-    while (raft_virtual_read(cluster, index, &unread)) { /* Drops the output of the last turn. */
-    }
+    drop_output(cluster, index);
 
     channel->input_bytes = 0;
-    if (turn->line.bytes > 0 && turn->line.bytes < RAFT_CHANNEL_INPUT) {
+    if (node->frames_bytes > 0) {
+        hand_over_frames(node);
+    } else if (!cluster->program->is_server && turn->line.bytes > 0 &&
+               turn->line.bytes < RAFT_CHANNEL_INPUT) {
         memcpy(channel->input, turn->line.data, turn->line.bytes);
         channel->input[turn->line.bytes] = '\n';
         channel->input_bytes = (int64_t)turn->line.bytes + 1;
@@ -262,69 +357,67 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     channel->now = to_shim_time(node, turn->now);
     channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
 
-    bool is_up = give_turn(cluster, node);
+    give_turn(cluster, node);
 
     node->is_stopped = channel->due <= channel->now;
     node->due = from_shim_time(node, channel->due);
-    begin_reading(node, channel->output_bytes);
-    return is_up;
-}
+    node->last_turn = turn->now;
+    begin_reading(node);
 
-/* Moves to the next write if the present one is read. False: the output has ended or is damaged. */
-static bool find_write(struct raft_virtual_node *node)
-{
-    if (node->write.bytes == 0 && node->read_bytes + sizeof node->write <= node->output_bytes) {
-        memcpy(&node->write, node->template->channel->output + node->read_bytes,
-               sizeof node->write);
-        node->read_bytes += sizeof node->write;
+    if (cluster->program->is_server && !check_frames(cluster, index, &node->end)) {
+        raft_template_kill(node->template);
+        node->is_up = false;
     }
-    return node->write.bytes > 0 && node->read_bytes + node->write.bytes <= node->output_bytes;
-}
-
-/* Moves the collected line to *output. Always returns true. */
-static bool output_line(struct raft_virtual_node *node, bool is_stderr,
-                        struct raft_virtual_output *output)
-{
-    struct raft_virtual_partial_line *partial = &node->partial_lines[is_stderr];
-    *output = (struct raft_virtual_output){
-        is_stderr, from_shim_time(node, node->write.time), {partial->text, partial->bytes}, NULL};
-    partial->text[partial->bytes] = 0;
-    partial->bytes = 0;
-    return true;
+    return node->is_up;
 }
 
 bool raft_virtual_read(struct raft_virtual *cluster, uint32_t index,
                        struct raft_virtual_output *output)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
-    while (find_write(node)) {
-        struct raft_virtual_partial_line *partial =
-            &node->partial_lines[node->write.is_stderr != 0];
-        const char *from = node->template->channel->output + node->read_bytes;
-        const char *line_end = memchr(from, '\n', node->write.bytes);
-        uint32_t bytes = line_end != NULL ? (uint32_t)(line_end - from) : node->write.bytes;
-
-        partial->text =
-            raft_array_reserve(partial->text, &partial->capacity, partial->bytes + bytes + 1, 1);
-        memcpy(partial->text + partial->bytes, from, bytes);
-        partial->bytes += bytes;
-        node->read_bytes += bytes + (line_end != NULL);
-        node->write.bytes -= bytes + (line_end != NULL);
-
-        /* A line without an end is cut, so that it cannot use up the memory. */
-        if (line_end != NULL || partial->bytes >= RAFT_CHANNEL_INPUT) {
-            return output_line(node, node->write.is_stderr != 0, output);
-        }
+    bool has_ended = node->end.cause != RAFT_VIRTUAL_ALIVE;
+    if (!raft_output_next(&node->output, output) &&
+        !(has_ended && raft_output_rest(&node->output, output))) {
+        return false;
     }
 
-    /* The last line of stderr before a crash may lack its line end. */
-    return node->end.cause != RAFT_VIRTUAL_ALIVE && node->partial_lines[1].bytes > 0 &&
-           output_line(node, true, output);
+    output->time = from_shim_time(node, node->output.write.time);
+    return true;
+}
+
+void raft_virtual_give(struct raft_virtual *cluster, uint32_t index, const struct raft_frame *frame,
+                       const void *data)
+{
+    ASSERT(index < RAFT_VIRTUAL_NODES && frame->bytes <= RAFT_FRAME_BYTES);
+    struct raft_virtual_node *node = &cluster->nodes[index];
+    if (!node->is_up) {
+        return;
+    }
+
+    size_t used = node->frames_bytes;
+    node->frames_bytes += sizeof *frame + frame->bytes;
+    node->frames = raft_array_reserve(node->frames, &node->frames_capacity, node->frames_bytes, 1);
+    memcpy(node->frames + used, frame, sizeof *frame);
+    if (frame->bytes > 0) {
+        memcpy(node->frames + used + sizeof *frame, data, frame->bytes);
+    }
+}
+
+bool raft_virtual_route(const struct raft_virtual *cluster, uint32_t sender,
+                        const struct raft_frame *frame, uint32_t *index)
+{
+    /* A port of a node that has never started cannot be open. */
+    return raft_virtual_ports_find(&cluster->ports, sender, frame, index) &&
+           cluster->nodes[*index].lives > 0;
 }
 
 uint64_t raft_virtual_due(const struct raft_virtual *cluster, uint32_t index)
 {
-    return cluster->nodes[index].is_up ? cluster->nodes[index].due : RAFT_VIRTUAL_NEVER;
+    const struct raft_virtual_node *node = &cluster->nodes[index];
+    if (!node->is_up) {
+        return RAFT_VIRTUAL_NEVER;
+    }
+    return node->frames_bytes > 0 ? node->last_turn : node->due;
 }
 
 bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t index)
@@ -353,12 +446,21 @@ void raft_virtual_kill(struct raft_virtual *cluster, uint32_t index)
 {
     struct raft_virtual_node *node = &cluster->nodes[index];
     if (node->is_up) {
+        bool is_server = cluster->program->is_server;
+        if (is_server) { /* Its last frames replace its output. */
+            drop_output(cluster, index);
+        }
+
         node->template->channel->must_end = true;
         if (give_turn(cluster, node)) {
             raft_template_kill(node->template); /* It lives on: it has overwritten the channel. */
         }
         node->is_up = false;
         node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
+
+        if (is_server) {
+            begin_reading(node);
+        }
     }
 }
 

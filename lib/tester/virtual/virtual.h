@@ -196,7 +196,8 @@ const char *raft_virtual_denied(const struct raft_virtual *cluster);
 
 /* Like kill -9: all that it has written stays in its folder. Does nothing if the node is down.
  * When a server ends, in this or any other way, its sockets are closed as by a kernel, and
- * raft_virtual_read() returns the frames for that. After a power cut the caller ignores them. */
+ * raft_virtual_read() returns the frames for that, in place of what was unread. After a power cut
+ * the caller ignores them. */
 void raft_virtual_kill(struct raft_virtual *cluster, uint32_t node);
 
 /* Ends a node that is up, after its runtime (Go, Java or Python) has printed the stacks of its

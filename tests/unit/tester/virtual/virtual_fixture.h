@@ -60,7 +60,8 @@ static inline bool prepare(char *const *argv)
 
 static inline void start(uint32_t node, uint64_t seed, uint32_t odds)
 {
-    assert_true(raft_virtual_start(cluster, node, &(struct raft_virtual_life){seed, now, odds}));
+    assert_true(raft_virtual_start(cluster, node,
+                                   &(struct raft_virtual_life){seed, now, .switch_odds = odds}));
 }
 
 static inline void restart(uint64_t seed, uint32_t odds)
