@@ -165,11 +165,12 @@ static long connect_socket(const struct sockaddr_un *address)
     return hide_path(address->sun_path);
 }
 
-/* The getaddrinfo() of the C library asks netlink for the interfaces, and works without an answer.
- * Go asks only if the program does. */
+/* getaddrinfo(), etcd and NATS ask netlink for the interfaces, and work without an answer. A server
+ * that needs one prints an error with that word. */
 static long deny_netlink(void)
 {
-    return deny(EAFNOSUPPORT, "a netlink socket", channel->is_server && !channel->is_go);
+    return deny(EAFNOSUPPORT, channel->is_server ? "netlink" : "a netlink socket",
+                channel->is_server);
 }
 
 /* With _FORTIFY_SOURCE, a longjmp() out of a signal handler aborts unless it sees SS_ONSTACK. */

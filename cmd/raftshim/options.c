@@ -31,6 +31,7 @@ static const struct stored_option {
     {SOL_SOCKET, SO_DONTROUTE, true, 0},
     {SOL_SOCKET, SO_DEBUG, true, 0},
     {SOL_SOCKET, SO_PRIORITY, false, 0},
+    {SOL_SOCKET, SO_INCOMING_NAPI_ID, false, 0}, /* Java asks whether it exists. */
     {IPPROTO_TCP, TCP_NODELAY, true, 0},
     {IPPROTO_TCP, TCP_CORK, true, 0},
     {IPPROTO_TCP, TCP_QUICKACK, true, 1},

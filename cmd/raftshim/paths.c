@@ -238,11 +238,15 @@ static long read_link(int at, const union shim_word *a)
 static long open_fake_file(const char *path)
 {
     const char processors[] = {'0', '-', (char)('0' + count_processors() - 1), '\n', 0};
-    const char *const texts[][2] = {
-        {"/proc/self/stat", "1 (node) R 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 1 0 0 4096 1 0\n"},
-        {"/proc/sys/net/core/somaxconn", "4096\n"},
-        {"/sys/devices/system/cpu/online", processors},
-        {"/sys/devices/system/cpu/possible", processors}};
+    const char *process = "1 (node) R 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 1 0 0 4096 1 0\n";
+    char own_stat[32] = "/proc/";
+    append_number(own_stat, (unsigned long)own_pid, "/stat");
+
+    const char *const texts[][2] = {{"/proc/self/stat", process},
+                                    {own_stat, process},
+                                    {"/proc/sys/net/core/somaxconn", "4096\n"},
+                                    {"/sys/devices/system/cpu/online", processors},
+                                    {"/sys/devices/system/cpu/possible", processors}};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (strcmp(path, texts[i][0]) == 0) {
             long fd = REAL(memfd_create, "fixed");
@@ -397,6 +401,15 @@ static long confine_path(long number, union shim_word *a, enum path_use use, int
     return NOT_OURS;
 }
 
+/* Returns whether a file of /proc is the same in each run. etcd counts its descriptors, but where
+ * they lead would show real paths. */
+static bool is_repeatable(long number, const char *path)
+{
+    bool only_looks = number == SYS_lstat || number == SYS_newfstatat;
+    return strcmp(path, "/proc/self/maps") == 0 || strcmp(path, "/proc/self/fd") == 0 ||
+           (only_looks && skip_prefix(path, "/proc/self/fd/") != NULL);
+}
+
 /* Handles the path in the argument `a`: emulates or hides a special file, and confines any other.
  * Returns the result of the call, or NOT_OURS. */
 static long resolve_path(long number, union shim_word *a, enum path_use use, int at,
@@ -415,7 +428,7 @@ static long resolve_path(long number, union shim_word *a, enum path_use use, int
     }
 
     for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
-        if (skip_prefix(path, hidden[i]) != NULL && strcmp(path, "/proc/self/maps") != 0) {
+        if (skip_prefix(path, hidden[i]) != NULL && !is_repeatable(number, path)) {
             bool is_allowed = channel->has_no_limits && !is_write(a, use) && i < KERNEL_PATHS;
             return is_allowed ? NOT_OURS : hide_path(path);
         }

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -22,6 +23,7 @@
 #include "virtual/parts.h"
 
 enum { CALLS_MAX = 3000000, SPIN_MS = 5000, TRY_NS = 100000000, TAIL_BYTES = 700 };
+enum { SILENT_NS = 20 * TRY_NS }; /* how long a server is tried if it uses no socket */
 
 static bool file_contains(const char *path, const char *text)
 {
@@ -36,7 +38,8 @@ static bool file_contains(const char *path, const char *text)
     return has;
 }
 
-/* Runs the program without input for TRY_NS of virtual time. Returns whether it still lives. */
+/* Runs the program without input for TRY_NS of virtual time, which for a server begins with its
+ * first frame. Returns whether it still lives. */
 static bool try_program(struct raft_virtual_program *program, struct raft_virtual_end *end)
 {
     const char *path = program->commands[0]->path;
@@ -54,9 +57,10 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
     }
 
     raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
-    for (;;) {
+    for (uint64_t limit = program->is_server ? SILENT_NS : TRY_NS;;) {
         while (raft_virtual_read(cluster, 0, &output)) {
             if (output.frame != NULL) {
+                limit = MIN(limit, output.time + TRY_NS);
                 continue;
             }
 
@@ -69,10 +73,10 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
         }
 
         const struct raft_virtual_turn turn = {.now = raft_virtual_due(cluster, 0),
-                                               .horizon = TRY_NS};
+                                               .horizon = limit};
 
         /* A life that has ended is never due, so this ends the loop in that case too. */
-        if (turn.now > TRY_NS) {
+        if (turn.now > limit) {
             break;
         }
         raft_virtual_run(cluster, 0, &turn);

@@ -5,6 +5,7 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/un.h>
 #include <time.h>
@@ -98,6 +100,10 @@ static void do_deed(const char *deed, const char *argument, int listener)
         pthread_join(thread, NULL);
     } else if (strcmp(deed, "space") == 0 && statvfs(".", &disk) == 0) {
         printf("%lu %s\n", disk.f_bavail, getenv("_") != NULL ? getenv("_") : "-");
+    } else if (strcmp(deed, "proc") == 0) {
+        struct stat about;
+        snprintf(buffer, sizeof buffer, "/proc/%d/stat", getpid());
+        printf("%d %d\n", open(buffer, O_RDONLY) > 0, lstat("/proc/self/fd/1", &about));
     } else if (strcmp(deed, "bind") == 0) {
         open_port(argument, "7000");
     } else if (strcmp(deed, "unix") == 0) {

@@ -270,8 +270,11 @@ static void what_is_not_emulated_is_named(void **state)
 /* The probe does not flush its stdout, so these also show that it seems to be a terminal. */
 static void the_machine_does_not_show_through(void **state)
 {
-    static char *const deeds[][2] = {
-        {"ids", "0 0 0 0 -1 -1\n"}, {"space", "4194304 -\n"}, {"unix", "-1\n"}, {"nap", "awake\n"}};
+    static char *const deeds[][2] = {{"ids", "0 0 0 0 -1 -1\n"},
+                                     {"space", "4194304 -\n"},
+                                     {"unix", "-1\n"},
+                                     {"proc", "1 0\n"},
+                                     {"nap", "awake\n"}};
     (void)state;
     assert_int_equal(setenv("_", "raftctl", 1), 0);
     options.calls_max = 10000;
