@@ -173,7 +173,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
                        options->id);
     } else if (error == RAFT_FOREIGN || !is_log_readable(options)) {
         (void)snprintf(end, room, "; restore its latest data%s%s", copy,
-                       is_alone ? " (or start over: raftctl down, then up --fresh)" : "");
+                       is_alone ? " (or delete all data: raftctl down, up --fresh)" : "");
     } else {
         (void)snprintf(
             end, room, "; restore its latest data%s (or run raftctl start n%u --accept-loss)%s",

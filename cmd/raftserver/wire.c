@@ -77,7 +77,7 @@ struct raft_json *wire_list_unchecked(void)
 
     for (size_t i = 0; has_ended && i < sizeof checks / sizeof checks[0]; i++) {
         raft_json_add_string(note, raft_live_name(checks[i]),
-                             "etcd's messages are not checked until down --wipe");
+                             "etcd's messages are not checked any more in this cluster");
     }
 
     return note;
@@ -122,8 +122,8 @@ static void stop_rules(const char *why)
     int fd = open(marker_path(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
         close(fd);
-        (void)snprintf(text, sizeof text, "etcd's messages are not checked until down --wipe: %s",
-                       why);
+        (void)snprintf(text, sizeof text,
+                       "etcd's messages are not checked any more in this cluster: %s", why);
         adapter_tell(&adapter.common, 0, text);
     }
 

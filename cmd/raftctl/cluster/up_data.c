@@ -233,10 +233,7 @@ static bool file_differs(const struct up *up, const struct raft_spec *spec, char
     struct raft_spec named = *spec;
     memcpy(named.program_fields, up->file->spec.program_fields, sizeof named.program_fields);
     memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
-
-    if (!up->runs) {
-        named.fast_failover = up->file->spec.fast_failover;
-    }
+    named.fast_failover = up->file->spec.fast_failover;
     return raft_spec_file_differs(up->file, &named, text, bytes);
 }
 
@@ -275,11 +272,6 @@ static const char *find_missing_flag(const struct up *up, const struct raft_spec
     const struct options *options = &up->call->options;
     if (options_given(options, "lease-reads") && !spec->lease_reads) {
         return "--lease-reads disabled";
-    }
-
-    /* A stopped cluster gets it from update_fast_failover(). */
-    if (options_given(options, "fast-failover") && !spec->fast_failover && up->runs) {
-        return "--fast-failover disabled, and must be stopped to enable it";
     }
 
     bool is_paper = !spec->pre_vote && !spec->check_quorum;
@@ -437,8 +429,7 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
     disk_faults_drop_records(call, spec);
 }
 
-/* Stores a changed setting fast_failover. While the cluster runs, find_difference() has refused the
- * change. */
+/* Stores a changed setting fast_failover. That is refused while the cluster runs. */
 static void update_fast_failover(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
@@ -451,6 +442,13 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
                  (is_in_new_file ? up->file->spec.fast_failover : spec->fast_failover);
     if (is_on == spec->fast_failover) {
         return;
+    }
+
+    if (up->runs) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s is running %s --fast-failover; stop it with raftctl -c %s down, which "
+              "keeps the data, and try again",
+              call->paths.name, is_on ? "without" : "with", call->paths.name);
     }
 
     spec->fast_failover = is_on;
@@ -545,8 +543,8 @@ static void refuse_difference(const struct up *up, struct raft_spec *spec)
     const char *name = up->call->paths.name;
     bool wants_more = raft_spec_kind(spec) == RAFT_KIND_BUILT_IN && up->nodes > spec->nodes_count;
     fatal(up->call, EXIT_USAGE,
-          "cluster %s has %s (raftctl -c %s up %s it as it is; %sup --fresh%s deletes its data and "
-          "starts over; -c OTHER creates a separate cluster)",
+          "cluster %s has %s (raftctl -c %s up %s it as it is; %s-c OTHER creates a separate "
+          "cluster; up --fresh%s deletes its data and starts over)",
           name, difference, name, up->runs ? "uses" : "resumes",
           wants_more ? "member add adds a node; " : "", up->runs ? " --force" : "");
 }

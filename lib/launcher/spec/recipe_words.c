@@ -520,7 +520,8 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
             "all requests in the recipe share one reply subject (line %u), so responses could be "
-            "mixed up: add {random} to it, or use the installed recipe with up --fresh --like nats",
+            "mixed up: add {random} to it, or delete the data and use the installed recipe: up "
+            "--fresh --like nats",
             step->line);
     }
 

@@ -228,7 +228,7 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
         (void)snprintf(
             why, why_bytes,
             "a node sent heartbeats in a term in which it had not asked for votes; without "
-            "prev_log_index they do not prove that it leads (down --wipe resets this)");
+            "prev_log_index they do not prove that it leads (a new cluster is checked again)");
     } else if (check == RAFT_LIVE_COMPLETENESS && adapter->fields->doubts.doubts_commits) {
         (void)snprintf(why, why_bytes, "the commits of n%u are not checked: %s", adapter->id,
                        raft_facts_commit_doubt(adapter->facts));

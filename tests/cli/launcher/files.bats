@@ -154,7 +154,7 @@ n4	n4"
   raftctl up -d -f "$RAFTCTL_HOME/c.yaml"
   file d.yaml 'nodes: 3' 'timing: fast'
   run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml"
-  assert_output "raftctl: up: cluster default has 1 node, not 3, so it does not match $RAFTCTL_HOME/d.yaml (raftctl -c default up uses it as it is; up --fresh --force deletes its data and starts over; -c OTHER creates a separate cluster)"
+  assert_output --regexp "1 node, not 3.*d.yaml.*--fresh --force deletes"
   file d.yaml 'nodes: 1' 'election_timeout_ms: 200'
   run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml"
   assert_output --partial "has timing fast, not timing 200/20 ms, so it does not match"

@@ -124,7 +124,7 @@ up_with_failing_etcd() {
   must_put colour blue
   IFS=', ' read -r id _ _ url _ < <(etcdctl --endpoints "$(raftctl port)" member list | grep ' n1,')
   etcdctl --endpoints "$(raftctl port)" member update "$id" --peer-urls "$url"
-  [ "$(raftctl events | grep -c 'not checked until down --wipe: a change of its members was proposed')" = 1 ]
+  [ "$(raftctl events | grep -c 'not checked.*: a change of its members was proposed')" = 1 ]
   must_put colour green
   # A check that has seen votes before a restart needs this reason.
   raftctl check | grep -E "^one_vote +not checked .* etcd's messages"

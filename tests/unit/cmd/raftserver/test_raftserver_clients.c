@@ -510,7 +510,7 @@ static void probes_overrule_the_messages_after_a_while(void **state)
     }
     assert_false(has_file("unchecked"));
     decoder->sent(connection.state, SPAN("\x16\x03"));
-    expect_events("etcd's messages are not checked until down --wipe: its peers use TLS");
+    expect_events("etcd's messages are not checked any more in this cluster: its peers use TLS");
     assert_true(has_file("unchecked") && !probes.has_wire_facts && connection.forwarded == 2);
     expect_note(RAFT_SHM_NOTE_MISSED, slots[2], "{'wire':'loss, dup");
     static const char *const checks[] = {"one_vote",     "leader_append_only",

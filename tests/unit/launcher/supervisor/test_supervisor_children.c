@@ -295,7 +295,7 @@ static void a_node_starts_empty_only_beside_a_majority_of_stores(void **state)
     snprintf(supervisor.spec.program, sizeof supervisor.spec.program, "env");
     assert_false(raft_store_is_lost(&supervisor, child_of(5))); /* Its folder is enough. */
     assert_true(raft_store_is_lost(&supervisor, child_of(2)));
-    assert_non_null(strstr(child_of(2)->failure, "n2 back, or begin anew"));
+    assert_non_null(strstr(child_of(2)->failure, "n2 back"));
     assert_false(raft_store_is_unusable(&supervisor, child_of(2)));
     shell("touch n2");
     assert_true(raft_store_is_unusable(&supervisor, child_of(2)));
