@@ -53,7 +53,10 @@ static bool run_pager(FILE *file)
     int status = 0;
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
-    return !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_COMMAND;
+
+    /* The shell exits with these codes if it cannot find or cannot execute a command. */
+    int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
+    return code != EXIT_NO_COMMAND && code != EXIT_NOT_PERMITTED;
 }
 
 void pager_show(FILE *file)
