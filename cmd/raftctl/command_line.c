@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "cluster/cluster_file.h"
 #include "common/print.h"
+#include "option_advice.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);
@@ -132,6 +133,10 @@ static void parse_command_line(struct call *call, int argc, char **argv)
     if (options_parse(&call->options, argc - used, argv + used, false, message, sizeof message) &&
         options_environment(&call->options, message, sizeof message)) {
         return;
+    }
+
+    if (call->options.has_unknown) { /* Without advice, the message stays. */
+        (void)option_advise(call->command->name, argc - used, argv + used, message, sizeof message);
     }
 
     if (call->options.has_unknown && call->command->app != NULL) { /* It may be a key or a value. */

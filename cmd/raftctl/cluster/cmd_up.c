@@ -37,7 +37,7 @@ static const struct option_row up_options[] = {
     {.kind = OPTION_TEXT,
      .name = "timing",
      .metavar = "NAME",
-     .help = "fast, lan (default), wan, or an election timeout in ms, such as 300 or 150-155; "
+     .help = "fast, lan (default), wan, or an election timeout, such as 1s, 300 (ms) or 150-155; "
              "150-155/75 also sets the heartbeat interval",
      .env = "RAFTCTL_TIMING",
      .completes = "fast|lan|wan"},

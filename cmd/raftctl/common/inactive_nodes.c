@@ -2,6 +2,17 @@
 /* Names paused and stopped nodes, and the command that brings them back. */
 #include "common/inactive_nodes.h"
 
+enum { COMMAND_BYTES = 96 };
+
+/* Writes the beginning of a command line for the same cluster. */
+static void write_command(const struct call *call, char command[COMMAND_BYTES])
+{
+    raft_text_format(command, COMMAND_BYTES, "raftctl");
+    if (options_typed(&call->options, "cluster")) {
+        append(command, COMMAND_BYTES, " -c %s", call->paths.name);
+    }
+}
+
 static void say_nodes_in_state(const struct call *call, const struct raft_target *nodes,
                                enum raft_shm_process state, const char *verb)
 {
@@ -24,11 +35,8 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
         return;
     }
 
-    char command[96] = "raftctl";
-    if (options_typed(&call->options, "cluster")) {
-        append(command, sizeof command, " -c %s", call->paths.name);
-    }
-
+    char command[COMMAND_BYTES];
+    write_command(call, command);
     fflush(stdout); /* The result comes first, even if both streams go to one file. */
     say(call, "%s %s %s; %s %s with: %s %s %s", names_of(&found).text,
         found.count == 1 ? "is" : "are", raft_shm_process_name(state), verb,
@@ -44,4 +52,19 @@ void say_paused_nodes(const struct call *call, const struct raft_target *nodes)
 void say_stopped_nodes(const struct call *call, const struct raft_target *nodes)
 {
     say_nodes_in_state(call, nodes, RAFT_SHM_PROCESS_DOWN, "start");
+}
+
+void say_how_to_start(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    bool has_down = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        has_down |= view->nodes[i].process == RAFT_SHM_PROCESS_DOWN;
+    }
+
+    if (has_down && raft_view_can(view, RAFT_CAN_CONTROL)) {
+        char command[COMMAND_BYTES];
+        write_command(call, command);
+        fprintf(stderr, "  Start the nodes that are down with: %s start down\n", command);
+    }
 }

@@ -13,4 +13,7 @@
 void say_paused_nodes(const struct call *call, const struct raft_target *nodes);
 void say_stopped_nodes(const struct call *call, const struct raft_target *nodes);
 
+/* Adds a line to the explanation of a missing quorum, if a node is down. */
+void say_how_to_start(const struct call *call);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "common/explain.h"
+#include "common/inactive_nodes.h"
 #include "data/history.h"
 #include "serializer/base64.h"
 #include "spec/recipe.h"
@@ -427,6 +428,11 @@ static void explain_no_leader(const struct call *call, raft_id only)
         explain_freeze(call);
     } else if (asked == NULL || !explain_asked_node(view, asked)) {
         explained = explain_cause(call);
+
+        /* A node whose failure was quoted would only fail again. */
+        if (!view->has_quorum && explained == 0) {
+            say_how_to_start(call);
+        }
     }
 
     explain_nodes(view, explained);

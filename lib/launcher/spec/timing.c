@@ -6,23 +6,32 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "base/units.h"
 
 enum { TIME_MS_MAX = 600000 };
 
-/* Reads milliseconds and the blanks around them. */
+/* Reads a time and the blanks around it. It must be a whole number of milliseconds, which is also
+ * the unit of a bare number. */
 static bool take_time(const char **at, raft_time *time)
 {
-    uint64_t ms = 0;
+    char word[32];
     *at += strspn(*at, " ");
-    if (**at == '0' || !raft_text_digits(at, &ms) || ms > TIME_MS_MAX) {
+    size_t bytes = strcspn(*at, " -/");
+    if (bytes >= sizeof word) {
         return false;
     }
 
+    snprintf(word, sizeof word, "%.*s", (int)bytes, *at);
+    *at += bytes;
     *at += strspn(*at, " ");
-    *time = ms * US_PER_MS;
-    return true;
+
+    /* "0150" might be meant as an octal number. */
+    if ((word[0] == '0' && word[1] != '.') || !raft_duration_read(word, US_PER_MS, time)) {
+        return false;
+    }
+    return *time > 0 && *time % US_PER_MS == 0 && *time / US_PER_MS <= TIME_MS_MAX;
 }
 
 static bool take_range(const char **at, struct raft_spec *spec)
