@@ -114,6 +114,11 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
         return URING_HINT;
     }
 
+    static char missing[128];
+    if (raft_spec_missing_file_hint(spec->program, errors, missing, sizeof missing)) {
+        return missing;
+    }
+
     /* --disk-faults refuses a folder that the nodes share. */
     bool may_need_folder = signal == 0 && spec->program_folder[0] == 0 && !spec->disk_faults;
     return may_need_folder ? raft_spec_module_hint(errors, FOLDER_HINT) : "";

@@ -49,7 +49,10 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
     } else if (text[bytes] != '\0') {
-        (void)fprintf(stderr, "  hint: %s\n", raft_spec_module_hint(text, SIM_FOLDER_HINT));
+        char missing[128];
+        bool lacks_file = raft_spec_missing_file_hint(search->words, text, missing, sizeof missing);
+        (void)fprintf(stderr, "  hint: %s\n",
+                      lacks_file ? missing : raft_spec_module_hint(text, SIM_FOLDER_HINT));
     }
     return code;
 }

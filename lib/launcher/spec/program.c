@@ -284,3 +284,36 @@ const char *raft_spec_module_hint(const char *errors, const char *otherwise)
                         strstr(errors, "Error: Cannot find module '") != NULL;
     return lacks_module ? "install the module, or if it is yours, add --folder ." : otherwise;
 }
+
+/* A directory, which is stored as it was typed, seldom has an extension. */
+static bool is_missing_file(const char *word)
+{
+    const char *name = strrchr(word, '/') != NULL ? strrchr(word, '/') + 1 : word;
+    bool has_extension = name[0] != '\0' && name[0] != '.' && strchr(name, '.') != NULL;
+    return word[0] != '-' && has_extension && access(word, F_OK) != 0;
+}
+
+bool raft_spec_missing_file_hint(const char *line, const char *errors, char *hint, size_t bytes)
+{
+    static const struct raft_words_rules rules = {.value = NULL};
+    struct raft_words words;
+    char message[256];
+    if (strcasestr(errors, "no such file") == NULL &&
+        strstr(errors, "Cannot find module") == NULL) {
+        return false;
+    }
+
+    bool is_found = false;
+    bool is_split = raft_words_split(line, &rules, &words, message, sizeof message);
+    for (size_t i = 1; is_split && !is_found && i < words.count; i++) {
+        const char *word = words.words[i];
+        const char *path = strncmp(word, "./", 2) == 0 ? word + 2 : word;
+        is_found = is_missing_file(word) && strstr(errors, path) != NULL;
+        if (is_found) {
+            raft_text_format(hint, bytes, "%.60s does not exist; check its name", word);
+        }
+    }
+
+    raft_words_finish(&words);
+    return is_found;
+}

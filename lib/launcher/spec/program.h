@@ -47,4 +47,8 @@ bool raft_spec_program_is_same(const char *line, const char *stored);
 /* Returns a hint if a program's stderr says that a module is missing, else `otherwise`. */
 const char *raft_spec_module_hint(const char *errors, const char *otherwise);
 
+/* Writes a hint if a program's stderr says that a file on its command line is missing. Another
+ * working directory would not help then, because files that exist are passed by their full path. */
+bool raft_spec_missing_file_hint(const char *line, const char *errors, char *hint, size_t bytes);
+
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "control/control.h"
 #include "faults/disks.h"
@@ -33,13 +34,38 @@ bool raft_request_has_failed(const struct raft_client_request *request,
     return (request->failed >> child->slot & 1) != 0;
 }
 
+/* Leaves out the name of the node's directory, in which equal failures differ. */
+static uint64_t hash_reason(const char *why, raft_id id)
+{
+    char folder[16];
+    uint64_t hash = RAFT_HASH_SEED;
+    snprintf(folder, sizeof folder, "/n%u/", id);
+
+    for (const char *at; (at = strstr(why, folder)) != NULL; why = at + strlen(folder)) {
+        hash = raft_hash_bytes(hash, why, (size_t)(at - why));
+    }
+    return raft_hash_bytes(hash, why, strlen(why));
+}
+
 void raft_request_fail_node(struct raft_client_request *request, const struct raft_child *child,
                             const char *why)
 {
     char before[sizeof request->refused];
     memcpy(before, request->refused, sizeof before);
-    raft_text_format(request->refused, sizeof request->refused - RAFT_ADVICE_TEXT, "%s%sn%u %s",
-                     before, before[0] != 0 ? "; " : "", child->id, why);
+
+    size_t bytes = sizeof request->refused - RAFT_ADVICE_TEXT;
+    uint64_t hash = hash_reason(why, child->id);
+    bool is_repeated = before[0] != 0 && hash == request->reason_hash;
+    if (is_repeated) {
+        raft_text_format(request->refused, bytes, "%s%s n%u", before,
+                         request->is_reason_shared ? "," : "; the same for", child->id);
+    } else {
+        raft_text_format(request->refused, bytes, "%s%sn%u %s", before, before[0] != 0 ? "; " : "",
+                         child->id, why);
+    }
+
+    request->reason_hash = hash;
+    request->is_reason_shared = is_repeated;
     request->failed |= UINT64_C(1) << child->slot;
 }
 

@@ -85,6 +85,8 @@ struct raft_client_request {
     bool is_torn;               /* the cut keeps some unsynced sectors */
     uint64_t uncut;             /* slots whose power cut is pending */
     uint64_t began;             /* CLOCK_MONOTONIC ns */
+    uint64_t reason_hash;       /* of the last reason in `refused` */
+    bool is_reason_shared;      /* several nodes have failed for that reason */
     char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */
 };
 
