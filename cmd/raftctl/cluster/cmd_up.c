@@ -144,8 +144,12 @@ const struct command command_up = {
                "`--transport tcp`, HTTP uses the first N ports from `--base-port`, and Raft uses\n"
                "the next N. For the other settings, see `raftctl help cluster`.\n"
                "\n"
-               "The exit code is 1 if a node fails to start, and 2 if the settings differ from\n"
-               "those of the existing cluster.\n"
+               "Without a recipe, `up` waits about 3 s for a socket server's traffic to show a\n"
+               "leader, and succeeds even if it shows none.\n"
+               "\n"
+               "The exit code is 1 if a node fails to start, 124 if there is no leader in time,\n"
+               "and 2 if the settings differ from those of the existing cluster. If no node of\n"
+               "that cluster has ever started, `up` replaces it instead.\n"
                "\n"
                "Examples:\n"
                "  raftctl up 5                       # start five nodes and the dashboard\n"
@@ -288,6 +292,7 @@ static int run_up(struct call *call)
     bool is_fresh = options_given(&call->options, "fresh");
     if (!is_fresh) {
         refuse_watched(call);
+        up_check_unstarted(&up);
     }
 
     const char *lab = options_text(&call->options, "lab", NULL);
@@ -296,6 +301,7 @@ static int run_up(struct call *call)
     }
 
     bool is_new = open_or_delete(&up);
+    up.is_unstarted |= is_new;
     warn_of_other_file(&up);
     up_prepare_data(&up);
     if (is_new && up.file != NULL) {
@@ -305,6 +311,7 @@ static int run_up(struct call *call)
     lab_build(call);
     uint64_t seq;
     int code = up_start(&up, &seq);
+    up_mark_unstarted(&up, code);
 
     /* The cluster exists even if its start has failed, so it becomes the current one in both
      * cases. */

@@ -24,11 +24,23 @@ static const char *skip_node_name(const char *name)
  * followed by one of `endings`. */
 static bool is_raftctl_file(const char *name)
 {
-    static const char *const names[] = {
-        "cluster.json", "unchecked", "start.json",  "key",
-        "clients",      "place",     "lock",        "supervisor.log",
-        "running",      "ctl",       "lab",         "learnt-fields",
-        "record",       "origin",    "client-keys", RAFT_RECIPE_SHARED_FOLDER};
+    static const char *const names[] = {"cluster.json",
+                                        "unchecked",
+                                        "start.json",
+                                        "key",
+                                        "clients",
+                                        "place",
+                                        "lock",
+                                        "supervisor.log",
+                                        "running",
+                                        "ctl",
+                                        "lab",
+                                        "learnt-fields",
+                                        "record",
+                                        "origin",
+                                        "client-keys",
+                                        "unstarted",
+                                        RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
 

@@ -4,7 +4,7 @@
  *
  * cmd_up.c reads what is wanted, up_program.c the program of the user in it. up_data.c makes the
  * files of a new cluster, or compares and prepares those of an existing one. up_start.c starts the
- * processes, and explains what did not start.
+ * processes, and explains what did not start. up_unstarted.c replaces a cluster that never started.
  */
 #ifndef RAFTCTL_UP_H
 #define RAFTCTL_UP_H
@@ -23,6 +23,7 @@ struct up {
     char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
     char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
     bool runs;                             /* the cluster ran when the command began */
+    bool is_unstarted;                     /* it is new, or its first `up` has failed */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
 };
@@ -71,6 +72,14 @@ bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stor
  * becomes one of its own (spec/data_copy.h), and a renamed folder gives the cluster its name. The
  * data of the nodes stays. */
 void up_prepare_data(struct up *up);
+
+/* Returns whether up_prepare_data() would refuse the stored cluster for its settings. */
+bool up_differs(const struct up *up, const struct raft_spec *stored);
+
+/* Deletes a cluster in which no node has ever started, if the command describes another one. */
+void up_check_unstarted(struct up *up);
+/* Records for that function whether the start has failed. `code` is that of up_start(). */
+void up_mark_unstarted(const struct up *up, int code);
 
 /* Takes the lock, unless it has it: waits until no other `up` makes or starts this cluster. */
 void up_lock_data(struct up *up);

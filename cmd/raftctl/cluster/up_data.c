@@ -322,6 +322,12 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
     return false;
 }
 
+bool up_differs(const struct up *up, const struct raft_spec *stored)
+{
+    char difference[MESSAGE_BYTES] = "";
+    return find_difference(up, stored, difference, sizeof difference);
+}
+
 /* Stores an edited recipe, if it fits and nothing else differs. A token, for example, exists only
  * after the servers have stored a user. */
 static bool update_recipe(const struct up *up, struct raft_spec *spec)

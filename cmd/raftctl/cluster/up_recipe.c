@@ -108,9 +108,8 @@ void up_hint_at_recipes(const struct call *call)
     if (word != NULL) {
         say(call,
             "{%s} was not replaced, because the command is treated as a stdio node. A socket "
-            "server requires {port}, --each, --join or a recipe (see raftctl help servers). Before "
-            "you try again, delete this cluster with: raftctl -c %s down --wipe",
-            word, call->paths.name);
+            "server requires {port}, --each, --join or a recipe (see raftctl help servers)",
+            word);
     }
 }
 
