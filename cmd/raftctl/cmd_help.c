@@ -38,7 +38,8 @@ const struct command command_help = {
                "`help` also shows the pages of the manual, without requiring man. You can omit\n"
                "the prefix `raftctl-` unless a command or topic has the same name. On a\n"
                "terminal, the page is formatted and shown in `$PAGER` (default: less). In a\n"
-               "pipe, it is printed as Markdown.\n"
+               "pipe, it is printed as Markdown. For any other word, `help` lists the sections\n"
+               "that mention it.\n"
                "\n"
                "Examples:\n"
                "  raftctl help kill\n"
@@ -302,6 +303,10 @@ static int refuse_topic(const struct call *call, const char *topic)
 {
     char sections[1024];
     find_related_help(topic, sections, sizeof sections);
+
+    if (sections[0] == '\0' && topic[0] != '\0') {
+        manual_find_word(topic, sections, sizeof sections);
+    }
 
     /* A section on the topic is a better guess than a command with a similar name. */
     char advice[96] = "";

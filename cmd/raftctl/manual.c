@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "manual.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <fnmatch.h>
 #include <stdio.h>
@@ -116,6 +117,19 @@ void manual_print_index(void)
     }
 }
 
+/* An empty heading refers to the whole page. */
+static void add_reference(const struct manual *manual, size_t index, const char *heading,
+                          char *text, size_t bytes)
+{
+    char topic[NAME_BYTES];
+    write_topic(manual, index, topic);
+    if (heading[0] == '\0') {
+        append(text, bytes, "  see: raftctl help %s\n", topic);
+    } else {
+        append(text, bytes, "  see \"%s\" in: raftctl help %s\n", heading, topic);
+    }
+}
+
 void manual_find_sections(const char *words, char *text, size_t bytes)
 {
     struct manual manual;
@@ -128,24 +142,81 @@ void manual_find_sections(const char *words, char *text, size_t bytes)
             continue;
         }
 
-        char topic[NAME_BYTES];
         char line[LINE_BYTES];
-        write_topic(&manual, i, topic);
         for (int number = 1; found < SECTIONS_MAX && read_line(file, line); number++) {
             if (strcasestr(line, words) == NULL) {
                 continue;
             }
 
             if (number == SUMMARY_LINE) {
-                append(text, bytes, "  see: raftctl help %s\n", topic);
+                add_reference(&manual, i, "", text, bytes);
                 found++;
             } else if (strncmp(line, "##", 2) == 0) {
-                append(text, bytes, "  see \"%s\" in: raftctl help %s\n", line + strspn(line, "# "),
-                       topic);
+                add_reference(&manual, i, line + strspn(line, "# "), text, bytes);
                 found++;
             }
         }
         fclose(file);
+    }
+}
+
+/* "tls" must not match inside of "shuttles". */
+static bool has_word(const char *line, const char *word)
+{
+    for (const char *at = line; (at = strcasestr(at, word)) != NULL; at++) {
+        bool begins = at == line || !isalnum((unsigned char)at[-1]);
+        if (begins && !isalnum((unsigned char)at[strlen(word)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how many lines of a page contain the word, and the heading above the first one. */
+static int search_page(const struct manual_page *page, const char *word, char heading[LINE_BYTES])
+{
+    FILE *file = open_page(page, "manual", "md");
+    if (file == NULL) {
+        return 0;
+    }
+
+    int count = 0;
+    heading[0] = '\0';
+    for (char line[LINE_BYTES]; read_line(file, line);) {
+        if (count == 0 && strncmp(line, "##", 2) == 0) {
+            raft_text_format(heading, LINE_BYTES, "%s", line + strspn(line, "# "));
+        }
+        if (has_word(line, word)) {
+            count++;
+        }
+    }
+
+    fclose(file);
+    return count;
+}
+
+void manual_find_word(const char *word, char *text, size_t bytes)
+{
+    struct manual manual;
+    int counts[PAGES_MAX] = {0};
+    char heading[LINE_BYTES];
+    list_pages(&manual);
+    for (size_t i = 0; i < manual.count; i++) {
+        counts[i] = search_page(&manual.pages[i], word, heading);
+    }
+
+    for (int found = 0; found < SECTIONS_MAX; found++) {
+        size_t best = 0;
+        for (size_t i = 1; i < manual.count; i++) {
+            best = counts[i] > counts[best] ? i : best;
+        }
+        if (counts[best] == 0) {
+            return;
+        }
+
+        counts[best] = 0;
+        (void)search_page(&manual.pages[best], word, heading); /* only for its heading */
+        add_reference(&manual, best, heading, text, bytes);
     }
 }
 

@@ -21,4 +21,7 @@ bool manual_show(const char *name);
 /* Appends a line for each of the first few page summaries and headings that contain `words`. */
 void manual_find_sections(const char *words, char *text, size_t bytes);
 
+/* Appends a line for each of the few pages whose text contains the word most often. */
+void manual_find_word(const char *word, char *text, size_t bytes);
+
 #endif
