@@ -46,7 +46,7 @@ run_seeds_of() {
   cat "$file" >>"$work/seeds"
   cat "$file".*.crashes 2>/dev/null || true
   grep -oE '"(checker|broken|replay)":"[^"]+"' "$file" || true
-  printf '%s: %s held, %s unsafe, %s not live, %s crashed; %s operations, %s elections, %s crashes; %s s\n' \
+  printf '%s: %s passed, %s unsafe, %s not live, %s crashed; %s operations, %s elections, %s crashes; %s s\n' \
     "$name" "$(field held "$file")" "$(field unsafe "$file")" "$(field not_live "$file")" \
     "$(field crashed "$file")" "$(field answered "$file")" "$(field elections "$file")" \
     "$(field crashes "$file")" $((SECONDS - start))

@@ -113,7 +113,7 @@ static const char sim_details[] =
     "  11  The program cannot run in virtual time, no election was observed, the\n"
     "      first run did not finish, or the choice log is from a different version.\n"
     "  12  The cluster did not recover.\n"
-    "  13  The simulated code crashed.\n"
+    "  13  A simulated node crashed.\n"
     "\n"
     "With `--report` or `--svg`, `sim` exits with 0 if it wrote the file, even if the\n"
     "simulated run failed. A search for bugs always uses the exit codes above.\n"

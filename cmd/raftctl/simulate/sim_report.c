@@ -48,13 +48,15 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
     }
 
     const struct raft_sim_counts *counts = &result->counts;
+    const char *verdict =
+        result->verdict == RAFT_SIM_OK ? "passed" : raft_sim_verdict_name(result->verdict);
     double virtual_s = (double)result->at / 1e6;
     printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx), %" PRIu64
            " operation%s, %" PRIu64 " election%s, %" PRIu64 " crash%s, hash %016" PRIx64 "\n",
-           trial->seed, raft_sim_verdict_name(result->verdict), (unsigned)trial->nodes,
-           raft_plural(trial->nodes), virtual_s, real_s, virtual_s / real_s, counts->answered,
-           raft_plural(counts->answered), counts->elections, raft_plural(counts->elections),
-           counts->crashes, counts->crashes == 1 ? "" : "es", result->hash);
+           trial->seed, verdict, (unsigned)trial->nodes, raft_plural(trial->nodes), virtual_s,
+           real_s, virtual_s / real_s, counts->answered, raft_plural(counts->answered),
+           counts->elections, raft_plural(counts->elections), counts->crashes,
+           counts->crashes == 1 ? "" : "es", result->hash);
 
     if (call->verbose) {
         printf("  world:   %s\n", result->world);
@@ -113,7 +115,7 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
         return;
     }
 
-    printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " held, %" PRIu64 " unsafe, %" PRIu64
+    printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " passed, %" PRIu64 " unsafe, %" PRIu64
            " not live; %.2f simulated hours in %.1f s (%.0fx)\n",
            first, last, sum->ok, sum->unsafe, sum->not_live, sum->virtual_s / 3600, sum->real_s,
            sum->virtual_s / sum->real_s);

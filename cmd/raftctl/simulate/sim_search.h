@@ -25,7 +25,7 @@
 
 /* Name in JSON, word for people, exit code. Those from UNSAFE to CRASHED are findings. */
 #define SIM_VERDICTS(X)                                                                            \
-    X(HELD, "held", "held", DONE)                                                                  \
+    X(HELD, "held", "passed", DONE)                                                                \
     X(CUT, "inconclusive", "cut short", INCONCLUSIVE) /* the run has hit a limit of work */        \
     X(UNSAFE, "unsafe", "UNSAFE", VIOLATED)                                                        \
     X(NOT_LIVE, "not live", "NOT LIVE", NOT_LIVE)                                                  \

@@ -19,7 +19,7 @@
     X(VIOLATED, 10, "an invariant or linearizability is violated")                                 \
     X(INCONCLUSIVE, 11, "inconclusive")                                                            \
     X(NOT_LIVE, 12, "a healed cluster did not recover")                                            \
-    X(CRASHED, 13, "the simulated code failed an assertion")                                       \
+    X(CRASHED, 13, "a simulated node crashed")                                                     \
     X(NODE_DIED, 20, "a node died unexpectedly during the command")                                \
     X(NO_MEMORY, 75, "out of memory")                                                              \
     X(TIMEOUT, 124, "timed out")                                                                   \

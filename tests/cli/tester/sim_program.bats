@@ -80,7 +80,7 @@ programs() { grep -lszF "$BATS_TEST_TMPDIR/my.py" /proc/[0-9]*/cmdline || true; 
   assert_line --regexp '^No finding in 2 runs with .* nodes: .* 0 crashes\.$'
   assert_line --regexp '^Not checked: the faults crash\.$'
   assert_line --regexp 'one_vote \(in [12] of 2 runs, Who in request_vote '
-  hash=$(sed -n 's/^seed 2: held .* hash //p' <<< "$output")
+  hash=$(sed -n 's/^seed 2: passed .* hash //p' <<< "$output")
   run -0 raftctl sim --json --seed 2 --faults all,-crash -- "$python" my.py
   assert_equal "$(json '["verdict"]' <<< "$output")" held
   assert_equal "$(json '["hash"]' <<< "$output")" "$hash"

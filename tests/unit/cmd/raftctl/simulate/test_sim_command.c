@@ -221,8 +221,9 @@ static void failed_trials_are_counted_and_described(void **state)
         sim_report_print(&call, &trial, &result, 0.5, "a b");
         output_end();
         if (!is_json) {
-            expect_output("seeds 4..9: 1 held, 2 unsafe, 3 not live; 0.00 simulated hours in 1.0 s "
-                          "(15x)\n30 operations answered, 18 elections, 24 crashes");
+            expect_output(
+                "seeds 4..9: 1 passed, 2 unsafe, 3 not live; 0.00 simulated hours in 1.0 s "
+                "(15x)\n30 operations answered, 18 elections, 24 crashes");
             expect_output(
                 "seed 9: not live  4 nodes, 2.5 s in 0.50 s (5x), 5 operations, 3 elections, 4 "
                 "crashes, hash 00000000000000ff\n"
