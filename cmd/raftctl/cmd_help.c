@@ -304,15 +304,17 @@ static int refuse_topic(const struct call *call, const char *topic)
     char sections[1024];
     find_related_help(topic, sections, sizeof sections);
 
-    if (sections[0] == '\0' && topic[0] != '\0') {
-        manual_find_word(topic, sections, sizeof sections);
-    }
-
     /* A section on the topic is a better guess than a command with a similar name. */
     char advice[96] = "";
     const char *nearest = command_nearest(topic);
-    if (sections[0] == '\0' && nearest != NULL) {
-        append(advice, sizeof advice, "; did you mean %s?", nearest);
+    if (sections[0] == '\0' && topic[0] != '\0') {
+        manual_find_word(topic, sections, sizeof sections);
+
+        /* A short word of the manual, such as "tls", is close to some command by chance. */
+        bool is_chance = sections[0] != '\0' && strlen(topic) < SEARCH_LENGTH_MIN;
+        if (nearest != NULL && !is_chance) {
+            append(advice, sizeof advice, "; did you mean %s?", nearest);
+        }
     }
 
     int code = complain(call, EXIT_USAGE, "unknown topic \"%s\"%s", topic, advice);

@@ -53,6 +53,16 @@ load ../cli.bash
   assert_line '  see "Backup and restore" in: raftctl help raftctl-troubleshooting'
 }
 
+@test "a word that no heading contains is found in the text of the manual" {
+  run -2 raftctl help macos
+  assert_line --partial "raftctl help raftctl-install"
+  run -2 raftctl help tls
+  assert_line --partial "raftctl help raftctl-rest"
+  refute_output --partial "did you mean"
+  run -2 raftctl help crash
+  assert_output --partial "did you mean kill"
+}
+
 help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev/null < /dev/null | tr -d '\r'; }
 
 @test "on a terminal, a page is formatted and sent to the pager" {
@@ -70,6 +80,8 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev
 
 @test "a page is still printed if the pager or the formatted text is missing" {
   PAGER=no-such-pager run -0 help_in_terminal raftctl
+  assert_line --partial "raftctl up 5 -d"
+  PAGER=$CHECKOUT/LICENSE run -0 help_in_terminal raftctl # It cannot be executed.
   assert_line --partial "raftctl up 5 -d"
 
   cd "$BATS_TEST_TMPDIR"
