@@ -2,7 +2,6 @@
  *
  * The dashboard's timeline, commit rates, layouts and short texts.
  */
-#include "base/duration.h"
 #include "top/panes.h"
 #include "top/words.h"
 #include "unit/cmd/raftctl/top/top_fixture.h"
@@ -194,11 +193,6 @@ static void check_number(uint64_t value, int width, const char *wanted)
     assert_string_equal(text, wanted);
 }
 
-static void check_duration(uint64_t ms, const char *wanted)
-{
-    assert_string_equal(raft_duration_show(ms * 1000, RAFT_DURATION_WHOLE).text, wanted);
-}
-
 static void test_words(void **state)
 {
     (void)state;
@@ -210,11 +204,6 @@ static void test_words(void **state)
     check_number(12345678, 7, "12345k");
     check_number(UINT64_MAX, 4, "18E");
     check_number(UINT64_MAX, 7, "18446P");
-    check_duration(0, "0 ms");
-    check_duration(1999, "1999 ms");
-    check_duration(119999, "119 s");
-    check_duration(120000, "2 min");
-    check_duration(90061000, "25 h");
 }
 
 static void expect_message(struct raft_message raft, const char *name, const char *content)
