@@ -35,7 +35,8 @@ replaces_killed_leader() {
   run -2 raftctl -c other up 1 -d --fast-failover -- cat
   assert_output --partial "only built-in nodes"
   run -2 raftctl up -d --fast-failover
-  assert_output --partial "has --fast-failover disabled"
+  assert_output --partial "raftctl -c default down"
+  refute_output --partial "fresh"
   raftctl put key value
   raftctl down
   raftctl up -d --fast-failover

@@ -60,6 +60,7 @@ lines"
   run raftctl put key value --timeout 2
   [[ $status -eq 6 || $status -eq 7 ]]
   assert_output --partial "a quorum is 2"
+  assert_output --partial "raftctl start down"
 }
 
 @test "put that no node can have taken: 6" {

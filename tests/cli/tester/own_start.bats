@@ -95,6 +95,30 @@ for line in map(json.loads, open("inits")):
   raftctl up 1 -d --folder . -- sh -c 'sh node.sh'
 }
 
+@test "own nodes: a missing file is named once, and the corrected command replaces the failed cluster" {
+  run -1 raftctl up 3 -d -- sh node.sh
+  assert_output --partial "node.sh does not exist"
+  refute_output --regexp "did not start.*did not start|--folder"
+  raftctl logs n1,n2,n3 | grep node.sh
+  run -1 raftctl sim -- python3 node.py
+  refute_output --partial "--folder"
+
+  write_node "" ""
+  raftctl up 1 -d -- sh node.sh
+  raftctl down
+  run -2 raftctl up 3 -d -- sh node.sh # This cluster has run.
+}
+
+@test "own nodes: a failed cluster is not replaced after the user has put data into it" {
+  run -1 raftctl up 1 -d -- sh node.sh
+  local folder
+  folder=$(raftctl path)
+  raftctl down
+  until [[ $folder/n1/state -nt $folder/unstarted ]]; do echo restored > "$folder/n1/state"; done
+  run -2 raftctl up 3 -d
+  [ -s "$folder/n1/state" ]
+}
+
 @test "own nodes: a program that ends after the timeout of kill has not crashed" {
   write_node "trap '' TERM; trap 'exit 0' USR2" ""
   raftctl up 1 -d --restart crash -- sh "$PWD/node.sh"

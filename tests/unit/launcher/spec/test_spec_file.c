@@ -98,6 +98,10 @@ static void a_file_may_have_only_a_number_of_nodes(void **state)
     assert_int_equal(place->file.spec.heartbeat_interval, 30000);
     expect_load(place, "c.yaml", "timing: 150-155/75\n");
     assert_int_equal(place->file.spec.election_timeout_max, 155000);
+    expect_load(place, "c.yaml", "timing: 0.5s-1s/75ms\n");
+    assert_int_equal(place->file.spec.election_timeout, 500000);
+    assert_int_equal(place->file.spec.election_timeout_max, 1000000);
+    assert_int_equal(place->file.spec.heartbeat_interval, 75000);
     expect_load(place, "c.yaml", "timing: fast\n");
     assert_int_equal(place->file.spec.nodes_count, 0);
     assert_int_equal(place->file.spec.election_timeout, 150000);
