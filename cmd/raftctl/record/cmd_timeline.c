@@ -29,7 +29,7 @@ const struct command command_timeline = {
     .details = "Draws each node's role over time. `L1===` is the leader of term 1, a gap means\n"
                "that the role is unknown, and a legend explains the other marks. If a column\n"
                "covers several roles, it shows the most important one, or the longest one in a\n"
-               "run with many changes.\n"
+               "run with many changes. `-q` omits the legend.\n"
                "\n"
                "A table lists the last 20 failovers and outages with their causes, and the\n"
                "longest outage. An outage is a period in which the cluster could not accept\n"
