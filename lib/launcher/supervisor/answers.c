@@ -55,7 +55,8 @@ void raft_request_fail_node(struct raft_client_request *request, const struct ra
 
     size_t bytes = sizeof request->refused - RAFT_ADVICE_TEXT;
     uint64_t hash = hash_reason(why, child->id);
-    bool is_repeated = before[0] != 0 && hash == request->reason_hash;
+    bool is_repeated =
+        before[0] != 0 && hash == request->reason_hash && request->goal == RAFT_GOAL_UP;
     if (is_repeated) {
         raft_text_format(request->refused, bytes, "%s%s n%u", before,
                          request->is_reason_shared ? "," : "; the same for", child->id);
