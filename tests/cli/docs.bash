@@ -38,13 +38,7 @@ move_ports() {
 shorten() { if is_whole; then cat; else sed "$1"; fi; }
 
 # shellcheck disable=SC2016 # The backticks are Markdown.
-shell_blocks() {
-  if [[ $1 == README ]]; then
-    sed -nE '/^## Demo/,/^## How/s,^    (bin/)?,,p' "$ROOT/README.md"
-  else
-    sed -n '/^```sh$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md"
-  fi
-}
+shell_blocks() { sed -n '/^```sh$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md"; }
 
 # in_terminal COMMAND..: presses q until the command ends.
 in_terminal() { while printf q 2> /dev/null; do poll_pause; done | TERM=xterm script -qec "stty rows 24 cols 80; $*" /dev/null; }

@@ -20,23 +20,13 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  run_page README "$PATIENT; s/--for 20/--for 3/"
-  assert_line green
-  assert_output --partial "n1 cannot reach a majority (it reaches 2 of 5"
-  expect_shown ../README
-}
-
-# shellcheck disable=SC2016 # The backticks are Markdown.
-@test "the README's client test cuts the application off from etcd" {
   require_pidfd_getfd
-  local typed
-  typed=$(grep -A 1 -F '[Test an application]' "$ROOT/README.md" | grep -oE '`raftctl [^`]*`' | tr -d '`')
-  printf '%s\n' '#!/bin/sh' 'curl -q -sf --noproxy "*" -m "${WITHIN:-30}" "$(raftctl -c etcd port n1)/version"' > app
-  chmod +x app
-  cluster_up 1 # the reader's first cluster
-  type_commands "$typed"
-  assert_output --partial etcdserver
-  WITHIN=0.2 run -28 sh -c "$(grep ' exec ' <<< "$typed")"
+  # Each search draws its own seeds, and the first finding may break another rule.
+  local LUCKY='^UNSAFE|rule:|steps show' LONG=my_raft
+  run_page ../README 's/ up 5 -d/& --timing wan/; /my_raft/d'
+  assert_line green
+  assert_equal "$(read_program ../README EXAMPLES 2)" \
+    "$(sed -n '/^@test "a retry/,/^}/p' "$ROOT/clusters/testing/app.bats")"
 }
 
 @test "page: raftctl-guide(7)" {
@@ -202,6 +192,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run raftctl sim --nodes 3 --seed 3925994798 --for 600 -- python3 my_raft.py
   [[ $output != *"this machine cannot"* ]] || skip "$output"
   expect_block raftctl-own-nodes.7 "Find bugs with sim" 1
+  expect_forms "$(sed -n '/^UNSAFE/,/^Watch/p' "$ROOT/README.md")" "$output"
 }
 
 @test "page: raftctl-servers(7)" {
