@@ -257,7 +257,7 @@ static void up_refuses_each_setting_that_differs(void **state)
 {
     static const char *const rows[][2] = {
         {"up 4", "has 3 nodes, not 4 (raftctl -c demo up resumes it as it is; member add adds a "
-                 "node; up --fresh deletes its data"},
+                 "node; -c OTHER"},
         {"up -n 1", "has 3 nodes, not 1 "},
         {"up --transport tcp", "has transport udp, not tcp "},
         {"up --paper", "has --paper disabled "},
