@@ -22,7 +22,6 @@
 #include "base/text.h"
 #include "probes.h"
 #include "raft/known.h"
-#include "serializer/base64.h"
 
 enum {
     REQUESTS_MAX = 1024,
@@ -137,7 +136,6 @@ bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words w
 void clients_describe(raft_id node, const char *verb, const struct raft_probe_answer *answer,
                       bool is_raw, char text[TEXT_BYTES])
 {
-    char status[32] = "";
     char said[120];
     char quoted[2 * sizeof said];
 
@@ -146,23 +144,7 @@ void clients_describe(raft_id node, const char *verb, const struct raft_probe_an
         (void)access_quote(answer->text.bytes, said, sizeof said);
     }
 
-    if (answer->text.status != 0) {
-        (void)snprintf(status, sizeof status, "HTTP %ld ", answer->text.status);
-    }
-
-    const char *failure = answer->text.has_hit_limit ? RAFT_PROBE_LIMIT : answer->failure;
-    if (failure != NULL) {
-        (void)snprintf(text, TEXT_BYTES, "%s at n%u: %s", verb, node, failure);
-    } else {
-        (void)snprintf(text, TEXT_BYTES, "n%u answered %s with %s'%s'", node, verb, status, said);
-    }
-}
-
-/* After a rule was given up no later one counts, because that rule may have overruled it. */
-static bool matches(int step, enum raft_recipe_rule rule, struct raft_probe_answer *answer)
-{
-    return answer->failure == NULL && !answer->text.has_hit_limit &&
-           raft_probe_field_holds(rules[step].fields[rule], &answer->text);
+    raft_probe_describe(node, verb, answer, said, text, TEXT_BYTES);
 }
 
 /* -- answers ----------------------------------------------------------------------------------- */
@@ -318,31 +300,20 @@ static const char *find_lasting_failure(long status)
 /* Returns false if the answer has no value. */
 static bool finish_get(struct kv_request *request, struct raft_probe_answer *answer)
 {
-    const struct raft_probe_field *field = rules[RAFT_KV_GET].fields[RAFT_RECIPE_VALUE];
     size_t bytes = 0;
-    char *text = answer->is_success ? raft_probe_field_copy(field, &answer->text, &bytes) : NULL;
-    char *decoded = probes.recipe.get.is_base64 ? raft_malloc(bytes + 1) : NULL;
-    bool has_value =
-        text != NULL &&
-        (decoded == NULL || raft_base64_get((struct raft_span){text, bytes}, decoded, &bytes));
-
-    if (has_value && bytes > RAFT_KV_VALUE_BYTES_MAX) {
-        refuse_get(request, "the value exceeds 1 MiB, the limit of raftctl get", "");
-    } else if (has_value) {
-        finish_with_result(request, RAFT_KV_OK,
-                           (struct raft_span){decoded != NULL ? decoded : text, bytes});
+    char *value = raft_probe_read_value(&probes.recipe, &rules[RAFT_KV_GET], answer, &bytes);
+    if (value == NULL) {
+        return false;
     }
 
-    free(decoded);
-    free(text);
-    return has_value;
-}
+    if (bytes > RAFT_KV_VALUE_BYTES_MAX) {
+        refuse_get(request, "the value exceeds 1 MiB, the limit of raftctl get", "");
+    } else {
+        finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, bytes});
+    }
 
-/* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
-static bool is_rejection(const struct raft_probe_answer *answer)
-{
-    long status = answer->failure == NULL ? answer->text.status : 0;
-    return (status >= 400 && status <= 405) || (status >= 413 && status <= 415);
+    free(value);
+    return true;
 }
 
 /* Ends a request without a result. The client gets a description of the answer. */
@@ -352,21 +323,6 @@ static void finish_with_answer(struct kv_request *request, enum raft_reply_statu
     char text[TEXT_BYTES];
     clients_describe(adapter.common.id, verbs[request->step], answer, false, text);
     finish(request, status, (struct raft_span){text, strlen(text)});
-}
-
-/* Returns whether the request has certainly had no effect, and may work later or elsewhere. */
-static bool is_refused(int step, struct raft_probe_answer *answer)
-{
-    if (!answer->is_sent) {
-        return true;
-    }
-
-    /* A raftnode has no leader, so the request has had no effect. */
-    if (step == REST && answer->text.status == 503) {
-        return true;
-    }
-
-    return matches(step, RAFT_RECIPE_REFUSED, answer);
 }
 
 /* Passes on the body of a whole answer. A long one is dropped. */
@@ -380,20 +336,21 @@ static void take_rest_answer(struct kv_request *request, const struct raft_probe
     finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD, body);
 }
 
-static void take_write_answer(struct kv_request *request, struct raft_probe_answer *answer)
+static void take_write_answer(struct kv_request *request, enum raft_probe_outcome outcome,
+                              const struct raft_probe_answer *answer)
 {
     int step = request->step;
-    if (step == RAFT_KV_CAS && matches(step, RAFT_RECIPE_DIFFERS, answer)) {
+    if (outcome == RAFT_PROBE_DIFFERS) {
         finish_with_result(request, RAFT_KV_MISMATCH, no_value);
         return;
     }
 
-    if (answer->is_success && matches(step, RAFT_RECIPE_OK, answer)) {
+    if (outcome == RAFT_PROBE_DONE) {
         finish_with_result(request, RAFT_KV_OK, no_value);
         return;
     }
 
-    if (is_rejection(answer)) {
+    if (outcome == RAFT_PROBE_REJECTED) {
         char text[TEXT_BYTES];
         clients_describe(adapter.common.id, verbs[step], answer, true, text);
         finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
@@ -406,7 +363,7 @@ static void take_write_answer(struct kv_request *request, struct raft_probe_answ
 
 static void take_get_answer(struct kv_request *request, struct raft_probe_answer *answer)
 {
-    if (!answer->text.has_hit_limit && finish_get(request, answer)) {
+    if (finish_get(request, answer)) {
         return;
     }
 
@@ -433,16 +390,24 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     request->is_sent = answer->is_sent;
     open_count--;
 
-    if (is_refused(step, answer)) {
+    enum raft_probe_outcome outcome =
+        raft_probe_judge(&probes.recipe, steps[step], &rules[step], answer);
+
+    /* A raftnode has no leader, so the request has had no effect. */
+    if (step == REST && answer->text.status == 503) {
+        outcome = RAFT_PROBE_REFUSED;
+    }
+
+    if (outcome == RAFT_PROBE_REFUSED) {
         finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
     } else if (step == REST && answer->failure == NULL) {
         take_rest_answer(request, answer);
-    } else if (matches(step, RAFT_RECIPE_MISSING, answer)) {
+    } else if (outcome == RAFT_PROBE_MISSING) {
         finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
     } else if (step == RAFT_KV_GET) {
         take_get_answer(request, answer);
     } else {
-        take_write_answer(request, answer);
+        take_write_answer(request, outcome, answer);
     }
 }
 

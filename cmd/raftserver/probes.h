@@ -17,11 +17,11 @@
 #ifndef RAFTSERVER_PROBES_H
 #define RAFTSERVER_PROBES_H
 
-#include "probe/ask.h"
-#include "probe/reading.h"
+#include "probe/outcome.h"
 #include "server.h"
 
-enum { PROBE_MS = 2000, CLIENT_MS = 10000, COMMAND_MS = 30000 }; /* limits for an answer */
+/* The time limits for an answer. */
+enum { PROBE_MS = RAFT_PROBE_STATE_MS, CLIENT_MS = RAFT_PROBE_CLIENT_MS, COMMAND_MS = 30000 };
 
 struct probes {
     struct raft_recipe recipe;

@@ -37,19 +37,13 @@ static struct sequence_run after_start = {.name = "after_start",
                                           .sequence = &probes.recipe.after_start};
 static struct raft_probe_field *kept_rules[RAFT_RECIPE_KEPT_MAX];
 
-/* The rule `ok` may have words of the node, so that it can count to {count}. */
 static bool read_rules(struct sequence_run *run, struct parts *parts)
 {
-    static struct raft_recipe_step step;
     const struct raft_recipe_words words = {&probes.recipe, &parts->spec, parts->self,
                                             .folder = adapter.common.folder};
     for (uint32_t i = 0; i < run->sequence->count; i++) {
-        step = run->sequence->steps[i];
-        char *ok = raft_recipe_text(&words, step.rules[RAFT_RECIPE_OK]);
-        raft_text_format(step.rules[RAFT_RECIPE_OK], RAFT_RECIPE_RULE_BYTES, "%s", ok);
-        free(ok);
-
-        if (!raft_probe_rules_init(&run->rules[i], &step, parts->message, sizeof parts->message)) {
+        if (!raft_probe_rules_init_setup(&run->rules[i], &words, &run->sequence->steps[i],
+                                         parts->message, sizeof parts->message)) {
             return false;
         }
     }
@@ -177,26 +171,15 @@ static const struct raft_spec_node *find_asked_node(const struct sequence_run *r
     return run == &setup ? &server.parts->spec.nodes[run->turn] : server.parts->self;
 }
 
-/* HTTP 307 and 308 mean that the request was not carried out. Their body is often empty, like that
- * of a success, so they count only if the rule `ok` names their status. */
-static bool is_redirected(const struct sequence_run *run, long status)
-{
-    uint64_t expected = 0;
-    if (run != &setup || (status != 307 && status != 308)) {
-        return false;
-    }
-
-    return !raft_text_number(run->sequence->steps[run->done].rules[RAFT_RECIPE_OK], &expected) ||
-           (long)expected != status;
-}
-
 static void on_answer(void *context, struct raft_probe_answer *answer)
 {
     struct sequence_run *run = context;
     char why[TEXT_BYTES];
     char text[2 * TEXT_BYTES];
 
-    bool was_redirected = is_redirected(run, answer->text.status);
+    bool was_redirected = 
+        run == &setup &&
+        raft_probe_is_redirected(&run->sequence->steps[run->done], answer->text.status);
     bool is_ok =
         answer->failure == NULL && !was_redirected &&
         raft_probe_field_holds(run->rules[run->done].fields[RAFT_RECIPE_OK], &answer->text);

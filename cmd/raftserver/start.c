@@ -147,44 +147,20 @@ static enum raft_error await_port(char *why, size_t why_bytes)
     return RAFT_OK;
 }
 
-/* etcd takes each flag also from the environment, which may be that of the user's own etcd. Drops
- * the settings that lead out of the node's folder, or to another cluster. */
-static void drop_etcd_settings(void)
-{
-    static const struct {
-        const char *name;
-        bool is_path;
-    } settings[] = {{"ETCD_DATA_DIR", true},
-                    {"ETCD_WAL_DIR", true},
-                    {"ETCD_CONFIG_FILE", true},
-                    {"ETCD_LOG_OUTPUTS", true},
-                    {"ETCD_DISCOVERY", false},
-                    {"ETCD_DISCOVERY_SRV", false},
-                    {"ETCD_DISCOVERY_ENDPOINTS", false},
-                    {"ETCD_DISCOVERY_TOKEN", false}};
-
-    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
-        const char *value = getenv(settings[i].name);
-        char text[128];
-
-        /* A relative path without ".." stays in the working directory. The value may be a list,
-         * such as "stderr,/var/log/etcd.log". */
-        if (value != NULL && (!settings[i].is_path || value[0] == '/' ||
-                              strstr(value, ",/") != NULL || strstr(value, "..") != NULL)) {
-            (void)unsetenv(settings[i].name); /* The name is valid. */
-            (void)snprintf(text, sizeof text, "%s is ignored: it may belong to another etcd",
-                           settings[i].name);
-            adapter_tell(&adapter.common, 0, text);
-        }
-    }
-}
-
-static void drop_variables(const char *prefix)
+static void drop_variables(void)
 {
     for (size_t i = 0; environ[i] != NULL;) {
         char name[256];
+        char text[sizeof name + 64];
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(environ[i], "="), environ[i]);
-        bool is_ignored = strncmp(name, prefix, strlen(prefix)) == 0 && getenv(name) != NULL;
+
+        if (raft_recipe_is_of_other_etcd(&probes.recipe, environ[i])) {
+            (void)snprintf(text, sizeof text, "%s is ignored: it may belong to another etcd", name);
+            adapter_tell(&adapter.common, 0, text);
+        }
+
+        bool is_ignored =
+            raft_recipe_drops_variable(&probes.recipe, environ[i]) && getenv(name) != NULL;
         if (!is_ignored || unsetenv(name) != 0) { /* Else the next one has moved to this place. */
             i++;
         }
@@ -215,12 +191,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
 
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
-    if (probes.recipe.is_etcd) {
-        drop_etcd_settings();
-    }
-    if (probes.recipe.ignore_env[0] != 0) {
-        drop_variables(probes.recipe.ignore_env);
-    }
+    drop_variables();
     set_default_variables(words);
 
     lines_block_sigterm();

@@ -5,18 +5,16 @@
  */
 #include "traffic.h"
 
-#include <dirent.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/text.h"
 #include "probes.h"
 #include "raft/known.h"
+#include "spec/program.h"
 #include "traffic_note.h"
 
 enum { EARLY_MAX = 16 };
@@ -144,19 +142,15 @@ static void take_value(void *context, const struct raft_traffic_value *value)
     }
 
     raft_traffic_list_keys(&reading, value, &adapter.names, &traffic.layouts);
-    bool has_type = reading.layout->type != RAFT_TRAFFIC_NO_TYPE || reading.layout->may_answer_any;
+    bool has_type = raft_traffic_has_type(&reading);
 
     raft_traffic_find_group(&reading, group);
     if (has_type && group[0] != 0 && !traffic_note_shows_group(group)) {
         return;
     }
 
-    /* Another message before the first Raft message is the "greeting" of the connection. It may
-     * name a Raft group. */
-    if (!has_type && value->part == RAFT_TRAFFIC_SINGLE && !tap->has_messages &&
-        tap->greeting == NULL) {
-        tap->greeting = raft_calloc(1, sizeof *tap->greeting);
-        raft_traffic_add_unread(&reading, tap->greeting);
+    if (!tap->has_messages) {
+        raft_traffic_note_greeting(&reading, &tap->greeting);
     }
 
     if (traffic.state != NULL) {
@@ -241,43 +235,6 @@ static void read_datagram(const struct raft_relay_copy *copy)
     close_tap(tap);
 }
 
-/* Counts the .proto files of a folder that are not `path`, and writes the last one there. */
-static uint32_t count_protos(const char *folder, char path[PATH_MAX])
-{
-    DIR *files = opendir(folder);
-    uint32_t count = 0;
-    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
-        char found[PATH_MAX];
-        raft_text_format(found, sizeof found, "%s/%s", folder, name);
-        if (fnmatch("*.proto", name, FNM_PERIOD) == 0 && !raft_file_is_same(found, path)) {
-            memcpy(path, found, sizeof found);
-            count++;
-        }
-    }
-
-    return count;
-}
-
-/* Looks in the program's working folder, and beside each file of its command line. */
-static bool find_only_proto(const struct raft_spec *spec, char path[PATH_MAX])
-{
-    struct raft_words words;
-    char why[128];
-    uint32_t count = count_protos(spec->program_folder, path);
-
-    bool is_split =
-        raft_words_split(spec->program, &(struct raft_words_rules){0}, &words, why, sizeof why);
-    for (size_t i = 0; is_split && i < words.count; i++) {
-        if (words.words[i][0] == '/') {
-            *strrchr(words.words[i], '/') = 0;
-            count += count_protos(words.words[i], path);
-        }
-    }
-
-    raft_words_finish(&words);
-    return count == 1;
-}
-
 const struct raft_relay_decoder *traffic_open(void)
 {
     static const struct raft_relay_decoder decoder = {.open = open_tap,
@@ -299,7 +256,7 @@ const struct raft_relay_decoder *traffic_open(void)
         if (traffic.proto == NULL) {
             adapter_tell(&adapter.common, 0, why);
         }
-    } else if (find_only_proto(spec, path)) {
+    } else if (raft_spec_find_only_proto(spec, path)) {
         traffic.proto = raft_proto_load(path, why, sizeof why);
     }
 

@@ -46,26 +46,11 @@ static const struct {
 } texts[] = {
     {"format", note.format}, {"unread", note.unread}, {"group", note.group}, {"mixed", note.mixed}};
 
-/* Returns why the traffic cannot show that this check holds; NULL = it can. */
-static const char *explain_limit(enum raft_live_check check)
-{
-    if (check == RAFT_LIVE_ELECTION || check == RAFT_LIVE_VOTES) {
-        return NULL;
-    }
-    if (check == RAFT_LIVE_PROMISES) {
-        return "the traffic showed no lost term or vote, but it does not reveal the stored log";
-    }
-    if (check == RAFT_LIVE_COMPLETENESS) {
-        return "no leader's log was seen to be too short, but the entries were not compared";
-    }
-    return "it cannot be checked from a server's traffic";
-}
-
 static void add_reasons(struct raft_json *json)
 {
     struct raft_json *doubts = raft_json_add_object(json, "doubts");
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *reason = explain_limit(check);
+        const char *reason = raft_traffic_explain_limit(check);
         if (note.doubts[check][0] != 0) {
             reason = note.doubts[check];
             raft_json_add_bool(doubts, raft_live_name(check), true);

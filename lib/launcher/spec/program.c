@@ -3,6 +3,8 @@
  * with absolute paths for files. Also compares a command line with a stored one. */
 #include "spec/program.h"
 
+#include <dirent.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/file.h"
 #include "base/lookalike.h"
 #include "base/text.h"
 #include "base/words.h"
@@ -316,4 +319,41 @@ bool raft_spec_missing_file_hint(const char *line, const char *errors, char *hin
 
     raft_words_finish(&words);
     return is_found;
+}
+
+/* Counts the .proto files of a folder that are not `path`, and writes the last one there. */
+static uint32_t count_protos(const char *folder, char path[PATH_MAX])
+{
+    DIR *files = opendir(folder);
+    uint32_t count = 0;
+    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
+        char found[PATH_MAX];
+        raft_text_format(found, sizeof found, "%s/%s", folder, name);
+        if (fnmatch("*.proto", name, FNM_PERIOD) == 0 && !raft_file_is_same(found, path)) {
+            memcpy(path, found, sizeof found);
+            count++;
+        }
+    }
+
+    return count;
+}
+
+bool raft_spec_find_only_proto(const struct raft_spec *spec, char path[PATH_MAX])
+{
+    struct raft_words words;
+    char why[128];
+    path[0] = 0;
+    uint32_t count = count_protos(spec->program_folder, path);
+
+    bool is_split =
+        raft_words_split(spec->program, &(struct raft_words_rules){0}, &words, why, sizeof why);
+    for (size_t i = 0; is_split && i < words.count; i++) {
+        if (words.words[i][0] == '/') {
+            *strrchr(words.words[i], '/') = 0;
+            count += count_protos(words.words[i], path);
+        }
+    }
+
+    raft_words_finish(&words);
+    return count == 1;
 }

@@ -44,6 +44,10 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
 /* Compares a line with a stored one, in which an older version may have resolved symbolic links. */
 bool raft_spec_program_is_same(const char *line, const char *stored);
 
+/* Finds the only .proto file in the program's working folder, or beside a file of its command line.
+ * False: there is none, or there are several. */
+bool raft_spec_find_only_proto(const struct raft_spec *spec, char path[PATH_MAX]);
+
 /* Returns a hint if a program's stderr says that a module is missing, else `otherwise`. */
 const char *raft_spec_module_hint(const char *errors, const char *otherwise);
 

@@ -189,7 +189,20 @@ struct raft_recipe_words {
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
     struct raft_span key, value, old;  /* of a client; old is what cas expects */
+    /* These two are for a simulation, which has no shared folder and must repeat. */
+    char (*kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; NULL = they are files */
+    uint64_t random;                       /* {random}; 0 = it is drawn */
 };
+
+/* Makes the arguments of the server. False: message says why. Call raft_words_finish() in any
+ * case. */
+bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_words *command,
+                         char *message, size_t message_bytes);
+
+/* Returns whether a server does not get this NAME=VALUE of the user's environment. */
+bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable);
+/* Returns whether that is because it may belong to the user's own etcd. */
+bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *variable);
 
 /* Replaces the words of a node in a text. The caller frees the result. */
 char *raft_recipe_text(const struct raft_recipe_words *words, const char *text);

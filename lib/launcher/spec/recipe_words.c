@@ -285,15 +285,26 @@ static const char *find_folder(const struct raft_recipe_words *words)
 }
 
 /* The value comes from the server, so it is escaped like that of a client. */
-static void write_kept(FILE *out, struct expansion *expansion, const char *name, bool is_in_string)
+static void write_kept(FILE *out, struct expansion *expansion, const struct raft_recipe_kept *kept,
+                       bool is_in_string)
 {
+    const struct raft_recipe_words *words = expansion->words;
     char path[PATH_MAX];
-    char value[RAFT_RECIPE_VALUE_BYTES];
-    raft_recipe_shared_path(find_folder(expansion->words), name, path);
-    size_t bytes = raft_file_read(path, value, sizeof value);
+    char stored[RAFT_RECIPE_VALUE_BYTES];
+    const char *value = stored;
+    size_t bytes;
+
+    if (words->kept != NULL) {
+        value = words->kept[kept - words->recipe->kept];
+        bytes = strlen(value);
+    } else {
+        raft_recipe_shared_path(find_folder(words), kept->name, path);
+        bytes = raft_file_read(path, stored, sizeof stored);
+    }
+
     if (bytes == 0 ||
         !write_value(out, (struct raft_span){value, bytes}, expansion->escape, is_in_string)) {
-        expansion->kept = name;
+        expansion->kept = kept->name;
     }
 }
 
@@ -371,7 +382,7 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
         const struct raft_recipe_kept *kept =
             is_opening ? raft_recipe_find_kept(words->recipe, at) : NULL;
         if (kept != NULL) {
-            write_kept(out, expansion, kept->name, is_in_string);
+            write_kept(out, expansion, kept, is_in_string);
             at = strchr(at, '}') + 1;
             continue;
         }
@@ -458,6 +469,14 @@ static bool expand_command(struct expansion *expansion, const char *line,
     return is_fine;
 }
 
+bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_words *command,
+                         char *message, size_t message_bytes)
+{
+    *command = (struct raft_words){.count = 0};
+    return expand_command(&(struct expansion){.words = words}, words->spec->program, command,
+                          message, message_bytes);
+}
+
 /* Chooses the escape by the form of a body: a single word, JSON, an HTTP form, or other text.
  * has_length: the length of the body is sent, so no byte can end the body early. */
 static enum escape choose_escape(const char *text, bool has_length, bool is_http)
@@ -539,7 +558,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
 
     if (step->send[0] != 0) {
         char *body = request->data;
-        expansion.random = raft_random_system();
+        expansion.random = words->random != 0 ? words->random : raft_random_system();
         expansion.body = (struct raft_span){body, request->data_bytes};
         expansion.escape = choose_escape(step->send, false, false);
         request->data = expand(&expansion, step->send, &request->data_bytes);
@@ -642,8 +661,7 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     }
 
     snprintf(message, message_bytes, "the command is too long"); /* if the loop below fails */
-    is_fine = expand_command(&(struct expansion){.words = words}, words->spec->program, &command,
-                             message, message_bytes);
+    is_fine = raft_recipe_command(words, &command, message, message_bytes);
     for (size_t i = 0; is_fine && i < command.count; i++) {
         is_fine = raft_spec_program_append(*line, LINE_BYTES, command.words[i]);
     }

@@ -21,6 +21,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "probe/outcome.h"
 #include "process/process.h"
 
 enum { EVENTS = 32, CHUNK_BYTES = 65536 };
@@ -425,17 +426,6 @@ static void send_body(struct raft_probe *probe, struct ask *ask)
     set_events(probe, ask->stream, ask->sent < bytes ? EPOLLIN | EPOLLOUT : EPOLLIN, 0);
 }
 
-/* Returns whether the condition `until` says that the answer is whole. */
-static bool meets_until(struct ask *ask)
-{
-    /* A copy, because a rule keeps the JSON that it has parsed, and the answer may still grow. */
-    struct raft_probe_text text = {.bytes = ask->answer.text.bytes};
-    bool holds = raft_probe_field_holds(ask->request.until, &text);
-    ask->answer.text.has_hit_limit = text.has_hit_limit;
-    raft_json_free(&text.json);
-    return holds;
-}
-
 static void serve_connection(struct raft_probe *probe, struct ask *ask)
 {
     send_body(probe, ask);
@@ -446,7 +436,7 @@ static void serve_connection(struct raft_probe *probe, struct ask *ask)
     size_t received = ask->answer.text.bytes.bytes;
 
     ask->answer.text.has_hit_limit = false;
-    if (received > before && meets_until(ask)) {
+    if (received > before && raft_probe_meets_until(ask->request.until, &ask->answer.text)) {
         set_outcome(ask, NULL, true);
         return;
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads HTTP/1. A response differs from a request only in its first line, so the reader of requests
- * gets a request line in its place.
+ * Reads the requests and responses of HTTP/1.
  */
+#include "traffic/http1.h"
+
 #include <string.h>
 #include <sys/param.h>
 
@@ -82,28 +83,44 @@ static void emit_message(struct raft_traffic_flow *flow)
 }
 
 /* Replaces "HTTP/1.1 200 OK" by a request for the path /200. */
+bool raft_traffic_take_status_line(struct raft_http_reader *http, struct raft_span line)
+{
+    const char *text = line.data;
+    char request[32];
+    if (line.bytes <= strlen("HTTP/1.1 200") || memcmp(text, "HTTP/1.", 7) != 0) {
+        return false;
+    }
+
+    const char *code = text + strlen("HTTP/1.1 ");
+    raft_text_format(request, sizeof request, "PUT /%.*s HTTP/1.1%s",
+                     (int)MIN(strspn(code, "0123456789"), 3), code,
+                     text[line.bytes - 2] == '\r' ? "\r\n" : "\n");
+    (void)raft_http_reader_take(http, request, strlen(request));
+
+    /* The reader of requests demands a header Host, which a response does not have. */
+    http->has_host = true;
+    return true;
+}
+
+/* A response without a length ends with its connection, but 204 and 304 never have a body. */
+bool raft_traffic_is_open_ended(const struct raft_http_reader *http)
+{
+    return !http->has_length && !http->is_chunked && strcmp(http->target, "/204") != 0 &&
+           strcmp(http->target, "/304") != 0;
+}
+
 static size_t read_status_line(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
-    const char *line = bytes.data;
-    const char *end = memchr(line, '\n', bytes.bytes);
-    char request[32];
+    const char *end = memchr(bytes.data, '\n', bytes.bytes);
     if (end == NULL) {
         return 0;
     }
 
-    if ((size_t)(end - line) < strlen("HTTP/1.1 200") || memcmp(line, "HTTP/1.", 7) != 0) {
+    const struct raft_span line = {bytes.data, (size_t)(end + 1 - (const char *)bytes.data)};
+    if (!raft_traffic_take_status_line(&flow->http, line)) {
         return raft_traffic_stop(flow, "it has damaged HTTP");
     }
-
-    const char *code = line + strlen("HTTP/1.1 ");
-    raft_text_format(request, sizeof request, "PUT /%.*s HTTP/1.1%s",
-                     (int)MIN(strspn(code, "0123456789"), 3), code,
-                     end[-1] == '\r' ? "\r\n" : "\n");
-    (void)raft_http_reader_take(&flow->http, request, strlen(request));
-
-    /* The reader of requests demands a header Host, which a response does not have. */
-    flow->http.has_host = true;
-    return (size_t)(end - line) + 1;
+    return line.bytes;
 }
 
 size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span bytes)
@@ -132,10 +149,7 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
         return used;
     }
 
-    /* A response without a length ends with its connection, but 204 and 304 never have a body. */
-    bool is_open_ended = is_response && !http->has_length && !http->is_chunked &&
-                         strcmp(http->target, "/204") != 0 && strcmp(http->target, "/304") != 0;
-    if (is_open_ended) {
+    if (is_response && raft_traffic_is_open_ended(http)) {
         flow->read = NULL; /* The rest is a body or a tunnel. `http` stays whole, for values.c. */
         return used > 0 ? used : raft_traffic_stop(flow, "it has damaged HTTP");
     }

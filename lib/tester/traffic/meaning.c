@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/text.h"
 
 #define BIT RAFT_PROGRAM_BIT
@@ -283,4 +284,19 @@ void raft_traffic_quote(const struct raft_traffic_reading *reading,
 
     raft_text_append(text, RAFT_TRAFFIC_TEXT_BYTES, "}");
     raft_text_mark_cut(text, RAFT_TRAFFIC_TEXT_BYTES);
+}
+
+bool raft_traffic_has_type(const struct raft_traffic_reading *reading)
+{
+    return reading->layout->type != RAFT_TRAFFIC_NO_TYPE || reading->layout->may_answer_any;
+}
+
+void raft_traffic_note_greeting(const struct raft_traffic_reading *reading,
+                                struct raft_traffic_marks **greeting)
+{
+    if (*greeting == NULL && reading->value->part == RAFT_TRAFFIC_SINGLE &&
+        !raft_traffic_has_type(reading)) {
+        *greeting = raft_calloc(1, sizeof **greeting);
+        raft_traffic_add_unread(reading, *greeting);
+    }
 }

@@ -34,6 +34,14 @@ void raft_traffic_list_keys(struct raft_traffic_reading *reading,
                             const struct raft_program_names *names,
                             struct raft_traffic_layouts *layouts);
 
+/* Whether it is a message of Raft, or may be the reply to one. */
+bool raft_traffic_has_type(const struct raft_traffic_reading *reading);
+
+/* Call it for each value before the first Raft message of a connection. The first other one is the
+ * "greeting", which may name a Raft group. Sets *greeting to its marks; the caller frees them. */
+void raft_traffic_note_greeting(const struct raft_traffic_reading *reading,
+                                struct raft_traffic_marks **greeting);
+
 /* Reads it as this type, such as RAFT_PROGRAM_APPEND_ENTRIES_REPLY. Sets no nodes and no id. */
 struct raft_traffic_message raft_traffic_read(const struct raft_traffic_reading *reading,
                                               enum raft_program_field type);

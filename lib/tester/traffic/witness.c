@@ -644,3 +644,17 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
         share(witness);
     }
 }
+
+const char *raft_traffic_explain_limit(enum raft_live_check check)
+{
+    if (check == RAFT_LIVE_ELECTION || check == RAFT_LIVE_VOTES) {
+        return NULL;
+    }
+    if (check == RAFT_LIVE_PROMISES) {
+        return "the traffic showed no lost term or vote, but it does not reveal the stored log";
+    }
+    if (check == RAFT_LIVE_COMPLETENESS) {
+        return "no leader's log was seen to be too short, but the entries were not compared";
+    }
+    return "it cannot be checked from a server's traffic";
+}

@@ -13,6 +13,7 @@
 #ifndef RAFT_TRAFFIC_WITNESS_H
 #define RAFT_TRAFFIC_WITNESS_H
 
+#include "live/live.h"
 #include "traffic/claims.h"
 #include "traffic/state.h"
 
@@ -58,5 +59,8 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
                                const struct raft_traffic_reading *reading,
                                const struct raft_traffic_message *message,
                                const struct raft_traffic_way *way, raft_time now);
+
+/* Returns why the traffic cannot show that this check holds; NULL = it can. */
+const char *raft_traffic_explain_limit(enum raft_live_check check);
 
 #endif
