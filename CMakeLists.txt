@@ -171,13 +171,14 @@ raft_module(simulator/hunt raft_base)
 raft_module(tester/process raft_disk Threads::Threads)
 raft_module(tester/dialect raft_raft raft_json)
 raft_module(tester/rules raft_dialect raft_node)
-raft_module(tester/adapter raft_rules raft_live)
+raft_module(tester/adapter raft_rules raft_live raft_gate)
 raft_module(tester/virtual raft_process raft_spec)
-raft_module(tester/guest raft_adapter raft_virtual raft_sim)
 raft_module(tester/probe raft_process raft_node raft_spec PkgConfig::CURL PkgConfig::PCRE2)
 raft_module(tester/relay raft_process raft_gate raft_http raft_shm Threads::Threads)
 raft_module(tester/etcd raft_rules raft_http)
 raft_module(tester/traffic raft_rules raft_http PkgConfig::NGHTTP2)
+raft_module(tester/carrier raft_raft)
+raft_module(tester/guest raft_adapter raft_virtual raft_sim raft_carrier raft_probe raft_etcd raft_traffic)
 # Its code is copied into other programs: it must call nothing and have no data.
 set_source_files_properties(lib/tester/process/inside.c PROPERTIES COMPILE_OPTIONS
     "-O2;-fno-sanitize=all;-fno-stack-protector;-fno-profile-generate;-fno-lto;-fno-jump-tables;-fcf-protection=none;-mgeneral-regs-only")
@@ -199,6 +200,8 @@ raft_program(raftnode raft_server raft_supervisor)
 raft_program(raftadapter raftnode_parts raft_adapter raft_process)
 raft_program(raftserver raftadapter_parts raft_probe raft_relay raft_etcd raft_traffic raft_view)
 raft_program(raftctl raft_supervisor raft_relay raft_http raft_recording raft_client raft_hunt raft_guest raft_traffic raft_player PkgConfig::NCURSES Threads::Threads m)
+# raftctl uses the rules of tester/probe, but not its requests. libcurl would slow down each start.
+target_link_options(raftctl PRIVATE LINKER:--as-needed)
 
 # raftshim shares its process with a user's program, so it has no C library, no sanitizer and an address that is free.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND CMAKE_SIZEOF_VOID_P EQUAL 8)

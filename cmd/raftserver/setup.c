@@ -177,7 +177,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     char why[TEXT_BYTES];
     char text[2 * TEXT_BYTES];
 
-    bool was_redirected = 
+    bool was_redirected =
         run == &setup &&
         raft_probe_is_redirected(&run->sequence->steps[run->done], answer->text.status);
     bool is_ok =

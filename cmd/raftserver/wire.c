@@ -155,22 +155,11 @@ static void tell_broken(void *context, const struct raft_program_verdict *verdic
  * the members stops the rules. */
 static void give_to_facts(struct raft_etcd_message *message)
 {
-    struct raft_program_message proof = message->common;
-    struct raft_message shown = raft_program_shown(&proof);
-    char line[2 * RAFT_GATE_TEXT];
-
     if (message->changes_members) {
         stop_rules("a change of its members was proposed");
     }
 
-    if (shown.type != 0) {
-        int at = snprintf(line, sizeof line, "n%u to n%u, %s %llu: ", shown.from, shown.to,
-                          raft_message_type_name(shown.type), (unsigned long long)shown.id);
-        raft_gate_message_text(&shown, line + at, RAFT_GATE_TEXT);
-        proof.missing = 0; /* No field of a heartbeat is unread. */
-        raft_adapter_remember(&adapter.common, &proof, (struct raft_span){line, strlen(line)});
-    }
-
+    raft_adapter_remember_decoded(&adapter.common, &message->common);
     adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
     raft_etcd_tell(adapter.common.facts, message, probes.has_wire_facts, adapter.common.now);
 }

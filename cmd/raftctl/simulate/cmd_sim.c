@@ -52,6 +52,37 @@ static const struct option_row sim_options[] = {
      .metavar = "T",
      .help = "search for this long on all cores (default with PROGRAM: 60s)"},
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and test the solution to MIT's Raft lab in DIR"),
+    {.kind = OPTION_TEXT,
+     .letter = 'f',
+     .name = "file",
+     .metavar = "FILE",
+     .since = 9,
+     .help = "test the socket server or stdio node that this recipe or cluster file runs",
+     .completes = "files",
+     .repeated = OPTION_REFUSED},
+    {.kind = OPTION_TEXT,
+     .name = "like",
+     .metavar = "SERVER",
+     .since = 9,
+     .help = "test a server with an installed recipe, such as etcd",
+     .completes = "consul|etcd|nats|vault|zookeeper",
+     .repeated = OPTION_REFUSED},
+    {.kind = OPTION_TEXT,
+     .name = "each",
+     .metavar = "TEXT",
+     .since = 9,
+     .help = "format of each node in {all} and {peers} (default: {host}:{port})"},
+    {.kind = OPTION_TEXT,
+     .name = "join",
+     .metavar = "TEXT",
+     .since = 9,
+     .help = "separator in {all} and {peers} (default: a comma); ' ' passes separate arguments"},
+    {.kind = OPTION_TEXT,
+     .name = "proto",
+     .metavar = "FILE",
+     .since = 9,
+     .help = ".proto file of a gRPC server (default: the only one next to the server)",
+     .completes = "files"},
     TEXT_OPTION(0, "folder", "DIR", "folders", "working directory for PROGRAM"),
     TEXT_OPTION(0, "fields", "NAMES", NULL,
                 "nonstandard field names in PROGRAM's messages, such as 'term=epoch success=ok'"),
@@ -108,6 +139,9 @@ static const char sim_details[] =
     "power cuts if the program syncs. With `--faults all,torn`, a power cut keeps\n"
     "some unsynced sectors. See `raftctl help own-nodes`.\n"
     "\n"
+    "A socket server is described as for `up`: with placeholders such as `{port}` in\n"
+    "PROGRAM, with a recipe, or with `--like`. See `raftctl help servers`.\n"
+    "\n"
     "Exit codes:\n"
     "  10  Safety was violated.\n"
     "  11  The program cannot run in virtual time, no election was observed, the\n"
@@ -135,7 +169,9 @@ static const char sim_details[] =
     "Examples:\n"
     "  raftctl sim --seed 1\n"
     "  raftctl sim -- python3 my_raft.py\n"
-    "  raftctl sim --story my_raft.story -- python3 my_raft.py";
+    "  raftctl sim --story my_raft.story -- python3 my_raft.py\n"
+    "  raftctl sim -- ./my_raft {host}:{port} {peers}\n"
+    "  raftctl sim -f my_raft.yaml";
 
 const struct command command_sim = {
     .name = "sim",

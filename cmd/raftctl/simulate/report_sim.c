@@ -147,6 +147,13 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
 static void describe_nodes(struct raft_summary *summary)
 {
     const struct raft_shm_cluster *cluster = &page.view->cluster;
+    const struct options *options = &page.call->options;
+    const char *file = options_text(options, "like", options_text(options, "file", NULL));
+    if (page.guest != NULL && file != NULL) {
+        raft_text_format(summary->program, sizeof summary->program, "%s", file);
+        return;
+    }
+
     if (page.guest != NULL && page.call->argc == 0) {
         snprintf(summary->program, sizeof summary->program, "a solution of MIT's Raft lab");
         return;

@@ -264,7 +264,8 @@ static void refuse_pass_without_election(struct sim_search *search)
     worst->verdict = SIM_UNSEEN;
     append(worst->text, sizeof worst->text,
            "no election was seen in the messages, so only the responses were checked, not the Raft "
-           "invariants; see MESSAGES in raftctl help own-nodes");
+           "invariants; see %s",
+           sim_find_help(search));
 }
 
 void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding)

@@ -26,15 +26,24 @@ void sim_print_notices(const struct sim_search *search)
 
 /* Estimates the program's shortest election timeout T. Cuts all links, and measures the silences
  * between the vote requests of each node. Timeouts are mostly drawn from [T, 2T), so a silence
- * below half of the longest one may come from a repeated request. */
+ * below half of the longest one may come from a repeated request.
+ *
+ * A server cannot send its requests without a connection, so it loses its leader instead. */
 static raft_time measure_timeout(struct sim_search *search)
 {
     const struct raft_guest_report *report = raft_guest_report(search->guest);
     char story[256] = "";
     struct sim_run run;
-    append(story, sizeof story, "nodes %u\nstart all\ncut all>all\n", search->plan.nodes);
-    append(story, sizeof story, "for $i in 1..%u\nuntil campaign within=2s\nend\n",
-           SAMPLES * search->plan.nodes);
+    if (search->server != NULL) {
+        append(story, sizeof story,
+               "nodes %u T=1s beat=250ms\nstart all\nfor $i in 1..%u\nverify\npartition isolate "
+               "leader?\nuntil campaign within=20s\nend\n",
+               search->plan.nodes, SAMPLES);
+    } else {
+        append(story, sizeof story, "nodes %u\nstart all\ncut all>all\n", search->plan.nodes);
+        append(story, sizeof story, "for $i in 1..%u\nuntil campaign within=2s\nend\n",
+               SAMPLES * search->plan.nodes);
+    }
     sim_play(search, story, NULL, &run);
 
     raft_time half = report->silence_max / 2;
@@ -81,7 +90,7 @@ static bool holds_without_limits(struct sim_search *search, const char *story)
     }
 
     raft_virtual_lift_limits(search->program, true);
-    search->guest = raft_guest_open(search->program, &search->names, &end);
+    search->guest = sim_open_guest(search, &end);
     if (search->guest != NULL) {
         sim_play(search, story, NULL, &run);
     }
@@ -111,6 +120,29 @@ static void note_files(struct sim_search *search)
 
     /* By default the power is cut only for a program that was seen to sync its files. */
     search->plan.cuts_power |= search->may_cut_power && raft_guest_has_synced(search->guest);
+}
+
+/* A server that does not work even without faults probably differs from its recipe, or needs
+ * something that virtual time lacks. That says nothing about its Raft. */
+static void excuse_server(const struct sim_search *search, struct sim_run *run)
+{
+    char seen[sizeof run->text];
+    if (search->server == NULL || run->verdict != SIM_NOT_LIVE) {
+        return;
+    }
+
+    memcpy(seen, run->text, sizeof seen);
+    run->verdict = SIM_REFUSED;
+    if (run->counts.elections == 0) {
+        raft_text_format(run->text, sizeof run->text,
+                         "no leader was seen in a run without faults; see %s\n%s",
+                         sim_find_help(search), seen);
+    } else {
+        raft_text_format(run->text, sizeof run->text,
+                         "the server does not work in a run without faults, or its recipe does not "
+                         "fit it\n%s",
+                         seen);
+    }
 }
 
 /* Plays a story without faults twice, and learns the program's timers. Returns true if the search
@@ -167,6 +199,7 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
     }
 
+    excuse_server(search, &run);
     if (run.verdict != SIM_HELD) {
         search->failed_without_faults = true;
         sim_count(search, &run);
@@ -186,7 +219,7 @@ static bool run_without_faults(struct sim_search *search, const char *story)
                              sizeof search->unchecked[check]);
     }
 
-    bool has_votes = report->silences != 0;
+    bool has_votes = report->silences != 0 && !search->has_timing;
     if (has_votes) {
         plan->election_timeout = measure_timeout(search);
     }
@@ -262,7 +295,11 @@ bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
     if (!run_without_faults(search, story)) {
         return false;
     }
-    search->plan.has_cas = knows_cas(search);
+
+    const struct raft_guest_abilities *abilities = sim_abilities(search);
+    bool may_have_cas =
+        abilities == NULL || (abilities->no_requests[0] == '\0' && abilities->no_cas[0] == '\0');
+    search->plan.has_cas = may_have_cas && knows_cas(search);
     if (!search->plan.has_cas && search->cas_crash[0] != '\0') {
         call_warn(search->call,
                   "searching without cas requests, because a run that includes them fails: %s",

@@ -13,6 +13,14 @@
 
 enum { STORIES_PER_SEED_MAX = 1000 };
 
+struct raft_guest *sim_open_guest(const struct sim_search *search, struct raft_virtual_end *end)
+{
+    if (search->server != NULL) {
+        return raft_guest_open_server(search->server, &search->names, end);
+    }
+    return raft_guest_open(search->program, &search->names, end);
+}
+
 static struct raft_story *begin_story(const struct sim_search *search, FILE *out)
 {
     static struct raft_story story;
@@ -130,6 +138,13 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
     if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
         run->verdict = SIM_REFUSED;
         append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
+    }
+
+    /* A server that is not set up need not serve. */
+    if (run->verdict == SIM_NOT_LIVE &&
+        raft_guest_awaits_setup(search->guest, run->text, sizeof run->text)) {
+        run->verdict = SIM_CUT;
+        return;
     }
 
     if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {

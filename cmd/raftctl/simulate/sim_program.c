@@ -18,10 +18,9 @@
 #include "simulate/sim_search.h"
 #include "simulate/sim_stories.h"
 
-enum { NODES_DEFAULT = 3 };
 enum { TIMEOUT_US = 100 * US_PER_MS, HEARTBEAT_US = 20 * US_PER_MS }; /* of raftctl's own nodes */
 
-/* Whether --lab is given, or a word after `--` that is no story. */
+/* Whether --lab or a cluster file is given, or a word after `--` that is no story. */
 static bool has_program(const struct call *call)
 {
     for (int i = call->options.plain; i < call->options.argc; i++) {
@@ -29,7 +28,7 @@ static bool has_program(const struct call *call)
             return true;
         }
     }
-    return options_given(&call->options, "lab");
+    return options_given(&call->options, "lab") || sim_has_spec(call);
 }
 
 /* The kinds of faults that only a search draws. */
@@ -55,6 +54,7 @@ struct search_request {
     enum nodes_kind nodes;
     bool is_story;
     bool has_many_seeds;
+    bool has_spec; /* see sim_has_spec() */
 };
 
 static struct search_request read_request(const struct call *call)
@@ -64,6 +64,7 @@ static struct search_request read_request(const struct call *call)
         .nodes = NODES_BUILT_IN,
         .is_story = options_given(options, "story"),
         .has_many_seeds = options_given(options, "seeds") || options_given(options, "for"),
+        .has_spec = sim_has_spec(call),
     };
 
     if (options_given(options, "lab")) {
@@ -83,6 +84,9 @@ static const char *find_nodes_conflict(const struct options *options,
     bool is_built_in = request->nodes == NODES_BUILT_IN;
     if (request->nodes == NODES_LAB && options->argc > 0) {
         return "--lab builds the program itself; omit the arguments after --";
+    }
+    if (request->nodes == NODES_LAB && request->has_spec) {
+        return "--lab builds the program itself; omit the options for a cluster file or a server";
     }
     if (options_given(options, "without") && !is_built_in) {
         return "--without applies only to built-in nodes; a PROGRAM is checked against all rules";
@@ -167,7 +171,7 @@ static int read_plan(struct sim_search *search)
         return complain(call, EXIT_USAGE, "--faults: %s", wrong);
     }
 
-    plan->nodes = (uint32_t)options_number(&call->options, "nodes", NODES_DEFAULT);
+    plan->nodes = (uint32_t)options_number(&call->options, "nodes", SIM_NODES_DEFAULT);
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->draws_four = plan->draws_five = !options_given(&call->options, "nodes");
     plan->draws_service = options_given(&call->options, "lab");
@@ -247,15 +251,18 @@ static int open_program(struct sim_search *search)
     if (code != EXIT_DONE) {
         end_unstarted(search, SIM_FAILED, "the lab solution failed to build");
     } else {
-        const char *folder = options_text(options, "folder", NULL);
-        search->program = raft_virtual_prepare(
-            &(struct raft_virtual_options){.argv = argv, .folder = folder}, &end);
+        if (search->spec != NULL) {
+            sim_prepare_spec(search, &end);
+        } else {
+            const char *folder = options_text(options, "folder", NULL);
+            search->program = raft_virtual_prepare(
+                &(struct raft_virtual_options){.argv = argv, .folder = folder}, &end);
+        }
 
         /* The program runs in turns with this process, which is faster on one core. */
         int core = sched_getcpu();
         sim_pin(core > 0 ? (size_t)core : 0);
-        search->guest =
-            search->program != NULL ? raft_guest_open(search->program, &search->names, &end) : NULL;
+        search->guest = search->program != NULL ? sim_open_guest(search, &end) : NULL;
     }
 
     free((void *)argv);
@@ -308,7 +315,9 @@ static void demand_election(struct sim_search *search)
 {
     struct sim_run run;
     char text[sizeof run.text] = "";
-    sim_play(search, "nodes 3\nstart all\nuntil lead within=60s\n", NULL, &run);
+    char story[64] = "";
+    append(story, sizeof story, "nodes %u\nstart all\nuntil lead within=60s\n", search->plan.nodes);
+    sim_play(search, story, NULL, &run);
     if (run.counts.elections != 0) {
         return;
     }
@@ -321,7 +330,8 @@ static void demand_election(struct sim_search *search)
     } else {
         append(text, sizeof text,
                "no election was seen in the messages, neither in the story nor in a run without "
-               "faults; see MESSAGES in raftctl help own-nodes");
+               "faults; see %s",
+               sim_find_help(search));
     }
 
     if (search->worst.tries > 1) { /* The story has tries=K. */
@@ -435,6 +445,9 @@ int sim_search_run(struct call *call)
     if (code == EXIT_DONE) {
         code = read_plan(search);
     }
+    if (code == EXIT_DONE && sim_has_spec(call)) {
+        sim_read_spec(search);
+    }
     if (code == EXIT_DONE && has_program(call)) {
         code = open_program(search);
     }
@@ -445,7 +458,13 @@ int sim_search_run(struct call *call)
     }
 
     raft_guest_close(&search->guest);
-    raft_virtual_release(&search->program);
+    if (search->server != NULL) {
+        raft_guest_server_release(&search->server);
+    } else {
+        raft_virtual_release(&search->program);
+    }
+
+    free(search->spec);
     raft_json_free(&search->details.exchange);
     free(search);
     return code;

@@ -44,7 +44,11 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
 
-    if (verdict == SIM_REFUSED || verdict == SIM_CUT) {
+    bool is_inconclusive = verdict == SIM_REFUSED || verdict == SIM_CUT;
+    if (is_inconclusive && search->spec != NULL) {
+        (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos\n",
+                      search->plan.nodes, search->words);
+    } else if (is_inconclusive) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
@@ -113,7 +117,8 @@ static struct sim_clues gather_clues(const struct sim_search *search)
     const struct sim_run *run = &search->worst;
     const struct raft_guest_report *report = find_report(search);
     struct sim_clues clues = {
-        .is_silent = run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest),
+        .is_silent = run->verdict == SIM_NOT_LIVE && search->server == NULL &&
+                     raft_guest_is_silent(search->guest),
         .has_wrong_answer = run->subject == RAFT_CHECK_ANSWERS,
         .has_lost_state = has_lost_state(run),
         .has_ended_in_restart = report->has_ended_in_restart,

@@ -62,7 +62,7 @@ static _Noreturn void run_worker(struct sim_search *search, const struct workers
     sim_pin(core);
 
     if (search->program != NULL) { /* The inherited guest belongs to the parent. */
-        search->guest = raft_guest_open(search->program, &search->names, &end);
+        search->guest = sim_open_guest(search, &end);
     }
 
     bool is_open = search->program == NULL || search->guest != NULL;

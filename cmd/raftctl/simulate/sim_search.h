@@ -35,6 +35,7 @@
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
 enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8, SIM_SKIPPED_BYTES = 600 };
+enum { SIM_NODES_DEFAULT = 3 };
 enum { SIM_WORKERS_MAX = 64, SIM_FIRST_SEED_SECONDS = 60, SIM_STORY_PATH_BYTES = 100 };
 
 enum sim_verdict {
@@ -94,6 +95,9 @@ struct sim_unfinished {
 struct sim_search {
     struct call *call;
     struct raft_virtual_program *program; /* NULL = our Raft */
+    struct raft_spec *spec;           /* from a file, or for a socket server; else NULL. Owned */
+    struct raft_guest_server *server; /* NULL = the program is none; else it owns `program` */
+    bool has_timing;                  /* the file has an election timeout */
     struct raft_program_names names;
     struct raft_guest *guest; /* of this process; NULL = our Raft */
     struct raft_hunt_plan plan;
@@ -159,6 +163,19 @@ static inline bool sim_is_finding(enum sim_verdict verdict)
     return verdict >= SIM_UNSAFE && verdict <= SIM_CRASHED;
 }
 
+/* Returns the part of the manual that says how the messages of the program are read. */
+static inline const char *sim_find_help(const struct sim_search *search)
+{
+    return search->server != NULL ? "\"If no leader appears\" in raftctl help servers"
+                                  : "MESSAGES in raftctl help own-nodes";
+}
+
+/* Returns what the recipe of a socket server allows; NULL for other nodes. */
+static inline const struct raft_guest_abilities *sim_abilities(const struct sim_search *search)
+{
+    return search->server != NULL ? raft_guest_server_abilities(search->server) : NULL;
+}
+
 /* -- sim_program.c -- */
 
 /* Do the arguments ask for a search, or for a story with a program? */
@@ -166,6 +183,15 @@ bool sim_is_search(const struct call *call);
 int sim_search_run(struct call *call);
 /* Calls sim_settle() and prints the result. Returns the exit code. */
 int sim_conclude(struct sim_search *search, const char *story);
+
+/* -- sim_server.c -- */
+
+/* Do the options name a cluster file, or describe a socket server? */
+bool sim_has_spec(const struct call *call);
+/* Sets search->spec as `up` would, and the parts of the plan that it decides. An error is fatal. */
+void sim_read_spec(struct sim_search *search);
+/* Sets search->program to that of search->spec. If it stays NULL, *end says why. */
+void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end);
 
 /* -- sim_first_runs.c -- */
 
@@ -194,6 +220,8 @@ void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, d
 
 /* -- sim_play.c -- */
 
+/* Opens a guest for the program in this process. NULL: *end says why. */
+struct raft_guest *sim_open_guest(const struct sim_search *search, struct raft_virtual_end *end);
 /* Plays a story. out gets it with its trace; NULL = nothing does. */
 void sim_play(struct sim_search *search, const char *story, FILE *out, struct sim_run *run);
 /* Plays the story of a seed and returns it; the caller frees it. */

@@ -65,6 +65,11 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
     }
 }
 
+static bool lacks_requests(const struct sim_search *search)
+{
+    return search->server != NULL && sim_abilities(search)->no_requests[0] != '\0';
+}
+
 static void add_ends(const struct unchecked_list *list, const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
@@ -77,6 +82,16 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
 
     if (search->worst.unchecked[0] != '\0') { /* In a program's story only a wipe ends checks. */
         add_item(list, "safety after wipe", NULL);
+    }
+
+    if (lacks_requests(search)) {
+        add_item(list, "linearizability, lost writes and catching up",
+                 sim_abilities(search)->no_requests);
+        return;
+    }
+
+    if (search->server != NULL && sim_abilities(search)->has_stale_reads) {
+        add_item(list, "stale reads", "the recipe does not have reads: linearizable");
     }
 
     if (counts->unread > 0) {
@@ -120,9 +135,15 @@ static void add_size(const struct unchecked_list *list, const struct sim_search 
 static void add_cas(const struct unchecked_list *list, const struct sim_search *search)
 {
     bool is_left_out = search->is_search && !search->plan.has_cas;
-    if (is_left_out && search->cas_crash[0] != '\0') {
+    if (lacks_requests(search)) {
+        return;
+    }
+
+    if (search->server != NULL && sim_abilities(search)->no_cas[0] != '\0') {
+        add_item(list, "cas", sim_abilities(search)->no_cas);
+    } else if (is_left_out && search->cas_crash[0] != '\0') {
         add_item(list, list->has_reasons ? "cas" : "cas (a node crashes at it)", search->cas_crash);
-    } else if (is_left_out) {
+    } else if (is_left_out && search->server == NULL) {
         add_item(list, list->has_reasons ? "cas" : "cas (the program lacks it)",
                  "the program does not answer it with cas_ok or error 22");
     } else if (!search->has_cas) {
@@ -160,8 +181,10 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, text, NULL);
     }
 
-    if (search->guest != NULL && search->lacks_absent) {
-        add_item(&list, "reads of a missing key", "none was answered with error 20");
+    if (search->guest != NULL && search->lacks_absent && !lacks_requests(search)) {
+        add_item(&list, "reads of a missing key",
+                 search->server != NULL ? "no response matched the recipe's missing rule"
+                                        : "none was answered with error 20");
     }
 
     if (options_given(&search->call->options, "lab")) {
@@ -221,14 +244,19 @@ struct coverage sim_coverage(const struct sim_search *search)
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
 
-    advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
-    advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
+    /* The snapshots of a socket server are not seen, and its votes are not probed. */
+    if (search->server == NULL) {
+        advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
+        advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
+    }
     if (search->guest == NULL) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
 
-    advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
-        search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
+    if (search->server == NULL) {
+        advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
+            search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
+    }
     if (!options_given(&search->call->options, "lab")) {
         advice[RAFT_SITUATION_DATA_LOST] = search->plan.cuts_power || counts->cuts > 0
                                                ? COVERAGE_NO_LOSS
@@ -347,6 +375,11 @@ static void print_caveats(const struct sim_search *search)
     } else if (search->may_cut_power && !search->plan.cuts_power) {
         puts("  but the program was not seen to sync its files: use --faults all,power to test "
              "power cuts");
+    }
+
+    if (lacks_requests(search) && !sim_abilities(search)->skips_requests) {
+        puts("  but no client wrote, which most log bugs need: pass a recipe with put and get to "
+             "-f");
     }
 
     if (search->counts.runs < FEW_RUNS) {

@@ -14,11 +14,45 @@ static void add_word(struct sim_search *search, const char *before, const char *
     append(search->words, sizeof search->words, "%s %s", before, raft_quote_word(word).text);
 }
 
+/* Takes the name of a file up to its first unusual character. A name that begins with "-" would
+ * look like an option. */
+static void choose_name(struct sim_search *search, const char *path)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+    const char *slash = strrchr(path, '/');
+    const char *base = slash != NULL ? slash + 1 : path;
+    if (strspn(base, plain) > 0 && *base != '-') {
+        (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain), base);
+    }
+}
+
+static void add_server_words(struct sim_search *search)
+{
+    static const struct {
+        const char *name;
+        const char *before;
+        bool gives_name;
+    } rows[] = {{"file", " -f", true},
+                {"like", " --like", true},
+                {"each", " --each", false},
+                {"join", " --join", false},
+                {"proto", " --proto", false}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const char *value = options_text(&search->call->options, rows[i].name, NULL);
+        if (value != NULL) {
+            add_word(search, rows[i].before, value);
+        }
+        if (value != NULL && rows[i].gives_name) {
+            choose_name(search, value);
+        }
+    }
+}
+
 /* Sets search->words, the arguments that run this program again, and search->name for the files of
  * a finding. The last word that is a file gives the name: "python3 my_raft.py" gives "my_raft". */
 void sim_name_program(struct sim_search *search)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
     const struct options *options = &search->call->options;
     (void)snprintf(search->name, sizeof search->name,
                    options_given(options, "lab") ? "lab" : "sim");
@@ -35,6 +69,7 @@ void sim_name_program(struct sim_search *search)
     }
     search->fields_bytes = strlen(search->words);
 
+    add_server_words(search);
     if (options_given(options, "lab")) {
         add_word(search, " --lab", options_text(options, "lab", ""));
     } else if (options_given(options, "folder")) {
@@ -42,15 +77,11 @@ void sim_name_program(struct sim_search *search)
     }
 
     for (int i = 0; i < options->argc; i++) {
-        const char *base = basename(options->argv[i]);
         add_word(search, i == 0 ? " --" : "", options->argv[i]);
 
-        /* Only the program or an existing file gives the name, up to its first unusual character. A
-         * name that begins with "-" would look like an option. */
-        if ((i == 0 || access(options->argv[i], F_OK) == 0) && strspn(base, plain) > 0 &&
-            *base != '-') {
-            (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain),
-                           base);
+        /* Only the program or an existing file gives the name. */
+        if (i == 0 || access(options->argv[i], F_OK) == 0) {
+            choose_name(search, options->argv[i]);
         }
     }
 }

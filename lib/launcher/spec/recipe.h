@@ -165,6 +165,10 @@ const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 /* Returns the highest N of the words {port} to {portN} in a text; 0 if it has none. */
 uint32_t raft_recipe_count_ports(const char *text);
 
+/* Returns the port of the first node that base_port gives for {port} (kind 0), {port2} (kind 1) and
+ * so on; 0 = none. */
+uint32_t raft_recipe_base_port(const struct raft_recipe *recipe, uint32_t kind);
+
 /* Returns whether a command line is that of a server: it has a port, or {all} or {peers} as an
  * argument. Inside an argument these two may be code, as in python3 -c. */
 bool raft_recipe_marks_server(const char *program);

@@ -185,6 +185,19 @@ static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
     return 0;
 }
 
+uint32_t raft_recipe_base_port(const struct raft_recipe *recipe, uint32_t kind)
+{
+    uint32_t base = 0;
+    for (uint32_t k = 0; k <= kind; k++) {
+        if (recipe->base_ports[k] != 0) {
+            base = recipe->base_ports[k];
+        } else if (base != 0) {
+            base += SERVER_PORT_STEP;
+        }
+    }
+    return base;
+}
+
 /* Must a server have port k? k is 0 for {port}, which each one has, and 1 for {port2}. */
 static bool is_port_needed(const struct raft_spec *spec, uint32_t k)
 {
@@ -239,18 +252,12 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
     enum raft_error error = raft_recipe_read(spec, "the recipe", recipe, message, message_bytes);
     uint32_t in_command = raft_recipe_count_ports(spec->program);
     uint32_t in_recipe = raft_recipe_count_ports(spec->recipe);
-    uint32_t base = base_port != 0 ? base_port : recipe->base_ports[0];
     for (uint32_t k = 0; error == RAFT_OK && (k == 0 || k < in_command || k < in_recipe); k++) {
-        if (base_port == 0 && recipe->base_ports[k] != 0) {
-            base = recipe->base_ports[k];
-        }
+        uint32_t base =
+            base_port != 0 ? base_port + k * SERVER_PORT_STEP : raft_recipe_base_port(recipe, k);
         for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
             uint32_t from_base = base != 0 ? base + i : 0;
             error = give_server_port(spec, &spec->nodes[i], k, from_base, message, message_bytes);
-        }
-
-        if (base != 0) {
-            base += SERVER_PORT_STEP;
         }
     }
 

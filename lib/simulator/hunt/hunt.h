@@ -48,6 +48,8 @@ struct raft_hunt_plan {
     bool tears_writes;          /* .. but most of them keep some sectors of it */
     bool has_files;             /* of a program: some stories crash it inside a save */
     bool has_cas;               /* the nodes know cas */
+    bool has_sockets;           /* the program is a socket server */
+    bool has_setup;             /* .. which must be set up before the first fault */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */

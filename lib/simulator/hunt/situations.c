@@ -289,6 +289,20 @@ static void write_snapshot_overtakes(struct story_writer *writer)
     run_beats(writer, 1);
 }
 
+/* A follower neither reads nor answers, like a machine that hangs, while the leader sends it more
+ * than a socket holds. The others must go on without it. */
+static void write_silent_follower(struct story_writer *writer)
+{
+    enum { BURSTS = 3, WRITES = 100 };
+    raft_hunt_step(writer, "freeze n%u", writer->order[1]);
+
+    for (unsigned i = 0; i < BURSTS; i++) {
+        raft_hunt_step(writer, "ask leader? write key=%d count=%d", BURST_KEY, WRITES);
+        raft_hunt_run(writer, writer->timeout_ms);
+    }
+    raft_hunt_step(writer, "verify\nthaw");
+}
+
 static void write_round(struct story_writer *writer, void (*write)(struct story_writer *))
 {
     /* Nodes with pre-vote give no vote while they hear their leader. */
@@ -349,5 +363,10 @@ void raft_hunt_situations(struct story_writer *writer)
         write_round(writer, write_old_replies);
     } else if (seed % 6 == 2 && writer->plan->has_cas) {
         write_round(writer, write_rival_cas);
+    }
+
+    if (writer->plan->has_sockets && seed % 6 == 0 &&
+        raft_hunt_allows(writer, RAFT_SIM_FAULT_PAUSE)) {
+        write_round(writer, write_silent_follower);
     }
 }

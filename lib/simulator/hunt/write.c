@@ -50,8 +50,10 @@ static void write_head(struct story_writer *writer)
     if (plan->flood_per_peer != 0 && plan->nodes > 1) {
         raft_text_append(more, sizeof more, " flood=%u", plan->flood_per_peer * (plan->nodes - 1));
     }
-    if (!plan->is_builtin_raft) { /* A race of threads may show with only 1 of 20 seeds. */
-        raft_text_append(more, sizeof more, " tries=200");
+
+    /* A race of threads may show with only 1 of 20 seeds. The runs of a server take longer. */
+    if (!plan->is_builtin_raft) {
+        raft_text_append(more, sizeof more, " tries=%d", plan->has_sockets ? 40 : 200);
     }
 
     raft_hunt_step(
@@ -204,6 +206,10 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
                        raft_hunt_allows(&writer, RAFT_SIM_FAULT_CLOCK);
 
     write_head(&writer);
+    if (plan->has_setup) {
+        raft_hunt_step(&writer, "verify");
+    }
+
     write_faults(&writer);
     write_checks(&writer);
     if (writer.can_elect) {
@@ -260,8 +266,9 @@ static void write_aimed_faults(struct story_writer *writer)
                                           "append",   "confirm", "commit"};
     raft_hunt_step(writer, "until lead");
 
-    if (!writer->plan->is_builtin_raft && writer->plan->nodes > 1 &&
-        raft_hunt_allows(writer, RAFT_SIM_FAULT_DUPLICATE) && raft_hunt_chance(writer, 50)) {
+    bool is_stdio = !writer->plan->is_builtin_raft && !writer->plan->has_sockets;
+    if (is_stdio && writer->plan->nodes > 1 && raft_hunt_allows(writer, RAFT_SIM_FAULT_DUPLICATE) &&
+        raft_hunt_chance(writer, 50)) {
         raft_hunt_run(writer, writer->beat_ms);
         duplicate_request(writer);
     }

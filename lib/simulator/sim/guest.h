@@ -55,6 +55,11 @@ struct raft_sim_guest {
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);
     void *printed_context;
+    /* The nodes are socket servers. Their timers depend on the faults of the links, and they may
+     * wait long before they connect again. */
+    bool has_sockets;
+    bool lacks_requests;  /* no client can write or read */
+    bool has_stale_reads; /* a correct node may answer a read with an old value */
 };
 
 /* Call it before the first node starts. The guest must outlive the world. */

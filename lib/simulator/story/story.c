@@ -274,6 +274,13 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
         return false;
     }
 
+    /* The command may have opened a link, over which a connection then goes on at once. */
+    if (story->guest != NULL && story->guest->has_sockets && story->sim != NULL) {
+        for (uint32_t i = 0; i < story->options.nodes; i++) {
+            story->sim->processes[i].is_due_valid = false;
+        }
+    }
+
     /* A program runs during some commands, so it may have reached a planned crash. */
     while (story->guest != NULL && story->sim != NULL && story->sim->has_dead) {
         raft_sim_remove_dead(story->sim);

@@ -130,6 +130,9 @@ struct raft_story_asked {
     bool has_absent;                        /* a read has found no such key */
     bool has_cas;                           /* a cas has got a result */
     bool has_leader_answered;
+    /* If reads may be stale: */
+    bool has_missed_write;   /* a read of a key=new has lacked its confirmed write */
+    bool is_settled;         /* the nodes have had time to apply all writes */
     struct raft_acked acked; /* the confirmed writes of key=new */
     uint32_t reread;         /* results of reads of their keys */
     uint32_t catch_ups;      /* how often `verify all` has seen all nodes catch up */

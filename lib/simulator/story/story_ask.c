@@ -93,6 +93,12 @@ bool raft_story_ask(struct raft_story *story)
         return false;
     }
 
+    /* A search has the same stories for all programs. */
+    if (story->guest != NULL && story->guest->lacks_requests) {
+        raft_story_warn(story, "ask is skipped: that needs a recipe with put and get");
+        return true;
+    }
+
     /* A key of key=new may be read, but not written again. */
     unsigned new_keys = is_read && story->asks != NULL ? story->asks->new_keys : 0;
     if (key < 1 || key > RAFT_STORY_KEYS + new_keys) {
@@ -269,6 +275,12 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
     }
 }
 
+static bool may_be_stale(const struct asked_request *request)
+{
+    const struct raft_sim_guest *guest = request->process->sim->guest;
+    return request->is_read && guest != NULL && guest->has_stale_reads;
+}
+
 /* Fails the run if a read lacks the one write of its key, which was confirmed before. */
 static void check_new_key(const struct asked_request *read, uint64_t value)
 {
@@ -278,6 +290,15 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
     for (size_t i = 0; i < read->acked; i++) {
         struct raft_acked_write *write = &asked->acked.writes[i];
         if (write->key != read->key) {
+            continue;
+        }
+
+        /* A stale read proves a loss only at a leader that has had time to apply the write. */
+        bool is_proof =
+            !may_be_stale(read) ||
+            (asked->is_settled && raft_story_leads(read->process->sim, read->process->id));
+        if (value != write->value && !is_proof) {
+            asked->has_missed_write = true;
             continue;
         }
 
@@ -341,7 +362,8 @@ static void record_answer(struct asked_request *request, const struct answer *an
 
     switch (answer->outcome) {
     case OUTCOME_DONE:
-        operation->done = request->answer;
+        /* A stale read fits any order, like one without a result. */
+        operation->done = may_be_stale(request) ? RAFT_HISTORY_NEVER : request->answer;
         record_result(request, &answer->result, operation);
         break;
     case OUTCOME_REFUSED: /* It did nothing, so it becomes a read without a result. */
@@ -401,7 +423,9 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
     /* Only the result of a read or a cas shows a value. */
     if (answer.outcome == OUTCOME_DONE && (request->is_read || request->expected != 0)) {
         check_new_key(request, operation->result);
-        check_key(request);
+        if (!may_be_stale(request)) {
+            check_key(request);
+        }
     }
 }
 

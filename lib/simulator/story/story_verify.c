@@ -16,8 +16,16 @@ enum {
     VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts or slower exchanges */
     QUICK_READS = 20,     /* after so many tries, verify pauses longer between them */
     READS_AT_ONCE = 32,   /* of keys that were written once */
-    READS_US = 60 * 1000 * 1000 /* the time limit for all of them */
+    READS_US = 60 * 1000 * 1000, /* the time limit for all of them */
+    /* The least time limit for socket servers. Libraries such as gRPC wait longer and longer before
+     * they connect again, whatever the election timeout is. */
+    RECONNECT_US = 30 * 1000 * 1000
 };
+
+static bool has_sockets(const struct raft_story *story)
+{
+    return story->guest != NULL && story->guest->has_sockets;
+}
 
 /* Is a majority of the voters with this flag in the set? True if no member has the flag. */
 static bool is_majority(const struct raft_config *config, uint32_t flag, raft_story_set set)
@@ -182,10 +190,16 @@ static void fail_demand(struct raft_story *story, bool is_read, unsigned key, ra
     }
 
     const char *answered = errors->count > 0 ? "answered with read_ok or error 20" : "answered";
+    const char *confirmed = "confirmed with write_ok";
+    if (has_sockets(story)) {
+        answered = "answered with a value or as missing";
+        confirmed = "confirmed";
+    }
+
     raft_sim_fail(story->sim, &raft_check_liveness, "no %s%s was %s in %.1f s %s, %s",
                   is_read ? "read" : "write", names_key ? of_key : "",
-                  is_read ? answered : "confirmed with write_ok", (double)waited / 1e6,
-                  describe_faults(story->sim), seen);
+                  is_read ? answered : confirmed, (double)waited / 1e6, describe_faults(story->sim),
+                  seen);
 }
 
 /* Every second try goes to the leader, the others to each node in turn. */
@@ -300,6 +314,58 @@ static void read_new_keys(struct raft_story *story)
     }
 }
 
+/* A read that may be stale has missed a write. Reads the key again when no correct leader can lack
+ * it any more. */
+static void read_missed_keys(struct raft_story *story, raft_time time)
+{
+    struct raft_story_asked *asked = raft_story_asked(story);
+    if (!asked->has_missed_write || raft_acked_count(&asked->acked, RAFT_ACKED_UNREAD) == 0) {
+        return;
+    }
+
+    raft_time until = raft_sim_now(story->sim) + time;
+    while (raft_story_step(story, until)) {
+    }
+
+    asked->is_settled = true;
+    read_new_keys(story);
+    asked->is_settled = false;
+    asked->has_missed_write = false;
+}
+
+/* Without requests, the nodes must show one leader that still sends appends after an election
+ * timeout. A deposed leader may send some before it learns of its successor. */
+static void demand_leader(struct raft_story *story, raft_time time)
+{
+    struct raft_sim *sim = story->sim;
+    raft_time began = sim->now;
+    raft_time since = began;
+    raft_id leader = 0;
+    raft_term term = 0;
+
+    do {
+        raft_id present = raft_sim_leader(sim);
+        const struct raft_sim_process *process =
+            present != 0 ? raft_sim_process(sim, present) : NULL;
+        if (process == NULL || present != leader || process->facts->term != term) {
+            leader = present;
+            term = process != NULL ? process->facts->term : 0;
+            since = sim->now;
+        } else if (process->appended >= since + story->options.election_timeout) {
+            return;
+        }
+    } while (raft_story_step(story, began + time));
+
+    /* If a command or a check has failed meanwhile, its message stays. */
+    if (story->why[0] == '\0') {
+        char seen[200] = "";
+        describe_leader(sim, seen, sizeof seen);
+        raft_sim_fail(sim, &raft_check_liveness,
+                      "no leader lasted for an election timeout in %.1f s %s, %s",
+                      (double)(sim->now - began) / 1e6, describe_faults(sim), seen);
+    }
+}
+
 /* Returns the time limit for one request, and for catching up. */
 static raft_time find_time_limit(struct raft_story *story)
 {
@@ -308,7 +374,8 @@ static raft_time find_time_limit(struct raft_story *story)
     raft_time slowest = MAX(story->options.election_timeout, exchange);
 
     /* To repair a log, a correct leader may need a few heartbeats for each request so far. */
-    return VERIFY_TIMEOUTS * slowest + 3 * beat * raft_story_asked(story)->count;
+    raft_time time = VERIFY_TIMEOUTS * slowest + 3 * beat * raft_story_asked(story)->count;
+    return has_sockets(story) ? MAX(time, RECONNECT_US) : time;
 }
 
 /* Reads key 1 and each key that the story has used. */
@@ -351,6 +418,11 @@ static void verify(struct raft_story *story, bool is_all)
         return;
     }
 
+    if (story->guest != NULL && story->guest->lacks_requests) {
+        demand_leader(story, time);
+        return;
+    }
+
     if (!demand_reads(story, time)) {
         return;
     }
@@ -366,6 +438,7 @@ static void verify(struct raft_story *story, bool is_all)
         check_catching_up(story, time);
     }
     read_new_keys(story);
+    read_missed_keys(story, time);
 }
 
 bool raft_story_verify(struct raft_story *story)

@@ -52,6 +52,9 @@ struct raft_adapter_proofs *raft_adapter_proofs_create(void);
  * get it. */
 void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
                            struct raft_span line);
+/* The same for a message of a binary format, which is quoted by its meaning. */
+void raft_adapter_remember_decoded(struct raft_adapter *adapter,
+                                   const struct raft_program_message *message);
 
 /* unread.c */
 struct raft_adapter_fields *raft_adapter_fields_create(void);

@@ -13,6 +13,7 @@
 #include "adapter/internal.h"
 #include "base/assert.h"
 #include "base/text.h"
+#include "gate/gate.h"
 #include "rules/causes.h"
 
 #define NOT_FOUND UINT64_MAX /* as the number of a message */
@@ -92,6 +93,24 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
 
     adapter->has_snapshot |= meaning->type == RAFT_MESSAGE_SNAPSHOT;
     raft_adapter_note_unread(adapter, message);
+}
+
+void raft_adapter_remember_decoded(struct raft_adapter *adapter,
+                                   const struct raft_program_message *message)
+{
+    struct raft_program_message proof = *message;
+    const struct raft_message shown = raft_program_shown(&proof);
+    char line[2 * RAFT_GATE_TEXT];
+    if (shown.type == 0) {
+        return;
+    }
+
+    int at = snprintf(line, sizeof line, "n%u to n%u, %s %llu: ", shown.from, shown.to,
+                      raft_message_type_name(shown.type), (unsigned long long)shown.id);
+    raft_gate_message_text(&shown, line + at, RAFT_GATE_TEXT);
+
+    proof.missing = 0; /* No field of a heartbeat is unread. */
+    raft_adapter_remember(adapter, &proof, (struct raft_span){line, strlen(line)});
 }
 
 /* -- verdicts ---------------------------------------------------------------------------------- */

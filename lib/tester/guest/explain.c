@@ -36,11 +36,14 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
         bool fits;
         const char *text;
     } causes[] = {
-        {sim->has_read_refused,
+        {sim->has_read_refused && guest->server == NULL,
          "a request is refused but applied later: if that can happen, respond with error 0"},
+        {sim->has_read_refused && guest->server != NULL,
+         "a request is refused but applied later: the recipe's refused rule must match only if "
+         "that cannot happen"},
         {sim->has_wrong_cas,
          "a node evaluates a cas against its own store before the commit, or compares incorrectly"},
-        {!guest->report.has_logged_read && !sim->has_wrong_cas,
+        {!guest->report.has_logged_read && !sim->has_wrong_cas && !guest->nodes.has_stale_reads,
          "a read does not go through the log, so a follower, an old leader or a leader that has "
          "not yet committed an entry answers it"},
         {history.has_forwarded,

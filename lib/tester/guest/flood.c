@@ -18,7 +18,7 @@
 #include "guest/internal.h"
 
 enum { REFUSALS_US = 8 * US_PER_S }; /* Heartbeats alone cause far too few refusals in this time. */
-enum { FLOOD_PER_PEER = 5000 };    /* the default; heartbeats each millisecond make 2000 */
+enum { FLOOD_PER_PEER = 5000 };      /* the default; heartbeats each millisecond make 2000 */
 
 void raft_guest_note_progress(struct raft_guest *guest)
 {
@@ -123,6 +123,11 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
 
     if (note_news(flood, node->adapter.id, message)) {
         raft_guest_note_progress(guest);
+    }
+
+    if (sim->now < flood->excused_until) {
+        raft_guest_note_progress(guest);
+        memset(flood->refusals, 0, raft_sim_nodes(sim) * sizeof flood->refusals[0]);
     }
 
     flood->count++;

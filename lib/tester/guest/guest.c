@@ -50,9 +50,10 @@ static bool answers_init(struct raft_guest *guest)
     return guest->list[0].init_end == 0;
 }
 
-struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
-                                   const struct raft_program_names *names,
-                                   struct raft_virtual_end *end)
+static struct raft_guest *open_guest(const struct raft_virtual_program *program,
+                                     const struct raft_node_kind *kind,
+                                     const struct raft_program_names *names,
+                                     struct raft_virtual_end *end)
 {
     struct raft_virtual *cluster = raft_virtual_open(program, end);
     if (cluster == NULL) {
@@ -60,7 +61,7 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
     }
 
     struct raft_guest *guest = raft_calloc(1, sizeof *guest);
-    guest->nodes = (struct raft_sim_guest){.maker = {&raft_guest_kind, guest},
+    guest->nodes = (struct raft_sim_guest){.maker = {kind, guest},
                                            .begin = begin_world,
                                            .progress = raft_guest_progress,
                                            .cut_power = raft_guest_cut_power,
@@ -69,12 +70,41 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                            .finish_crash = raft_guest_finish_crash};
     guest->cluster = cluster;
     guest->given = names;
+    return guest;
+}
+
+struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
+                                   const struct raft_program_names *names,
+                                   struct raft_virtual_end *end)
+{
+    struct raft_guest *guest = open_guest(program, &raft_guest_kind, names, end);
+    if (guest == NULL) {
+        return NULL;
+    }
 
     /* Some programs need the key "id" in messages, and some refuse it. So `init` is tried with the
      * key, and the key stays if the program answers. */
     guest->has_ids = true;
     guest->has_ids = answers_init(guest);
 
+    return guest;
+}
+
+struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
+                                          const struct raft_program_names *names,
+                                          struct raft_virtual_end *end)
+{
+    const struct raft_guest_abilities *abilities = raft_guest_server_abilities(server);
+    struct raft_guest *guest =
+        open_guest(raft_guest_server_program(server), &raft_guest_server_kind, names, end);
+    if (guest == NULL) {
+        return NULL;
+    }
+
+    guest->server = server;
+    guest->nodes.has_sockets = true;
+    guest->nodes.lacks_requests = abilities->no_requests[0] != '\0';
+    guest->nodes.has_stale_reads = abilities->has_stale_reads;
     return guest;
 }
 
@@ -101,6 +131,11 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
 bool raft_guest_unread(const struct raft_guest *guest, enum raft_live_check check, char *why,
                        size_t why_bytes)
 {
+    if (guest->servers != NULL && raft_guest_servers_doubt(guest, check)[0] != '\0') {
+        raft_text_format(why, why_bytes, "%s", raft_guest_servers_doubt(guest, check));
+        return true;
+    }
+
     for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (raft_adapter_unread(&guest->list[i].adapter, check, why, why_bytes)) {
             return true;
@@ -125,7 +160,9 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
 
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
     const char *lack = "";
-    if (!guest->report.has_leader) {
+    if (guest->servers != NULL && raft_guest_servers_limit(guest, check) != NULL) {
+        lack = raft_guest_servers_limit(guest, check);
+    } else if (!guest->report.has_leader) {
         lack = "no message was recognised as coming from a leader";
     } else if (check == RAFT_LIVE_VOTES && !guest->has_vote) {
         lack = "no message was recognised as a vote";
@@ -299,6 +336,7 @@ static void compare_applied(struct raft_adapter *adapter,
 
 static void end_world(struct raft_guest *guest)
 {
+    raft_guest_servers_end(guest);
     for (size_t i = 0; i < RAFT_NODES_MAX; i++) {
         raft_adapter_finish(&guest->list[i].adapter);
         free(guest->list[i].waiting);
@@ -350,6 +388,10 @@ static void begin_world(void *context, struct raft_sim *sim)
                                               .names = &guest->names,
                                               .parsed = &guest->parsed,
                                               .request_id = RAFT_ADAPTER_INIT_ID};
+    }
+
+    if (guest->server != NULL) {
+        raft_guest_servers_begin(guest);
     }
 }
 

@@ -10,6 +10,8 @@
  * is the next event. So a kill can come between a message and a late write to disk. A story can
  * also plan a crash before any such change (crashes.c).
  *
+ * The program is a stdio node (node.c) or a socket server (server/server.h).
+ *
  * A guest serves one world after the other, and keeps its templates meanwhile.
  */
 #ifndef RAFT_GUEST_GUEST_H
@@ -18,6 +20,7 @@
 #include <signal.h>
 
 #include "adapter/adapter.h"
+#include "guest/server/server.h"
 #include "sim/guest.h"
 #include "virtual/virtual.h"
 
@@ -31,6 +34,10 @@ struct raft_guest;
 struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                    const struct raft_program_names *names,
                                    struct raft_virtual_end *end);
+/* The same for a socket server. */
+struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
+                                          const struct raft_program_names *names,
+                                          struct raft_virtual_end *end);
 void raft_guest_close(struct raft_guest **guest); /* NULL is fine */
 
 /* A signal handler sets it. While it is set, each world stops after one turn, as OVERWORKED. */
@@ -97,6 +104,9 @@ bool raft_guest_is_silent(const struct raft_guest *guest);
 /* Has a node of the newest world written a file? */
 bool raft_guest_has_file(const struct raft_guest *guest);
 bool raft_guest_has_synced(const struct raft_guest *guest); /* Has one synced a file? */
+
+/* Returns whether the newest world has ended before the setup of its recipe, and says why. */
+bool raft_guest_awaits_setup(const struct raft_guest *guest, char *why, size_t why_bytes);
 
 /* As raft_virtual_denied(), for the newest world. NULL gives "". */
 const char *raft_guest_denied(const struct raft_guest *guest);

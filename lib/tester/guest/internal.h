@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a guest. node.c is the kind of node; guest.c compares the nodes and keeps the
- * report.
+ * The inside of a guest. node.c and server/node.c are the two kinds of node, and life.c runs their
+ * processes. guest.c compares the nodes and keeps the report.
  */
 #ifndef RAFT_GUEST_INTERNAL_H
 #define RAFT_GUEST_INTERNAL_H
@@ -78,19 +78,22 @@ struct raft_guest_flood {
     struct raft_guest_refusals refusals[RAFT_NODES_MAX];
     bool has_acceptance; /* Without one, the results of the replies may be unread. */
     bool is_found;
+    raft_time excused_until; /* Until then, messages arrive that a fault has held up. */
 };
 
 struct raft_guest {
     struct raft_sim_guest nodes;
     struct raft_virtual *cluster;
+    struct raft_guest_server *server; /* borrowed; NULL = the program is a stdio node */
     const struct raft_program_names *given;
     struct raft_guest_report report;
     bool has_ids; /* messages get the key "id" */
     /* Of the newest world: */
     uint64_t id; /* of the newest message */
     struct raft_sim *sim;
-    struct raft_check check;         /* that has stopped it */
-    struct raft_program_names names; /* with the learnt ones */
+    struct raft_guest_servers *servers; /* NULL without `server` */
+    struct raft_check check;            /* that has stopped it */
+    struct raft_program_names names;    /* with the learnt ones */
     struct raft_adapter_parsed parsed;
     struct raft_live *live;
     bool has_compared; /* the applied commands of two nodes were compared */
@@ -110,13 +113,47 @@ struct raft_guest {
 /* node.c */
 extern const struct raft_node_kind raft_guest_kind;
 bool raft_guest_write(struct raft_adapter *adapter, struct raft_span line);
+
+/* life.c: what both kinds of node do with their process. The first three are for their tables. */
+struct raft_node *raft_guest_create_node(void *context, const struct raft_node_options *options,
+                                         const struct raft_node_ports *ports);
+void raft_guest_destroy_node(struct raft_node *base);
+void raft_guest_advance(struct raft_node *base, raft_time now);
+/* Forgets the former life, sets node->begin, and returns the settings of the next life. */
+struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raft_time now);
+void raft_guest_start_life(struct raft_guest_node *node, const struct raft_virtual_life *life);
+bool raft_guest_can_run(const struct raft_guest_node *node);
+/* Returns when the program needs its next turn without input; UINT64_MAX = never. */
+raft_time raft_guest_find_due(const struct raft_guest_node *node);
+/* Gives the program a turn, with this line or with none, and `take` all its output. Stops the world
+ * if the program ends. */
+typedef void raft_guest_take(struct raft_guest_node *node,
+                             const struct raft_virtual_output *output);
+void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line,
+                         raft_guest_take *take);
+/* Stops the world, because a life has ended or could not begin. */
+void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtual_end *end);
 /* Reads the stacks that the node has printed in its last turn into the report. Returns their
  * number. */
 uint32_t raft_guest_read_stacks(struct raft_guest_node *node);
 /* Shows a line of the program in the trace. */
 void raft_guest_print(struct raft_adapter *adapter, struct raft_span line);
 
+/* server/node.c. The two functions are called for each world. */
+extern const struct raft_node_kind raft_guest_server_kind;
+void raft_guest_servers_begin(struct raft_guest *guest);
+void raft_guest_servers_end(struct raft_guest *guest);
+
+/* server/checks.c */
+/* Returns why this world has not made a check that its kind of server allows; "" = it has. */
+const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_live_check check);
+/* Returns why this kind of server does not allow a check; NULL = it does. */
+const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check);
+raft_index raft_guest_servers_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
+
 /* progress.c */
+/* As raft_facts_stored(), for the facts of this leader. */
+raft_index raft_guest_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
 /* Notes a message that the program has addressed to raftctl. */
 void raft_guest_note_report(struct raft_guest_node *node,
                             const struct raft_program_message *message);

@@ -70,6 +70,14 @@ static void compare_states(const struct raft_guest *guest, char *text, size_t by
     }
 }
 
+raft_index raft_guest_stored(const struct raft_guest *guest, raft_id leader, raft_id id)
+{
+    if (guest->servers != NULL) {
+        return raft_guest_servers_stored(guest, leader, id);
+    }
+    return raft_facts_stored(guest->list[leader - 1].adapter.facts, id);
+}
+
 void raft_guest_progress(void *context, struct raft_sim_progress *progress)
 {
     const struct raft_guest *guest = context;
@@ -78,8 +86,7 @@ void raft_guest_progress(void *context, struct raft_sim_progress *progress)
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         progress->applied[i] = guest->list[i].told.applied;
-        progress->stored[i] =
-            leader != 0 ? raft_facts_stored(guest->list[leader - 1].adapter.facts, i + 1) : 0;
+        progress->stored[i] = leader != 0 ? raft_guest_stored(guest, leader, i + 1) : 0;
         progress->has_acks |= progress->stored[i] != 0;
     }
 

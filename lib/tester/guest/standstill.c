@@ -17,7 +17,8 @@ enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to
 enum standstill_kind {
     STANDSTILL_UNCLEAR,
     STANDSTILL_FLOOD,
-    STANDSTILL_HANG, /* a node has fallen silent */
+    STANDSTILL_HANG,    /* a node has fallen silent */
+    STANDSTILL_BLOCKED, /* the same for a socket server */
     STANDSTILL_NO_LEADER,
     STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
     STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
@@ -34,6 +35,11 @@ static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_HANG] =
         "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
         "the thread or timer for elections and heartbeats has exited, or was never started",
+    [STANDSTILL_BLOCKED] =
+        "the node waits for one peer without a time limit, in connect, send or receive: a send "
+        "blocks when the peer stops reading\n"
+        "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
+        "a connection that has ended is not opened again",
     [STANDSTILL_NO_LEADER] =
         "the election timeout is not randomised again, or a refused vote request resets it\n"
         "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "
@@ -93,7 +99,6 @@ static bool is_refusing(const struct raft_guest *guest, raft_id id)
  * returns one that refuses appends, or 0. */
 static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
 {
-    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
     raft_id behind = leader;
     raft_id refusing = 0;
     for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
@@ -101,7 +106,7 @@ static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
             continue;
         }
 
-        if (raft_facts_stored(facts, id) < raft_facts_stored(facts, behind)) {
+        if (raft_guest_stored(guest, leader, id) < raft_guest_stored(guest, leader, behind)) {
             behind = id;
         }
         if (is_refusing(guest, id)) {
@@ -116,14 +121,13 @@ static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
 /* Does the leader lack a majority for its newest entry, because a running follower stays behind? */
 static bool needs_follower(const struct raft_guest *guest, raft_id leader)
 {
-    struct raft_facts *facts = guest->list[leader - 1].adapter.facts;
     uint32_t copies = 1;
     for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
         if (id == leader || guest->list[id - 1].process->node == NULL || is_refusing(guest, id)) {
             continue;
         }
 
-        if (raft_facts_stored(facts, id) >= raft_facts_stored(facts, leader)) {
+        if (raft_guest_stored(guest, leader, id) >= raft_guest_stored(guest, leader, leader)) {
             copies++;
         }
     }
@@ -151,7 +155,8 @@ static struct standstill diagnose(const struct raft_guest *guest)
     /* A node that hangs can also be why there is no leader, or why it stays behind. */
     raft_id silent = find_silent(guest);
     if (silent != 0) {
-        return (struct standstill){.kind = STANDSTILL_HANG, .stuck = silent};
+        return (struct standstill){
+            .kind = guest->server != NULL ? STANDSTILL_BLOCKED : STANDSTILL_HANG, .stuck = silent};
     }
 
     raft_id leader = raft_sim_leader(guest->sim);
@@ -208,7 +213,7 @@ static void describe_node(const struct raft_guest_node *node, char *text, size_t
     }
 
     struct raft_node_status status;
-    raft_facts_status(node->adapter.facts, &status);
+    raft_node_status(&node->adapter.base, &status);
     raft_text_append(text, bytes, "n%u runs", node->adapter.id);
     if (status.core.term != 0) {
         raft_text_append(text, bytes, ", last seen as %s in term %" PRIu64,
@@ -244,7 +249,8 @@ void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
     uint32_t stacks = raft_guest_read_stacks(&guest->list[standstill.stuck - 1]);
 
     /* If its only thread still sends, it does not hang. */
-    if (stacks == 1 && standstill.kind != STANDSTILL_HANG) {
+    bool is_silent = standstill.kind == STANDSTILL_HANG || standstill.kind == STANDSTILL_BLOCKED;
+    if (stacks == 1 && !is_silent) {
         guest->report.stacks[0] = '\0';
     }
 }

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Starts, runs and ends the process of a node, whether it is a stdio node or a socket server. The
+ * program runs only when it gets a "turn" (virtual/virtual.h).
+ */
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "guest/internal.h"
+#include "guest/stacks.h"
+
+enum { SHOWN_BYTES = 240 };
+/* In one turn a program may advance its clock so far, because runtimes have many short timers. */
+enum { HORIZON_US = 1000 };
+/* In one of SWITCH_SHARE runs, threads also change at 1 of SWITCH_ODDS system calls. */
+enum { SWITCH_SHARE = 2, SWITCH_ODDS = 5 };
+
+/* Nodes begin up to so much apart, because many programs seed their timeouts from the time. */
+enum { STAGGER_US = 10 * 1000 };
+
+/* -- turns ------------------------------------------------------------------------------------- */
+
+void raft_guest_print(struct raft_adapter *adapter, struct raft_span line)
+{
+    struct raft_sim *sim = ((struct raft_guest_node *)adapter)->guest->sim;
+    char text[SHOWN_BYTES];
+    if (line.bytes == 0 || (sim->guest->printed == NULL && !raft_sim_traces(sim, RAFT_SIM_WHY))) {
+        return;
+    }
+
+    raft_text_escape(line, text, sizeof text);
+    raft_sim_trace(sim, RAFT_SIM_WHY, adapter->id, "prints: %s", text);
+    if (sim->guest->printed != NULL) {
+        sim->guest->printed(sim->guest->printed_context, adapter->id, text);
+    }
+}
+
+static enum raft_guest_stop find_stop(const struct raft_virtual_end *end)
+{
+    if (end->cause == RAFT_VIRTUAL_EXITED || end->cause == RAFT_VIRTUAL_SIGNALED) {
+        return RAFT_GUEST_ENDED;
+    }
+    if (end->cause == RAFT_VIRTUAL_OVERWORKED) {
+        return RAFT_GUEST_OVERWORKED;
+    }
+
+    /* The errors are last in the enum. */
+    return end->cause >= RAFT_VIRTUAL_NO_PROGRAM ? RAFT_GUEST_FAILED : RAFT_GUEST_REFUSED;
+}
+
+/* Describes the end of a program by its exit code or signal, and its stderr. */
+static void explain_end(const struct raft_guest_node *node, const struct raft_virtual_end *end,
+                        char *text, size_t bytes)
+{
+    /* Python waits for its other threads, so its main thread may have failed in an earlier turn. */
+    const char *errors = node->guest->errors;
+    if (node->main_error[0] != 0 && strstr(errors, RAFT_ADAPTER_THREAD_ERROR) != NULL) {
+        errors = node->main_error;
+    }
+
+    int signal = end->cause == RAFT_VIRTUAL_SIGNALED ? end->number : 0;
+    raft_adapter_explain_end(errors, end->number, signal, text, bytes);
+}
+
+void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtual_end *end)
+{
+    /* Only the first failure of a world is reported. */
+    struct raft_guest *guest = node->guest;
+    if (raft_sim_failure(guest->sim) != NULL) {
+        return;
+    }
+
+    enum raft_guest_stop stop = find_stop(end);
+    guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
+
+    char explanation[200];
+    const char *how = end->text;
+    if (stop == RAFT_GUEST_ENDED && guest->errors[0] != 0) {
+        explain_end(node, end, explanation, sizeof explanation);
+        how = explanation;
+        (void)snprintf(guest->report.errors, sizeof guest->report.errors, "%.*s",
+                       RAFT_GUEST_TEXT - 1, guest->errors);
+    }
+
+    char text[RAFT_VIRTUAL_TEXT + 16];
+    (void)snprintf(text, sizeof text, "n%u: %s", node->adapter.id, how);
+    raft_guest_stop(guest, stop, "program", text);
+}
+
+/* Keeps and shows the stderr of a turn, and passes all output on. */
+static void read_output(struct raft_guest_node *node, raft_guest_take *take)
+{
+    struct raft_guest *guest = node->guest;
+    struct raft_virtual_output output;
+    size_t used = 0;
+    guest->errors[0] = 0;
+
+    while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
+        if (output.is_stderr && output.frame == NULL) {
+            bool fits = used + output.line.bytes + 2 <= sizeof guest->errors;
+            if (!fits) {
+                used = 0; /* Newer lines replace the older ones. */
+            }
+            (void)snprintf(guest->errors + used, sizeof guest->errors - used, "%s\n",
+                           (const char *)output.line.data);
+            used += strlen(guest->errors + used);
+            raft_guest_print(&node->adapter, output.line);
+        }
+        take(node, &output);
+    }
+
+    const char *error = raft_adapter_main_error(guest->errors);
+    if (error != NULL) {
+        raft_text_format(node->main_error, sizeof node->main_error, "%.*s",
+                         (int)strcspn(error, "\n"), error);
+    }
+}
+
+uint32_t raft_guest_read_stacks(struct raft_guest_node *node)
+{
+    struct raft_guest *guest = node->guest;
+    struct raft_virtual_output output;
+    struct raft_guest_stacks stacks = {.count = 0};
+    while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
+        if (output.frame == NULL) {
+            raft_guest_stacks_read(&stacks, output.line.data);
+        }
+    }
+
+    raft_guest_stacks_write(&stacks, node->adapter.id, guest->report.stacks,
+                            sizeof guest->report.stacks);
+    return stacks.count;
+}
+
+void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, raft_guest_take *take)
+{
+    raft_time now = node->adapter.now;
+    const struct raft_virtual_turn turn = {.now = now * NS_PER_US,
+                                           .horizon = (now + HORIZON_US) * NS_PER_US,
+                                           .line = line,
+                                           .stops_at_line = true,
+                                           .stops_before = node->crashes.calls};
+    bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
+
+    const struct raft_virtual_end *end =
+        raft_virtual_end(node->guest->cluster, node->adapter.id - 1);
+    if (end->cause == RAFT_VIRTUAL_SPINS) {
+        (void)raft_guest_read_stacks(node); /* Any number of them helps. */
+    }
+
+    read_output(node, take);
+    if (!is_alive) {
+        raft_guest_report_end(node, end);
+    } else if (raft_guest_is_interrupted) {
+        raft_guest_stop(node->guest, RAFT_GUEST_OVERWORKED, "program", "interrupted");
+    } else if (node->crashes.calls != 0 && raft_guest_can_run(node)) {
+        raft_guest_crash_if_due(node);
+    }
+
+    node->process->is_due_valid = false; /* Its next timer may have changed. */
+}
+
+bool raft_guest_can_run(const struct raft_guest_node *node)
+{
+    return !node->process->dead && raft_sim_failure(node->guest->sim) == NULL;
+}
+
+raft_time raft_guest_find_due(const struct raft_guest_node *node)
+{
+    uint64_t ns = raft_virtual_due(node->guest->cluster, node->adapter.id - 1);
+
+    /* Rounds up, so that the program's timer has expired when it gets its turn. */
+    return ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
+}
+
+/* -- lives ------------------------------------------------------------------------------------- */
+
+struct raft_node *raft_guest_create_node(void *context, const struct raft_node_options *options,
+                                         const struct raft_node_ports *ports)
+{
+    struct raft_guest *guest = context;
+    struct raft_guest_node *node = &guest->list[options->core.id - 1];
+    struct raft_node_options fixed = *options;
+
+    /* A program is always told the same timers. The T= of a story only sets its time limits. */
+    fixed.core.election_timeout = RAFT_GUEST_ELECTION_TIMEOUT;
+    fixed.core.heartbeat_interval = RAFT_GUEST_HEARTBEAT;
+
+    if (node->wipes != node->process->facts->wipes) { /* wiped since its last start */
+        node->wipes = node->process->facts->wipes;
+        raft_virtual_wipe(guest->cluster, options->core.id - 1);
+        raft_adapter_finish(&node->adapter);
+    }
+
+    struct raft_node *base = raft_adapter_open(&node->adapter, &fixed, ports);
+    raft_guest_observe(node);
+    return base;
+}
+
+struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raft_time now)
+{
+    uint64_t seed = raft_hash_u64(RAFT_HASH_SEED, node->adapter.options.seed);
+    const struct raft_virtual_life life = {
+        .seed = raft_hash_u64(raft_hash_u64(seed, node->adapter.id), node->process->lives),
+        .now = now * NS_PER_US,
+        .switch_odds = seed % SWITCH_SHARE == 0 ? SWITCH_ODDS : 0};
+
+    node->begin = now + (node->process->lives == 1 ? life.seed % STAGGER_US : 0);
+    node->heard = node->begin;
+    node->told = (struct raft_guest_told){.applied = 0};
+    node->guest->errors[0] = node->main_error[0] = 0;
+    return life;
+}
+
+void raft_guest_start_life(struct raft_guest_node *node, const struct raft_virtual_life *life)
+{
+    struct raft_virtual *cluster = node->guest->cluster;
+    if (raft_guest_can_run(node) && !raft_virtual_start(cluster, node->adapter.id - 1, life)) {
+        raft_guest_report_end(node, raft_virtual_end(cluster, node->adapter.id - 1));
+    }
+}
+
+/* The program's files cannot be read, so its last known state is recorded as that of its disk. */
+void raft_guest_destroy_node(struct raft_node *base)
+{
+    struct raft_guest_node *node = (struct raft_guest_node *)base;
+    struct raft_audit_node *seen = node->process->facts;
+    raft_adapter_stop(&node->adapter);
+    raft_virtual_kill(node->guest->cluster, node->adapter.id - 1);
+
+    seen->disk.term = seen->term;
+    seen->disk.vote = node->adapter.promised.term == seen->term ? node->adapter.promised.vote : 0;
+    raft_chain_copy(&seen->disk.chain, &seen->chain, seen->chain.count);
+}
+
+void raft_guest_advance(struct raft_node *base, raft_time now)
+{
+    struct raft_adapter *adapter = &((struct raft_guest_node *)base)->adapter;
+    adapter->now = MAX(adapter->now, now);
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+/* Decides which steps of a recipe can run in virtual time, and says why the others cannot. */
+#include <string.h>
+
+#include "base/text.h"
+#include "guest/server/internal.h"
+
+const char *raft_guest_find_obstacle(const struct raft_recipe_step *step)
+{
+    if (step->source == RAFT_RECIPE_COMMAND) {
+        return "runs a command";
+    }
+    if (step->source == RAFT_RECIPE_HTTP && strstr(step->target, " https://") != NULL) {
+        return "uses TLS";
+    }
+    if (step->source == RAFT_RECIPE_FILE && strcmp(step->target, "log") != 0) {
+        return "reads a file other than log";
+    }
+    return NULL;
+}
+
+/* Writes why the step cannot run, unless `reason` has a text already. */
+static void note_obstacle(const char *name, const struct raft_recipe_step *step,
+                          char reason[RAFT_GUEST_REASON_BYTES])
+{
+    const char *obstacle = raft_guest_find_obstacle(step);
+    if (obstacle != NULL && reason[0] == '\0') {
+        raft_text_format(reason, RAFT_GUEST_REASON_BYTES,
+                         "the %s step in line %u of the recipe %s, which is not possible in "
+                         "virtual time",
+                         name, step->line, obstacle);
+    }
+}
+
+static void find_requests(const struct raft_recipe *recipe, struct raft_guest_abilities *abilities)
+{
+    char *reason = abilities->no_requests;
+    for (uint32_t i = 0; i < recipe->setup.count; i++) {
+        note_obstacle("setup", &recipe->setup.steps[i], reason);
+    }
+    for (uint32_t i = 0; i < recipe->after_start.count; i++) {
+        note_obstacle("after_start", &recipe->after_start.steps[i], reason);
+    }
+    abilities->has_setup = reason[0] == '\0' && recipe->setup.count + recipe->after_start.count > 0;
+
+    note_obstacle("put", &recipe->put, reason);
+    note_obstacle("get", &recipe->get, reason);
+    abilities->skips_requests = reason[0] != '\0';
+
+    bool has_both =
+        recipe->put.source != RAFT_RECIPE_NONE && recipe->get.source != RAFT_RECIPE_NONE;
+    if (!has_both && !abilities->skips_requests) {
+        raft_text_format(reason, RAFT_GUEST_REASON_BYTES,
+                         "that needs a recipe with put and get; see raftctl help servers");
+    }
+
+    note_obstacle("cas", &recipe->cas, abilities->no_cas);
+    if (recipe->cas.source == RAFT_RECIPE_NONE) {
+        raft_text_format(abilities->no_cas, RAFT_GUEST_REASON_BYTES, "the recipe has no cas step");
+    }
+}
+
+/* If no probe is left that shows the leader, the traffic may still do that. */
+static void find_source(const struct raft_recipe *recipe, struct raft_guest_abilities *abilities)
+{
+    abilities->source = RAFT_GUEST_TRAFFIC;
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        const struct raft_recipe_step *step = &recipe->probes[i];
+        bool shows_leader =
+            step->rules[RAFT_RECIPE_ROLE][0] != '\0' || step->rules[RAFT_RECIPE_LEADER][0] != '\0';
+
+        note_obstacle("probe", step, abilities->no_probe);
+        if (shows_leader && raft_guest_find_obstacle(step) == NULL) {
+            abilities->source = RAFT_GUEST_PROBES;
+        }
+    }
+
+    if (recipe->wire == RAFT_RECIPE_BYTES) {
+        abilities->source = RAFT_GUEST_PROBES;
+    } else if (recipe->is_etcd) {
+        abilities->source = RAFT_GUEST_ETCD;
+    }
+}
+
+static bool has_own_hosts(const struct raft_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const char *host = spec->nodes[i].server.host;
+        if (host[0] != '\0' && strcmp(host, "127.0.0.1") != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_recipe *recipe,
+                               struct raft_guest_abilities *abilities)
+{
+    *abilities = (struct raft_guest_abilities){.has_stale_reads = !recipe->is_linearizable};
+    find_requests(recipe, abilities);
+    find_source(recipe, abilities);
+
+    if (spec->program[0] == '\0') {
+        raft_text_format(abilities->no_start, sizeof abilities->no_start,
+                         "the recipe has no run line, so its servers run elsewhere");
+    } else if (strstr(spec->program, "{shared_folder}") != NULL ||
+               strstr(spec->recipe, "{shared_folder}") != NULL) {
+        raft_text_format(abilities->no_start, sizeof abilities->no_start,
+                         "the recipe uses {shared_folder}, but in virtual time each node can write "
+                         "only to its own directory");
+    } else if (has_own_hosts(spec)) {
+        raft_text_format(abilities->no_start, sizeof abilities->no_start,
+                         "the recipe gives a node its own host, but in virtual time all nodes are "
+                         "on 127.0.0.1");
+    }
+}
+
+bool raft_guest_suits_recipe(const struct raft_spec *spec, const struct raft_recipe *recipe)
+{
+    struct raft_guest_abilities abilities;
+    raft_guest_find_abilities(spec, recipe, &abilities);
+
+#ifdef __x86_64__
+    return abilities.no_start[0] == '\0' && !abilities.skips_requests;
+#else
+    return false;
+#endif
+}

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What can be said about the servers of a world as a whole: verdicts, the progress of the nodes,
+ * and the checks that their source of facts does not allow.
+ */
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "base/text.h"
+#include "guest/server/internal.h"
+#include "rules/causes.h"
+
+void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_finding *finding,
+                       uint32_t clues)
+{
+    const struct raft_adapter_rule *rule = raft_adapter_rule(finding->rule);
+    char causes[512] = "";
+
+    /* A wipe excuses a broken rule. */
+    if (raft_sim_failure(guest->sim) != NULL || guest->sim->has_forgotten) {
+        return;
+    }
+
+    (void)raft_rules_causes(finding->rule, clues, causes,
+                            sizeof causes); /* One cause or several. */
+    guest->report.rule = 1 + finding->rule;
+    guest->report.verdict = raft_json_object();
+    raft_json_add_string(guest->report.verdict, "rule", rule->rule);
+    raft_json_add_string(guest->report.verdict, "causes", causes);
+
+    struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
+        raft_json_add_string(messages, NULL, finding->lines[i]);
+    }
+
+    raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(rule->check), finding->text);
+}
+
+void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
+{
+    struct raft_guest_lead *first = &node->guest->leads[term % RAFT_GUEST_TERMS];
+    if (first->term == term && first->id != node->adapter.id) {
+        struct raft_traffic_finding finding = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER, .term = term};
+        raft_text_format(finding.text, sizeof finding.text, "n%u and n%u both lead term %" PRIu64,
+                         first->id, node->adapter.id, term);
+        raft_guest_accuse(node->guest, &finding, 0);
+    }
+
+    first->term = term;
+    first->id = node->adapter.id;
+    node->guest->servers->has_claim = true;
+}
+
+void raft_guest_doubt(struct raft_guest_servers *servers, enum raft_live_check check,
+                      const char *why)
+{
+    if (servers->doubts[check][0] == '\0') {
+        raft_text_format(servers->doubts[check], sizeof servers->doubts[check], "%s", why);
+    }
+}
+
+const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_live_check check)
+{
+    return guest->servers->doubts[check];
+}
+
+const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check)
+{
+    enum raft_guest_source source = guest->server->abilities.source;
+    if (source == RAFT_GUEST_TRAFFIC) {
+        return raft_traffic_explain_limit(check);
+    }
+
+    if (source == RAFT_GUEST_ETCD) {
+        return check == RAFT_LIVE_STATE_MACHINE
+                   ? "etcd does not report the entries that it applies; only its responses were "
+                     "checked"
+                   : NULL;
+    }
+
+    if (check != RAFT_LIVE_ELECTION) {
+        return "it cannot be checked with probes";
+    }
+    return guest->servers->has_claim ? NULL : "no probe has shown a leader with its term";
+}
+
+/* The traffic shows what a follower has accepted. That says nothing if a part of it is not read,
+ * and without requests a correct leader may send no entries. */
+static raft_index find_accepted(const struct raft_guest *guest, raft_id leader, raft_id id)
+{
+    const struct raft_guest_host *hosts = guest->servers->hosts;
+    raft_term term = guest->list[leader - 1].process->facts->term;
+    raft_index last = 0;
+
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (hosts[i].state != NULL && raft_traffic_has_missed(hosts[i].state)) {
+            return 0;
+        }
+
+        /* The leader has all that its followers have accepted. */
+        if ((id == leader || id == i + 1) && hosts[i].accepted.term == term) {
+            last = MAX(last, hosts[i].accepted.last);
+        }
+    }
+    return guest->nodes.lacks_requests ? 0 : last;
+}
+
+raft_index raft_guest_servers_stored(const struct raft_guest *guest, raft_id leader, raft_id id)
+{
+    switch (guest->servers->source) {
+    case RAFT_GUEST_TRAFFIC:
+        return find_accepted(guest, leader, id);
+    case RAFT_GUEST_ETCD:
+        return raft_facts_stored(guest->list[leader - 1].adapter.facts, id);
+    case RAFT_GUEST_PROBES:
+        break;
+    }
+    return 0;
+}

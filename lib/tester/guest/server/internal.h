@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The inside of a guest that is a socket server.
+ *
+ *     abilities.c  decides which steps of the recipe can run
+ *     server.c     makes the commands of the nodes
+ *     node.c       is the kind of node
+ *     network.c    passes frames between the nodes, with carrier/carrier.h
+ *     calls.c      sends one step of the recipe over a connection; clients.c, setup.c and probes.c
+ *                  use it
+ *     traffic.c    reads the messages of any server, and etcd.c those of etcd
+ *     checks.c     compares the nodes, and says what was not checked
+ */
+#ifndef RAFT_GUEST_SERVER_INTERNAL_H
+#define RAFT_GUEST_SERVER_INTERNAL_H
+
+#include "carrier/carrier.h"
+#include "guest/internal.h"
+#include "guest/server/server.h"
+#include "probe/outcome.h"
+#include "traffic/witness.h"
+
+/* A cluster of one size. The arguments of a node name its peers, so they depend on the size. */
+struct raft_guest_cluster {
+    struct raft_spec spec;
+    uint32_t commands[RAFT_NODES_MAX]; /* by id - 1, for raft_virtual_life */
+};
+
+struct raft_guest_server {
+    struct raft_spec spec;
+    struct raft_recipe recipe;
+    struct raft_guest_abilities abilities;
+    struct raft_virtual_program *program;
+    struct raft_proto *proto; /* NULL = none */
+    struct raft_probe_rules put, get, cas;
+    struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
+    bool runs_probe[RAFT_RECIPE_STEPS_MAX];
+    struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];
+    struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
+};
+
+/* How far `setup` or `after_start` is. */
+struct raft_guest_sequence {
+    const struct raft_recipe_sequence *steps;
+    bool is_asking;
+    struct raft_probe_rules rules; /* of the step that is under way */
+    uint32_t done;
+    raft_id node;      /* that gets the next step */
+    char failure[256]; /* of the last try; "" = none */
+};
+
+/* The newest append that a node has accepted. */
+struct raft_guest_acceptance {
+    raft_term term;
+    raft_index last;
+};
+
+/* What a node has as a server. Its `record` lasts, and the rest begins again with each life. */
+struct raft_guest_host {
+    struct raft_traffic_record record;
+    bool is_up;
+    struct raft_guest_call *calls; /* a list of the open ones */
+    uint32_t requests;             /* of clients, among them */
+    struct raft_guest_sequence after_start;
+    raft_time setup_due; /* when it next tries a step of a sequence */
+    /* With RAFT_GUEST_TRAFFIC: */
+    struct raft_traffic_state *state;
+    struct raft_traffic_witness *witness;
+    raft_index commit;
+    struct raft_guest_acceptance accepted;
+    /* With probes: */
+    struct raft_probe_reading reading;
+    raft_time probes_due[RAFT_RECIPE_STEPS_MAX]; /* UINT64_MAX = not polled, or it is under way */
+    struct raft_status told;                     /* role, term and leader, as the observers know */
+};
+
+/* The servers of one world. */
+struct raft_guest_servers {
+    struct raft_guest_server *server;
+    const struct raft_guest_cluster *cluster; /* NULL = its commands could not be made */
+    struct raft_virtual_end failure;          /* why not */
+    enum raft_guest_source source;            /* changes if etcd's messages become unreadable */
+    struct raft_carrier *carrier;
+    uint64_t count; /* gives ids to calls, datagrams and etcd's messages */
+    bool has_claim; /* a leader was seen with its term */
+    struct raft_guest_sequence setup;
+    char kept[RAFT_RECIPE_KEPT_MAX][RAFT_RECIPE_VALUE_BYTES];
+    struct raft_traffic_layouts layouts;
+    char group[RAFT_TRAFFIC_NAME_BYTES];               /* the Raft group that is read; "" = any */
+    char doubts[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* why a check was not made; "" = it was */
+    struct raft_guest_host hosts[];                    /* by id - 1 */
+};
+
+static inline struct raft_guest_host *raft_guest_host_of(const struct raft_guest_node *node)
+{
+    return &node->guest->servers->hosts[node->adapter.id - 1];
+}
+
+static inline const struct raft_recipe *raft_guest_recipe_of(const struct raft_guest_node *node)
+{
+    return &node->guest->server->recipe;
+}
+
+/* abilities.c. Returns what a step does that cannot run, such as "runs a command"; else NULL. */
+const char *raft_guest_find_obstacle(const struct raft_recipe_step *step);
+
+/* server.c. Makes the commands at the first call for a size. NULL: *end says why. */
+const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_server *server,
+                                                         uint32_t nodes,
+                                                         struct raft_virtual_end *end);
+
+/* network.c */
+struct raft_carrier *raft_guest_create_carrier(struct raft_guest *guest);
+/* Takes a frame that the node has sent. */
+void raft_guest_take_frame(struct raft_guest_node *node, const struct raft_frame *frame,
+                           struct raft_span data);
+/* Takes a packet of another node. */
+void raft_guest_take_packet(struct raft_guest_node *node, const struct raft_packet *packet);
+void raft_guest_give_frame(struct raft_guest_node *node, const struct raft_frame *frame,
+                           const void *data);
+
+/* calls.c */
+struct raft_guest_question {
+    const struct raft_recipe_step *step;
+    const struct raft_probe_rules *rules; /* borrowed until the answer */
+    struct raft_span key, value, old;
+    uint32_t timeout_ms;
+    /* Is called once, and never by raft_guest_call() itself. It must not begin another call. */
+    void (*done)(struct raft_guest_node *node, void *context, struct raft_probe_answer *answer);
+    void *context;
+};
+struct raft_recipe_words raft_guest_words(const struct raft_guest_node *node);
+/* False: the step cannot be sent, and `why` says so. */
+bool raft_guest_call(struct raft_guest_node *node, const struct raft_guest_question *question,
+                     char *why, size_t why_bytes);
+/* Takes a frame of the node for one of its calls. */
+void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame *frame,
+                           struct raft_span data);
+raft_time raft_guest_calls_due(const struct raft_guest_node *node);
+/* Gives up the calls whose time is over, or all of a node that is down. */
+void raft_guest_calls_expire(struct raft_guest_node *node);
+/* As raft_probe_describe(). */
+void raft_guest_describe_answer(const struct raft_guest_node *node, const char *verb,
+                                const struct raft_probe_answer *answer, char *text, size_t bytes);
+
+/* clients.c: `submit` of the kind. */
+void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,
+                       struct raft_span command, raft_node_done done, void *context);
+
+/* setup.c */
+void raft_guest_setup_start(struct raft_guest_node *node);
+void raft_guest_setup_run(struct raft_guest_node *node);
+bool raft_guest_is_set_up(const struct raft_guest_servers *servers);
+
+/* probes.c */
+void raft_guest_probes_start(struct raft_guest_node *node);
+raft_time raft_guest_probes_due(const struct raft_guest_node *node);
+void raft_guest_probes_run(struct raft_guest_node *node);
+void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line);
+void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_node_status *status);
+
+/* traffic.c and etcd.c each set the four functions for taps. */
+void raft_guest_traffic_tap(struct raft_carrier_host *host);
+void raft_guest_etcd_tap(struct raft_carrier_host *host);
+
+/* traffic.c */
+void raft_guest_traffic_start(struct raft_guest_node *node);
+void raft_guest_traffic_stop(struct raft_guest_node *node);
+/* Reads a datagram at one of its two nodes. Returns its Raft message. */
+struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_id peer,
+                                             bool is_sent, const struct raft_frame *frame,
+                                             struct raft_span data);
+
+/* checks.c */
+/* Stops the world with this verdict. clues: of rules/causes.h. */
+void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_finding *finding,
+                       uint32_t clues);
+/* Stops the world if another node has led this term. */
+void raft_guest_claim_term(struct raft_guest_node *node, raft_term term);
+/* Keeps the first reason why this world cannot make a check. */
+void raft_guest_doubt(struct raft_guest_servers *servers, enum raft_live_check check,
+                      const char *why);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A socket server with its recipe (spec/recipe.h), prepared for virtual time. A guest (guest.h)
+ * runs it as the nodes of a world.
+ *
+ * The recipe means what it means for a real cluster. Its clients, probes and setup use virtual
+ * connections to the node. The state of a node comes from its traffic, from etcd's messages or from
+ * the probes. Nothing answers a request in place of the server.
+ *
+ * A step that needs the real world, such as a command, is left out with all that depends on it.
+ */
+#ifndef RAFT_GUEST_SERVER_H
+#define RAFT_GUEST_SERVER_H
+
+#include "spec/recipe.h"
+#include "virtual/virtual.h"
+
+enum { RAFT_GUEST_REASON_BYTES = 200 };
+
+/* Where the role and the term of a node come from. */
+enum raft_guest_source { RAFT_GUEST_TRAFFIC, RAFT_GUEST_ETCD, RAFT_GUEST_PROBES };
+
+/* What a recipe allows in virtual time. A reason is "" if the thing is possible. */
+struct raft_guest_abilities {
+    enum raft_guest_source source;
+    char no_start[RAFT_GUEST_REASON_BYTES];    /* the server cannot run at all */
+    char no_requests[RAFT_GUEST_REASON_BYTES]; /* put and get */
+    char no_cas[RAFT_GUEST_REASON_BYTES];
+    char no_probe[RAFT_GUEST_REASON_BYTES]; /* why the first probe that is left out cannot run */
+    bool skips_requests;                    /* no_requests is about a step that the recipe has */
+    bool has_stale_reads;
+    bool has_setup; /* the steps of `setup` and `after_start` run, and there are some */
+};
+
+void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_recipe *recipe,
+                               struct raft_guest_abilities *abilities);
+
+/* Returns whether a search is worth trying: nothing that is known without starting the server keeps
+ * it or its clients from virtual time. */
+bool raft_guest_suits_recipe(const struct raft_spec *spec, const struct raft_recipe *recipe);
+
+struct raft_guest_server;
+
+/* Reads the recipe, and tries the program as raft_virtual_prepare() does. The spec is copied; its
+ * nodes are a pattern for clusters of any size. NULL: *end says why. */
+struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec,
+                                                    struct raft_virtual_end *end);
+void raft_guest_server_release(struct raft_guest_server **server); /* NULL is fine */
+
+/* Both are borrowed. */
+struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server);
+const struct raft_guest_abilities *
+raft_guest_server_abilities(const struct raft_guest_server *server);
+
+#endif
