@@ -314,6 +314,7 @@ static void report_only_situations(const struct chaos *chaos, struct raft_json *
         print_object(json);
         return;
     }
+    chaos_suggest_sim(chaos);
     chaos_print_verdict_of_situations(chaos);
     raft_json_free(&json);
 }
@@ -398,6 +399,7 @@ void chaos_report(struct chaos *chaos)
     if (code == EXIT_DONE) {
         coverage_print(&coverage, "also tried", "not tried");
     }
+    chaos_suggest_sim(chaos);
     chaos_print_verdict(chaos, json);
 
     /* The faults of this run have not caused a failure from before it. */

@@ -13,9 +13,25 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
+#include "base/quote.h"
+#include "guest/server/server.h"
 #include "inject/fault_make.h"
 
 static struct raft_spec spec; /* of the cluster, if chaos->recipe is set */
+
+void chaos_suggest_sim(const struct chaos *chaos)
+{
+    int code = chaos->verdict.code;
+    bool is_accused = code == EXIT_VIOLATED || code == EXIT_NOT_LIVE || code == EXIT_NODE_DIED;
+    if (chaos->recipe == NULL || !is_accused || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
+        return;
+    }
+
+    char path[PATH_MAX];
+    raft_paths_spec(&chaos->call->paths, path, sizeof path);
+    printf("to find a failure that replays exactly: raftctl sim -f %s\n",
+           raft_quote_word(path).text);
+}
 
 void chaos_choose(struct chaos *chaos)
 {

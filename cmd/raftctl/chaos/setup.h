@@ -11,6 +11,9 @@
  * do not apply. Ends the program if --faults names a fault that cannot be made. */
 void chaos_choose(struct chaos *chaos);
 
+/* Prints the command for `sim` if the verdict accuses a server that `sim` is likely to run. */
+void chaos_suggest_sim(const struct chaos *chaos);
+
 /* Returns the mask of the faults that may be drawn now. */
 uint64_t chaos_choose_faults(struct chaos *chaos);
 
