@@ -1,0 +1,149 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Socket servers in virtual time, with short stories. `bin/soak sockets` runs the searches.
+# bats file_tags=tester
+# shellcheck disable=SC1083 # The braces are placeholders.
+load ../cli.bash
+load ../../programs/servers/virtual/subjects.bash
+
+setup() {
+  cluster_home
+  cd "$BATS_TEST_TMPDIR" || return 1
+  export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
+  raftctl sim --story /dev/null -- cat 2> why || true
+  ! grep -q "this machine cannot" why || skip "$(cat why)"
+}
+teardown() { cluster_down; }
+
+story() { printf '%s\n' 'nodes 3 T=1000ms beat=100ms' 'start all' "$@" > s.story; }
+
+# play CODE [OPTION..]
+play() { run "-$1" raftctl sim --story s.story "${@:2}" "${subject[@]}"; }
+
+# edit SCRIPT: the subject is socket_raft.py with this edit of sed.
+edit() {
+  sed "$1" "$CHECKOUT/clusters/own/socket_raft.py" > my.py
+  subject=(-- /usr/bin/python3 my.py {host}:{port} {peers})
+}
+
+# survives SUBJECT [RESTART]: it keeps its data through faults, and does the same again.
+survives() {
+  choose_subject "$1"
+  story 'elect n1' 'ask n1 write' 'run for 20ms' 'isolate n1' 'elect n2 voters=n3' 'ask all write' \
+    'run for 20ms' "${2:-restart all --power}" 'verify all'
+  play 0 --trace
+  assert_line --regexp 'n2 .*-> leader'
+  local first=$output
+  play 0 --trace
+  assert_equal "$output" "$first"
+}
+
+# fails_until_fixed SUBJECT:BUG CODE REGEXP
+fails_until_fixed() {
+  choose_subject "$1"
+  play "$2" -q
+  assert_line --regexp "$3"
+  choose_subject "${1%:*}"
+  play 0 -q
+}
+
+@test "sim: a Python server over UDP" { survives udp-python; }
+@test "sim: a Python server over TCP" { survives tcp-python; }
+@test "sim: a Python server over HTTP, with a probe of its log" { survives http-python 'restart all'; }
+
+# bats test_tags=needs:go
+@test "sim: a Go server over net/rpc, with a file from its recipe" { survives tcp-go; }
+
+# bats test_tags=needs:node
+@test "sim: a Node.js server over HTTP" { survives http-js; }
+
+# bats test_tags=needs:etcd
+@test "sim: etcd, whose messages are decoded" {
+  survives etcd
+  assert_line --regexp 'n2 sends append to n3: term'
+}
+
+# bats test_tags=needs:etcd
+@test "sim: a serializable read of etcd is stale" {
+  story 'verify all' 'isolate n3' 'elect n1 voters=n2' 'ask n1 write' 'run for 50ms' 'ask n3 read' 'run for 50ms'
+  fails_until_fixed etcd:serializable 10 '^UNSAFE: no order of the requests'
+}
+
+# bats test_tags=needs:node
+@test "sim: a power cut takes the log that a server has not synced" {
+  story 'elect n1' 'ask n1 write' 'run for 50ms' 'restart all --power' 'verify all'
+  fails_until_fixed http-js:nosync 13 'JSON'
+}
+
+@test "sim: a leader blocks on the socket of a follower that does not read" {
+  story 'elect n1' 'verify all' 'freeze n3' 'ask n1 write count=100' 'run for 3s' 'verify'
+  fails_until_fixed tcp-python:blocks 12 '^NOT LIVE: '
+}
+
+@test "sim: a search without a recipe shrinks a finding, and names what it has not checked" {
+  edit 's/ and message."vote_granted".//'
+  run -10 raftctl sim --nodes 3 --seed 1 --for 600 "${subject[@]}"
+  assert_line --regexp "^Again: raftctl sim --story my.story -- .* '\{peers\}'$"
+  [[ -s my.html ]]
+
+  mv my.story s.story
+  play 10
+  edit ''
+  play 0
+  run -0 raftctl sim -v --nodes 3 --seeds 1..1 "${subject[@]}"
+  assert_line --regexp '^Not checked: linearizability.*put and get'
+}
+
+@test "sim: --each, --join, --fields and env reach the server" {
+  edit 's/"term"/os.environ["WORD"]/g'
+  story 'elect n1' 'expect n1 leader'
+  WORD=era play 0 --each '127.0.0.1:{port}' --join ' ' --fields term=era
+
+  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' 'env: {WORD: era}' > my.yaml
+  subject=(-f my.yaml)
+  play 0 --fields term=era
+}
+
+@test "sim: setup runs before the first request, and its values are kept" {
+  choose_subject tcp-python
+  sed "s,tcp_raft.py,'$subjects_folder/tcp_raft.py',; s,{key},{setup.word}{key},g" "${subject[1]}" > my.yaml
+  echo "setup: [{tcp: '{port2}', send: \"put a b\\n\", ok: done|follower, keep: {word: (o)}}]" >> my.yaml
+  subject=(-f my.yaml)
+  story 'verify all'
+  play 0
+}
+
+@test "sim: a step that runs a command is left out, with what depends on it" {
+  edit ''
+  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' "put: {command: 'touch $PWD/ran {key} {value}', ok: done}" \
+    "get: {command: 'touch $PWD/ran {key}', value: '(.*)'}" > my.yaml
+  run -0 raftctl sim --nodes 3 --seeds 1..1 -f my.yaml
+  assert_line --regexp 'the put step in line 2 .* runs a command.*linearizability .* not checked'
+  [[ ! -e ran ]]
+}
+
+@test "sim: a server that cannot run in virtual time is not accused" {
+  local change
+  for change in 's/^    while True:/    os.system("true")\n&/' 's/time.monotonic()/time.process_time()/' \
+    's/^    while True:/    socket.socket(socket.AF_INET, socket.SOCK_RAW, 1)\n&/'; do
+    edit "$change"
+    run -11 raftctl sim --nodes 3 --seeds 1..1 "${subject[@]}"
+    assert_output --partial chaos
+  done
+
+  echo 'run: cat {shared_folder} {port}' > my.yaml
+  run -11 raftctl sim -f my.yaml
+  assert_output --regexp 'shared_folder.*chaos'
+}
+
+@test "chaos names the sim command for a server that it accuses" {
+  require_pidfd_getfd
+  edit 's/ and message."vote_granted".//'
+  raftctl up 3 -d "${subject[@]}"
+  run -10 raftctl chaos --situations
+  local command
+  command=$(sed -n 's/^to find a failure that replays exactly: //p' <<< "$output")
+
+  story 'elect n1 voters=n2' 'elect n3' 'run for 200ms'
+  run -10 eval "$command --story s.story"
+}
