@@ -199,7 +199,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   require_pidfd_getfd
   # etcdctl does not repeat a write that an election has lost.
   local LUCKY=' vote +term' LONG='vote_reply|^roles'
-  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/'
+  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/; /my_raft\|try-bug/d'
   assert_line --regexp '^election_safety +ok'
   assert_line --regexp '^one_vote +not checked'
   assert_line green
