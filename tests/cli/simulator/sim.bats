@@ -133,7 +133,7 @@ teardown() { cluster_down; }
   run -0 raftctl sim "${small[@]}"
   assert_line --index 0 --regexp '^seed 7: passed '
   run -0 raftctl sim --seeds 1..2 "${small[@]}"
-  assert_line --index 0 --partial "seeds 1..2: 2 held"
+  assert_line --index 0 --partial "seeds 1..2: 2 passed"
   run -2 raftctl sim --seeds 1..2 --seed 7
   echo 'nodes 1' >a.story
   run -0 raftctl sim --story a.story
@@ -233,7 +233,7 @@ teardown() { cluster_down; }
   assert_line "raftctl: sim: warning: --seed has no effect with a story"
   run -0 raftctl sim --seeds 1..1 --nodes 1 --time 10 --faults none --choices some
   assert_line --index 0 "raftctl: sim: warning: --choices has no effect with --seeds"
-  assert_line --index 1 --partial "1 held"
+  assert_line --index 1 --partial "1 passed"
   run -1 raftctl sim --replay nosuch --choices some --json
   assert_line "raftctl: sim: warning: --choices has no effect with --replay"
   run -4 raftctl sim --from nosuch --faults none

@@ -114,6 +114,7 @@ END
       sed "/^run: java/{s/java/&$flag/;b}; /^run:/s/\$/$flag/" "$CHECKOUT/tests/compat/recipes-0.7/$name.yaml" > old.yaml
       run -1 raftctl up 1 -d -c default -f old.yaml
       raftctl down
+      rm "$(raftctl path)/unstarted" # 0.7 left no such marker, with which up replaces a cluster.
       mv started first
       run -1 raftctl up -d --like "$name"
       assert_output --partial 'keeps the recipe that it was created with'
