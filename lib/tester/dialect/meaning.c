@@ -10,6 +10,7 @@
  * from_zero names each index that was -1 for an empty log. If prev_log_index is in it, the
  * program's log counts from 0. If it has "unknown", no index can be read.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,6 +111,22 @@ static void format_value(const struct raft_program_key *key, char *text, size_t 
     free(json);
 }
 
+/* Reads the name of an enum's value, such as SUCCESS or FAILURE_PREVLOG. The key must say what the
+ * word is about: "status": "ok" may only confirm that the request has arrived. */
+static bool read_result_word(const struct raft_program_key *key, char *value, bool *is_yes)
+{
+    if (key->kind != RAFT_JSON_STRING || !raft_program_matches("*succe* *grant*", key->simple)) {
+        return false;
+    }
+
+    for (char *at = value; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+
+    *is_yes = raft_program_matches("true yes ok success succeeded granted accepted", value);
+    return *is_yes || raft_program_matches("false no fail* reject* refused denied", value);
+}
+
 bool raft_program_read_result(const struct raft_program_key *key, const char *given, bool *is_yes)
 {
     char name[RAFT_PROGRAM_TYPE_BYTES];
@@ -136,7 +153,7 @@ bool raft_program_read_result(const struct raft_program_key *key, const char *gi
     }
 
     *is_yes = raft_program_matches("true 1", value);
-    return raft_program_matches("true false 0 1", value);
+    return raft_program_matches("true false 0 1", value) || read_result_word(key, value, is_yes);
 }
 
 /* A value that is neither yes nor no makes the field missing. */
