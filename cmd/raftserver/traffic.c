@@ -174,6 +174,9 @@ static void skip_bytes(void *context, const char *why, bool is_final)
         traffic.has_news = true;
     }
 
+    if (raft_traffic_lacks_proto(tap->reader)) {
+        traffic_note_needs_proto(why);
+    }
     traffic_note_unread(tap->peer, why, tap->is_lost);
 }
 

@@ -35,6 +35,7 @@ static struct {
     struct traffic_hints hints;
     char format[TEXT_BYTES];
     char unread[TEXT_BYTES];
+    char needs_proto[TEXT_BYTES];
     char group[TEXT_BYTES];
     char mixed[TEXT_BYTES];
     char doubts[RAFT_LIVE_COUNT][TEXT_BYTES]; /* why a check is not made although it could be */
@@ -43,8 +44,11 @@ static struct {
 static const struct {
     const char *key;
     char *text;
-} texts[] = {
-    {"format", note.format}, {"unread", note.unread}, {"group", note.group}, {"mixed", note.mixed}};
+} texts[] = {{"format", note.format},
+             {"unread", note.unread},
+             {"needs_proto", note.needs_proto},
+             {"group", note.group},
+             {"mixed", note.mixed}};
 
 static void add_reasons(struct raft_json *json)
 {
@@ -242,6 +246,11 @@ void traffic_note_unread(raft_id peer, const char *why, bool had_messages)
     if (had_messages) {
         note_doubt(RAFT_LIVE_ELECTION, text);
     }
+}
+
+void traffic_note_needs_proto(const char *why)
+{
+    (void)note_once(note.needs_proto, why);
 }
 
 /* -- groups ------------------------------------------------------------------------------------ */

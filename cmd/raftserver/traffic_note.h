@@ -6,6 +6,7 @@
  *
  *     format   of the messages of Raft, if one was understood
  *     unread   why some bytes were not read
+ *     needs_proto  the same, if a .proto file would make them readable
  *     hints    for each field or type that was not found: a message that may have it
  *     has_term whether a request with a term was seen
  *     group    the only Raft group that is shown, if messages name one
@@ -26,6 +27,7 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
                           const struct raft_traffic_message *message);
 /* had_messages: the connection has carried messages of Raft, so further ones are missed. */
 void traffic_note_unread(raft_id peer, const char *why, bool had_messages);
+void traffic_note_needs_proto(const char *why);
 void traffic_note_mixed(void);
 /* Whether any node has proved that its elections are not safe. */
 bool traffic_note_has_verdict(void);

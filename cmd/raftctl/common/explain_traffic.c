@@ -79,6 +79,14 @@ bool explain_traffic_is_whole(const struct call *call)
     return is_whole;
 }
 
+bool explain_traffic_lacks_proto(const struct call *call)
+{
+    struct traffic_notes notes = read_notes(call);
+    bool lacks_proto = find_text(&notes, "needs_proto") != NULL;
+    free_notes(&notes);
+    return lacks_proto;
+}
+
 /* Prints a hint for each field that no node has found, and a line `program_fields` to complete.
  * Returns whether there was a hint. */
 static bool print_hints(const struct call *call, const struct traffic_notes *notes)
@@ -94,6 +102,8 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
 
         if (field == RAFT_PROGRAM_REQUEST_VOTE || field == RAFT_PROGRAM_APPEND_ENTRIES) {
             say(call, "no message was recognised as %s; unrecognised messages: %s", name, hint);
+        } else if (field == RAFT_PROGRAM_SUCCESS) {
+            say(call, "cannot tell whether this reply reports a success: %s", hint);
         } else {
             say(call, "no field %s was found in: %s", name, hint);
         }
@@ -149,7 +159,9 @@ void explain_traffic(const struct call *call)
      * not Raft's. Then they get no hints. */
     bool is_raft_unread = format == NULL && unread != NULL;
     bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
-    if (is_raft_unread) {
+    if (is_raft_unread && explain_traffic_lacks_proto(call)) {
+        say(call, "the roles are not known; " TRAFFIC_PROTO_ADVICE);
+    } else if (is_raft_unread) {
         say(call, "the roles are not known; add a probe that reads them from a request or from the "
                   "log (see raftctl help servers)");
     } else if (!has_hints && format == NULL) {

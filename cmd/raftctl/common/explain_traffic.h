@@ -17,4 +17,9 @@ void explain_traffic(const struct call *call);
 /* Whether messages of Raft are understood, and no traffic of any node was left unread. */
 bool explain_traffic_is_whole(const struct call *call);
 
+/* Whether gRPC calls are not read for lack of their .proto file. A probe is the wrong advice then,
+ * because it turns the reading of the traffic off. */
+bool explain_traffic_lacks_proto(const struct call *call);
+#define TRAFFIC_PROTO_ADVICE "run raftctl down, then raftctl up --proto FILE (the data is kept)"
+
 #endif

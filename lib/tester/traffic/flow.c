@@ -29,6 +29,11 @@ struct raft_traffic_connection *raft_traffic_open(const struct raft_traffic_sink
     return connection;
 }
 
+bool raft_traffic_lacks_proto(const struct raft_traffic_connection *connection)
+{
+    return connection->lacks_proto;
+}
+
 static bool is_http1(const void *first)
 {
     static const char *const starts[] = {"POST /", "PUT /",    "GET /",   "PATCH /",

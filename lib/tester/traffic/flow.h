@@ -51,6 +51,8 @@ struct raft_traffic_connection;
 struct raft_traffic_connection *raft_traffic_open(const struct raft_traffic_sink *sink);
 void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_traffic_side side,
                        struct raft_span bytes);
+/* Whether a gRPC call was skipped because no .proto file describes it. */
+bool raft_traffic_lacks_proto(const struct raft_traffic_connection *connection);
 void raft_traffic_close(struct raft_traffic_connection **connection);
 
 #endif

@@ -150,6 +150,7 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
     const struct raft_proto_method *method =
         proto != NULL ? raft_proto_find(proto, call->path) : NULL;
     if (method == NULL) {
+        flow->connection->lacks_proto = true;
         raft_traffic_skip(flow, "this gRPC call requires its .proto file: add --proto FILE",
                           (struct raft_span){call->path, strlen(call->path)});
         return;

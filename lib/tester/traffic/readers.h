@@ -43,6 +43,7 @@ struct raft_traffic_connection {
     struct raft_traffic_sink sink;
     struct raft_traffic_flow flows[2]; /* by side */
     bool is_stopped;
+    bool lacks_proto; /* it has carried a gRPC call that no .proto file describes */
 };
 
 /* flow.c. Gives a message to the sink, and frees its body. */
