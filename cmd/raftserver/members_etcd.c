@@ -59,9 +59,17 @@ static bool is_node(const struct raft_json *member, const struct raft_spec_node 
     (void)snprintf(name, sizeof name, "n%u", node->id);
     bool is_found = strcmp(raft_json_string(member, "name", ""), name) == 0;
 
+    char host[sizeof node->server.host + 3];
+    (void)snprintf(host, sizeof host, "//%s:", node->server.host);
+
     for (size_t i = 0; i < raft_json_count(urls); i++) {
         const char *url = raft_json_string_at(urls, i);
         const char *colon = url != NULL ? strrchr(url, ':') : NULL;
+        if (colon != NULL && raft_recipe_has_own_hosts(&server.parts->spec) &&
+            strstr(url, host) == NULL) {
+            continue;
+        }
+
         unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
         for (size_t k = 0; k < sizeof node->server.ports / sizeof node->server.ports[0]; k++) {
             is_found |= port != 0 && port == node->server.ports[k];

@@ -97,6 +97,10 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .report = report_missed,
                                          .stepped = server_rest};
 
+    if (raft_recipe_has_own_hosts(&parts->spec)) {
+        options.host = parts->self->server.host;
+    }
+
     for (uint32_t i = 0; i < parts->spec.nodes_count; i++) {
         uint32_t end = parts->spec.nodes[i].slot + 1;
         options.slots_count = MAX(options.slots_count, end);

@@ -33,8 +33,8 @@ static void add_option(const struct up *up, struct raft_json *recipe, const char
               name, name, raft_quote_word(text).text);
     }
 
-    if (text[0] == 0 || strlen(text) >= bytes) {
-        fatal(up->call, EXIT_USAGE, "--%s requires a value of 1 to %zu bytes", name, bytes - 1);
+    if (strlen(text) >= bytes) {
+        fatal(up->call, EXIT_USAGE, "--%s requires a value of at most %zu bytes", name, bytes - 1);
     }
 
     raft_json_add_string(recipe, name, text);
@@ -48,6 +48,9 @@ void up_read_recipe(struct up *up)
         return;
     }
 
+    if (options_text(options, "each", "{port}")[0] == 0) {
+        fatal(up->call, EXIT_USAGE, "--each requires a value, such as '{host}:{port}'");
+    }
     if (!raft_recipe_check_words(options_text(options, "each", ""), 0, why, sizeof why)) {
         fatal(up->call, EXIT_USAGE, "--each: %s", why);
     }

@@ -33,6 +33,12 @@ static bool is_not_empty(const char *text)
     return text[0] != 0;
 }
 
+static bool is_any_text(const char *text)
+{
+    (void)text;
+    return true;
+}
+
 static const struct raft_fields_row step_rows[] = {
 #define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE},
     RAFT_RECIPE_PROBE_RULES(X)
@@ -402,7 +408,8 @@ static const char *const radixes[] = {"10", "16", NULL};
 /* A new key also needs a row in spec_fields.c. */
 static const struct raft_fields_row rows[] = {
     {"each", TEXT((raft_recipe, each)), .wanted = "a string of 1 to 1023 bytes" QUOTES},
-    {"join", TEXT((raft_recipe, join)), .wanted = "a string of 1 to 255 bytes"},
+    {"join", RAFT_FIELD_TEXT, .is_fine = is_any_text, RAFT_FIELD_MEMBER(raft_recipe, join),
+     .wanted = "a string of up to 255 bytes"},
     {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES},
     {"package", TEXT((raft_recipe, package)), .wanted = "a string of 1 to 255 bytes"},
     {"tuning", TEXT((raft_recipe, tuning)), .wanted = "a string of 1 to 255 bytes"},

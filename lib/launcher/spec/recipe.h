@@ -239,6 +239,10 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     size_t message_bytes) RAFT_MUST_USE;
 void raft_recipe_request_finish(struct raft_recipe_request *request);
 
+/* Whether the servers run here, and not all on 127.0.0.1. Two of them may then have the same port
+ * number, so only the host and the port together name a node. */
+bool raft_recipe_has_own_hosts(const struct raft_spec *spec);
+
 /* Prepares each start of a server: makes the node's folder, writes the files that are missing, and
  * waits a moment until the ports are free (else RAFT_BUSY). *line is the command for
  * base/words.h; the caller frees it. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Copies the keys of a recipe from a cluster file into spec->recipe as JSON, and checks them. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -234,6 +235,18 @@ static void check_all_vote(struct raft_fields *fields, const struct raft_tree *r
     }
 }
 
+static bool is_ipv4_loopback(const char *host)
+{
+    struct in_addr address;
+    if (inet_pton(AF_INET, host, &address) != 1) {
+        return false;
+    }
+
+    /* The first and the last address of 127.0.0.0/8 name the network and its broadcast. */
+    uint32_t number = ntohl(address.s_addr);
+    return number >= INADDR_LOOPBACK && number < (INADDR_LOOPBACK | IN_CLASSA_HOST);
+}
+
 void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *root,
                            struct raft_recipe *recipe)
 {
@@ -275,9 +288,10 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
      * belong to raftserver, on 127.0.0.1. */
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
-        if (spec->program[0] != 0 && strcmp(node->endpoint.host, "127.0.0.1") != 0) {
-            raft_fields_complain(fields, raft_spec_reading_of(fields)->nodes[i],
-                                 "the host must be 127.0.0.1 if \"run\" is set");
+        if (raft_spec_runs_program(spec) && !is_ipv4_loopback(node->endpoint.host)) {
+            raft_fields_complain(
+                fields, raft_spec_reading_of(fields)->nodes[i],
+                "the host must be an address from 127.0.0.1 to 127.255.255.254 if \"run\" is set");
         }
 
         if (raft_spec_reading_of(fields)->starts[i] != NULL) {

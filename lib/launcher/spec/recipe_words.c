@@ -624,6 +624,17 @@ static bool uses_shared_folder(const struct raft_recipe_words *words)
            strstr(words->spec->recipe, "{shared_folder}") != NULL;
 }
 
+bool raft_recipe_has_own_hosts(const struct raft_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->nodes_count && raft_spec_runs_program(spec); i++) {
+        const char *host = spec->nodes[i].server.host;
+        if (host[0] != 0 && strcmp(host, "127.0.0.1") != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char **line,
                                     char *message, size_t message_bytes)
 {
@@ -651,7 +662,7 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     for (int k = 0, tries = 0; raft_spec_runs_program(words->spec) && k < RAFT_SPEC_SERVER_PORTS;
          k++) {
         uint16_t port = words->node->server.ports[k];
-        while (!raft_reserve_is_free(port)) {
+        while (!raft_reserve_is_free(words->node->server.host, port)) {
             if (tries++ == PORT_TRIES) {
                 return raft_text_fail(message, message_bytes, RAFT_BUSY,
                                       "another program has its port %u", port);

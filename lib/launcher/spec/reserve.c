@@ -77,9 +77,11 @@ void raft_reserve_share(enum raft_reserve what, int fd, bool is_shared)
     }
 }
 
-bool raft_reserve_is_free(uint16_t port)
+bool raft_reserve_is_free(const char *host, uint16_t port)
 {
-    const struct raft_endpoint endpoint = {.host = "127.0.0.1", .port = port};
+    struct raft_endpoint endpoint = {.port = port};
+    (void)snprintf(endpoint.host, sizeof endpoint.host, "%s", host[0] != 0 ? host : "127.0.0.1");
+
     char why[256];
     bool is_free = true;
     const enum raft_reserve kinds[] = {RAFT_RESERVE_UDP, RAFT_RESERVE_TCP};

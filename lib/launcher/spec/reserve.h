@@ -27,7 +27,7 @@ void raft_reserve_share(enum raft_reserve what, int fd, bool is_shared);
 
 /* Can a server bind this port for TCP and for UDP? The ports of servers are not reserved, because
  * they may lack SO_REUSEADDR. Port 0 is free. */
-bool raft_reserve_is_free(uint16_t port);
+bool raft_reserve_is_free(const char *host, uint16_t port);
 
 /* Is this descriptor a socket that reserves this endpoint? */
 bool raft_reserve_is(enum raft_reserve what, int fd, const struct raft_endpoint *endpoint);

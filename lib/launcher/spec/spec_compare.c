@@ -241,6 +241,11 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
             continue;
         }
 
+        if (wanted->server.host[0] != 0 && strcmp(wanted->server.host, node->server.host) != 0) {
+            snprintf(text, bytes, "n%u at host %s, not %s", node->id, node->server.host,
+                     wanted->server.host);
+        }
+
         for (int k = 0; k < RAFT_SPEC_SERVER_PORTS; k++) {
             uint16_t port = wanted->server.ports[k];
             if (port != 0 && port != node->server.ports[k]) {

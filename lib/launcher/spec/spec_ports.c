@@ -61,14 +61,16 @@ static enum raft_reserve transport_socket_kind(const struct raft_spec *spec)
     return spec->transport == RAFT_TRANSPORT_TCP ? RAFT_RESERVE_TCP : RAFT_RESERVE_UDP;
 }
 
-/* Is this a port of another node? Binding alone is no proof: the port of a node that has just died
- * can be free for a moment. */
-static bool is_port_in_spec(const struct raft_spec *spec, uint16_t port)
+/* Is this a port of another node on this host? Binding alone is no proof: the port of a node that
+ * has just died can be free for a moment. host NULL = on any host. */
+static bool is_port_in_spec(const struct raft_spec *spec, const char *host, uint16_t port)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        bool is_taken = spec->nodes[i].endpoint.port == port || spec->nodes[i].http.port == port;
-        for (int k = 0; k < RAFT_SPEC_SERVER_PORTS; k++) {
-            is_taken |= spec->nodes[i].server.ports[k] == port;
+        const struct raft_spec_node *node = &spec->nodes[i];
+        bool is_taken = node->endpoint.port == port || node->http.port == port;
+        bool shares_host = host == NULL || strcmp(host, node->server.host) == 0;
+        for (int k = 0; k < RAFT_SPEC_SERVER_PORTS && shares_host; k++) {
+            is_taken |= node->server.ports[k] == port;
         }
         if (is_taken) {
             return true;
@@ -115,7 +117,7 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
     for (int i = 0; error == RAFT_BUSY && i < PORT_TRIES; i++) {
         uint16_t port = draw_port(&random);
         uint16_t http_port = (uint16_t)(port + (is_tcp ? 1 : 0));
-        if (is_port_in_spec(spec, port) || is_port_in_spec(spec, http_port)) {
+        if (is_port_in_spec(spec, NULL, port) || is_port_in_spec(spec, NULL, http_port)) {
             continue;
         }
 
@@ -170,7 +172,7 @@ uint16_t raft_spec_base_port(const struct raft_spec *spec)
 }
 
 /* Returns a free port for a server: `given`, or any if that is 0. Returns 0 if there is none. */
-static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
+static uint16_t find_server_port(const struct raft_spec *spec, const char *host, uint16_t given)
 {
     struct raft_random random;
     raft_random_seed(&random, raft_random_system());
@@ -178,7 +180,7 @@ static uint16_t find_server_port(const struct raft_spec *spec, uint16_t given)
     /* A given port gets one try. */
     for (int i = 0; i < (given != 0 ? 1 : PORT_TRIES); i++) {
         uint16_t port = given != 0 ? given : draw_port(&random);
-        if (!is_port_in_spec(spec, port) && raft_reserve_is_free(port)) {
+        if (!is_port_in_spec(spec, host, port) && raft_reserve_is_free(host, port)) {
             return port;
         }
     }
@@ -211,6 +213,7 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
                                         uint32_t k, uint32_t from_base, char *message,
                                         size_t message_bytes)
 {
+    const char *host = node->server.host;
     uint16_t *port = &node->server.ports[k];
     uint32_t given = *port != 0 ? *port : from_base;
     uint32_t suffix = k > 0 ? k + 1 : 0; /* the 2 of {port2}; "%.0u" prints nothing for 0 */
@@ -225,10 +228,10 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
         error = raft_text_fail(
             message, message_bytes, RAFT_INVALID, "n%u: {port%.0u} is %s", node->id, suffix,
             given != 0 ? "above 65535" : "not set; specify it in nodes, or set base_port");
-    } else if (runs_here && given != 0 && is_port_in_spec(spec, (uint16_t)given)) {
+    } else if (runs_here && given != 0 && is_port_in_spec(spec, host, (uint16_t)given)) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "n%u: port %u is given twice",
                                node->id, given);
-    } else if (runs_here && (*port = find_server_port(spec, (uint16_t)given)) == 0) {
+    } else if (runs_here && (*port = find_server_port(spec, host, (uint16_t)given)) == 0) {
         error = given == 0
                     ? raft_text_fail(message, message_bytes, RAFT_BUSY,
                                      "n%u: no free port was found for {port%.0u}", node->id, suffix)

@@ -94,7 +94,18 @@ static bool read_role(const struct raft_recipe *recipe, const char *word, enum r
     return false;
 }
 
-/* Is `name` the HOST:PORT of this node, with or without a scheme? */
+static bool has_host_alone(const struct raft_spec *spec, const struct raft_spec_node *node)
+{
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *other = &spec->nodes[i];
+        if (other != node && strcmp(other->server.host, node->server.host) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Is `name` the HOST:PORT of this node, with or without a scheme, or a host that only it has? */
 static bool is_address(const struct raft_spec *spec, const struct raft_spec_node *node,
                        const char *name)
 {
@@ -104,9 +115,14 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
     (void)snprintf(host, sizeof host, "%s:", node->server.host);
     const char *at = strstr(name, host);
 
-    /* If raftctl runs the servers, they share one host, so only the port is compared. */
-    bool is_host = raft_spec_runs_program(spec) ||
-                   (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
+    bool has_own_hosts = raft_recipe_has_own_hosts(spec);
+    if (has_own_hosts && strcmp(name, node->server.host) == 0) {
+        return has_host_alone(spec, node);
+    }
+
+    /* Servers that share 127.0.0.1 may call it localhost, so only their port is compared. */
+    bool shares_host = raft_spec_runs_program(spec) && !has_own_hosts;
+    bool is_host = shares_host || (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
 
     bool is_port = false;
     if (raft_text_number(colon != NULL ? colon + 1 : name, &port) && port != 0) {

@@ -67,15 +67,17 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
     return 0;
 }
 
-/* A socket for all interfaces is bound to the loopback. Nodes reach it at any local address. */
+/* A socket for all interfaces is bound to the loopback. Nodes reach it at any local address, unless
+ * they have addresses of their own. */
 static int64_t make_bind(struct raft_relay_call *call)
 {
     struct raft_shm_port *port = &call->port;
     bool is_any = raft_relay_is_any(port);
     if (is_any) {
         bool is_ipv4 = raft_relay_get_option(call->fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1;
-        port->ip = raft_relay_loopback(is_ipv4, port->protocol).ip;
+        port->ip = raft_relay_home(call->relay, is_ipv4);
         call->name = raft_relay_make_name(call->fd, port);
+        is_any = call->relay->options.host == NULL;
     }
 
     if (port->protocol == RAFT_SHM_UDP && port->port != 0) {
@@ -129,7 +131,7 @@ static void claim_source(const struct raft_relay_call *call, struct in6_addr ip)
 static int64_t make_listen(struct raft_relay_call *call)
 {
     bool is_ipv4 = raft_relay_get_option(call->fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1;
-    const struct raft_shm_port port = ensure_port(call, raft_relay_loopback(is_ipv4, 0).ip);
+    const struct raft_shm_port port = ensure_port(call, raft_relay_home(call->relay, is_ipv4));
     const struct raft_relay_options *options = &call->relay->options;
     return open_port(call, port, raft_shm_claim_read(options->shm, options->slot, &port).is_any);
 }
@@ -249,7 +251,7 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
 
     if (is_local) {
         const struct raft_relay_target target = raft_relay_find_owner(call->relay, &call->port);
-        claim_source(call, raft_relay_loopback(raft_relay_is_ipv4(&target.port), 0).ip);
+        claim_source(call, raft_relay_home(call->relay, raft_relay_is_ipv4(&target.port)));
 
         /* With these options a program builds one datagram in several calls. The relay treats each
          * call as a datagram of its own. */

@@ -287,8 +287,14 @@ static int open_late(struct raft_relay *relay, int fd, const struct raft_relay_d
 
 int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_relay_target *to)
 {
-    const struct raft_relay_dialling dialling = {
+    struct raft_relay_dialling dialling = {
         .peer = *to, .source = raft_relay_own_port(fd, RAFT_SHM_TCP), .user = find_user(relay, fd)};
+
+    /* A server may recognize its peers by their address. */
+    if (relay->options.host != NULL && raft_relay_is_any(&dialling.source) &&
+        raft_relay_is_ipv4(&to->port)) {
+        dialling.source.ip = raft_relay_home(relay, true);
+    }
 
     if (relay->options.drops_packets) {
         raft_relay_prepare_loss(fd);

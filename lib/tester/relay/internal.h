@@ -163,6 +163,8 @@ void raft_relay_note_delivered(struct raft_relay *relay);
 bool raft_relay_is_ipv4(const struct raft_shm_port *port);
 /* Returns 127.0.0.1 or ::1 with port 0. */
 struct raft_shm_port raft_relay_loopback(bool is_ipv4, uint16_t protocol);
+/* Returns the address for a socket of the program that has asked for none. */
+struct in6_addr raft_relay_home(const struct raft_relay *relay, bool is_ipv4);
 bool raft_relay_read_name(const struct raft_relay_name *name, struct raft_shm_port *port);
 /* Returns the address in the form that this socket needs. */
 struct raft_relay_name raft_relay_make_name(int fd, const struct raft_shm_port *port);

@@ -30,6 +30,15 @@ struct raft_shm_port raft_relay_loopback(bool is_ipv4, uint16_t protocol)
     return (struct raft_shm_port){is_ipv4 ? ipv4_loopback : in6addr_loopback, 0, protocol};
 }
 
+struct in6_addr raft_relay_home(const struct raft_relay *relay, bool is_ipv4)
+{
+    struct in6_addr ip = raft_relay_loopback(is_ipv4, RAFT_SHM_TCP).ip;
+    if (is_ipv4 && relay->options.host != NULL) { /* After an error it stays 127.0.0.1. */
+        (void)inet_pton(AF_INET, relay->options.host, ip.s6_addr + IPV4_AT);
+    }
+    return ip;
+}
+
 bool raft_relay_read_name(const struct raft_relay_name *name, struct raft_shm_port *port)
 {
     port->port = ntohs(name->ipv4.sin_port); /* Both families have it there. */

@@ -63,6 +63,9 @@ struct raft_relay_options {
     raft_id self;       /* 0 for a client */
     uint32_t slot;
     uint32_t slots_count; /* all nodes with a relay have a slot below it */
+    /* The node's IPv4 address, if the nodes do not all share 127.0.0.1; else NULL. Like the address
+     * of a container, it stands for all interfaces, and is the source of its traffic. Borrowed. */
+    const char *host;
     uint64_t cluster;
     uint64_t seed;
     struct raft_shm *shm;                     /* borrowed */

@@ -300,9 +300,9 @@ static void a_reserved_port_is_taken_for_its_protocol(void **state)
     for (enum raft_reserve what = 0; what <= RAFT_RESERVE_HTTP; what++) {
         int fd = -1;
         int second = -1;
-        assert_true(raft_reserve_is_free(node->endpoint.port));
+        assert_true(raft_reserve_is_free(node->endpoint.host, node->endpoint.port));
         assert_int_equal(raft_reserve_port(what, &node->endpoint, &fd, message, 256), RAFT_OK);
-        assert_false(raft_reserve_is_free(node->endpoint.port));
+        assert_false(raft_reserve_is_free(node->endpoint.host, node->endpoint.port));
         assert_true(raft_reserve_is(what, fd, &node->endpoint) &&
                     !raft_reserve_is(what, fd, &next));
         assert_int_equal(raft_reserve_is(RAFT_RESERVE_UDP, fd, &node->endpoint), what == 0);

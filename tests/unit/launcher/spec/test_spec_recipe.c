@@ -216,6 +216,9 @@ static void ports_are_given_or_chosen(void **state)
     assert_int_equal(ports[5], 7);
     assert_int_equal(make("run: env {port2}\nnodes: [{port: 7, port2: 7}]", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: port 7 is given twice");
+    assert_int_equal(
+        make("run: env\nnodes: [{host: 127.0.7.1, port: 7007}, {host: 127.0.7.2, port: 7007}]", 0),
+        RAFT_OK);
     assert_int_equal(make("base_port: 65500\nclient: '{port2}'", 0), RAFT_INVALID);
     assert_string_equal(message, "n1: {port2} is above 65535");
     assert_int_equal(make("base_port: 65533\nclient: a", 0), RAFT_OK);
@@ -324,7 +327,7 @@ static const char *const errors[][2] = {
     {"run: env {setup.a}\nsetup: {command: a, ok: x, keep: {a: .a}}",
      ":3: run: the server starts before setup"},
     {"files: {/a: x}", ":3: files./a: expected a name"},
-    {"run: env\nnodes: [{host: 127.0.0.2}]", ":4: nodes[0]: the host must be 127.0.0.1 if"},
+    {"run: env\nnodes: [{host: '::1'}]", ":4: nodes[0]: the host must be an address from"},
     {"reads: true", ":3: reads: expected linearizable or stale"},
     {"base_port: [1, 70000]", ":3: base_port[1]: expected a port"},
     {"run: env\nnodes: [{start: {term: 1}}]", ":4: nodes[0].start: a server cannot have a start"},
