@@ -45,10 +45,14 @@ const char *adapter_name_timer(const struct raft_node *node, raft_time due);
 /* node.c: returns what the status table has of the promises of earlier processes. */
 struct raft_program_promise adapter_read_promise(void);
 
-/* clock.c: gives the program the time of the cluster, if that has changed. */
+/* clock.c: gives the program its time, if the cluster's clock or a fault has changed that. */
 void adapter_follow_clock(void);
-/* Returns the clock of the cluster; it ignores a freeze of this node alone. */
-struct raft_program_time adapter_read_cluster_time(void);
+/* Returns the clock that the program must have; it ignores a freeze of this node alone. */
+struct raft_program_time adapter_read_time(void);
+/* Returns what that clock shows now, in ns. */
+uint64_t adapter_read_shown(void);
+/* Returns the `date` for the options of a new program (process/process.h). */
+uint64_t adapter_find_date(void);
 /* Does the program's clock stand still? */
 bool adapter_is_frozen(void);
 

@@ -78,7 +78,8 @@ static enum raft_error spawn(struct lines *lines, const struct lines_options *op
                                            .has_clock = options->has_clock,
                                            .is_server = options->is_all_log,
                                            .time = options->time,
-                                           .read_time = options->read_time};
+                                           .read_time = options->read_time,
+                                           .date = options->date};
 
     /* With is_all_log, stdout goes to the same terminal as stderr. */
     if (program.input < 0 || program.output < 0 || program.errors < 0 ||

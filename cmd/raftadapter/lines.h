@@ -47,7 +47,8 @@ struct lines_options {
     const char *command; /* as in a cluster file */
     const char *folder;
     struct raft_program_time time;
-    struct raft_program_time (*read_time)(void); /* this and the next three: process/process.h */
+    struct raft_program_time (*read_time)(void); /* this and the next four: process/process.h */
+    uint64_t date;
     int end_file;
     void (*write_end)(int file);
     struct raft_disk_tracer *disk;

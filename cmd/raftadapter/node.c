@@ -45,7 +45,7 @@ static void destroy(struct raft_node *node)
 {
     (void)node;
     raft_adapter_stop(&adapter.common);
-    lines_stop(&adapter.lines, raft_shm_now(adapter.shm) * 1000);
+    lines_stop(&adapter.lines, adapter_read_shown());
     adapter_end_program();
     raft_adapter_finish(&adapter.common);
 }

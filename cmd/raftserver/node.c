@@ -195,7 +195,7 @@ static bool await_others_if_leader(const struct raft_node *node)
 static void stop_program(void)
 {
     char unused[RAFT_SHM_TEXT];
-    raft_program_terminate(adapter.lines.program, raft_shm_now(adapter.shm) * 1000);
+    raft_program_terminate(adapter.lines.program, adapter_read_shown());
     while (!server_read_output(unused, sizeof unused)) {
         server_wait(-1);
     }
@@ -368,7 +368,7 @@ static bool terminate(struct raft_node *node)
         return false;
     }
 
-    raft_program_terminate(adapter.lines.program, raft_shm_now(adapter.shm) * 1000);
+    raft_program_terminate(adapter.lines.program, adapter_read_shown());
     is_terminated = true;
     return true;
 }

@@ -33,6 +33,8 @@
 #include "chaos/setup.h"
 #include "chaos/summary.h"
 #include "chaos/user_faults.h"
+#include "common/disk_faults.h"
+#include "spec/spec_faults.h"
 
 enum {
     FOR_DEFAULT_MS = 60 * 1000,
@@ -99,6 +101,7 @@ const struct command command_chaos = {
                "`corrupt`. The default omits `crash` until the nodes have written a file, and\n"
                "omits `duplicate` and `corrupt` for socket servers. `up --disk-faults` adds\n"
                "`power`, `hold` and `delay`, and lets you request `torn` and `full` by name.\n"
+               "Wrong clocks are injected only if you name `clock`, as in `--faults all,clock`.\n"
                "\n"
                "Exit codes:\n"
                "  10  A check failed.\n"
@@ -498,8 +501,8 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
     }
 
     bool is_list = raft_fault_list_read(faults, list, NULL, 0);
-    const char *excess =
-        raft_fault_list_excess(list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS});
+    const char *excess = raft_fault_list_excess(
+        list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS | RAFT_FAULT_BIT(CLOCK)});
     chaos->faults = list->chosen.kinds & CHAOS_ALL;
 
     /* A fault that chaos cannot draw is an error, but only a warning in a list with "all". */
@@ -518,6 +521,18 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
     } else if (options_number(&call->options, "for", 1) == 0) {
         fatal(call, EXIT_USAGE, "--for: the duration must be positive, such as 30s or 10m");
     }
+}
+
+static void choose_clocks(struct chaos *chaos, const struct raft_fault_list *list)
+{
+    if ((list->chosen.kinds & RAFT_FAULT_BIT(CLOCK)) == 0) {
+        return;
+    }
+
+    fault_require(chaos->call, RAFT_FAULT_CLOCK);
+    chaos->plan.has_clocks = true;
+    chaos->plan.has_dates =
+        raft_spec_fault_place(chaos->call->view->cluster.lacks) != RAFT_FAULT_IN_NODES;
 }
 
 /* Returns the number of clients, and sets chaos->app. Without digests, only the answers to clients
@@ -621,6 +636,7 @@ static int run_chaos(struct call *call)
     chaos.has_digests = raft_view_can(call->view, RAFT_CAN_DIGEST);
     chaos_choose(&chaos);
     chaos_disks_choose(&chaos, &list);
+    choose_clocks(&chaos, &list);
     uint32_t clients = choose_clients(&chaos);
 
     record_state_before(&chaos);

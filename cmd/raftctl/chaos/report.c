@@ -324,7 +324,11 @@ void chaos_report(struct chaos *chaos)
     int code = chaos->verdict.code;
 
     /* Each bad link is counted as RAFT_FAULT_LINK, whatever its qualities are. */
-    const uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
+    uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
+    if (chaos->plan.has_clocks) {
+        kinds |= RAFT_FAULT_BIT(CLOCK);
+    }
+
     const struct call *call = chaos->call;
     struct raft_json *json = new_object("raftctl.chaos/1", call->paths.name);
     uint64_t faults = chaos_count_faults(chaos);

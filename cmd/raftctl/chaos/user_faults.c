@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "chaos/events.h"
+#include "faults/clocks.h"
 #include "faults/disks.h"
 #include "shm/event_text.h"
 
@@ -194,11 +195,27 @@ static bool find_disk(const struct chaos *chaos, char *text)
     return text[0] != 0;
 }
 
+static bool find_clock(const struct chaos *chaos, char *text)
+{
+    const struct raft_view *view = chaos->call->view;
+    uint64_t slots = raft_faults_clock_slots(&view->faults);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if ((slots >> view->nodes[i].slot & 1) != 0) {
+            append(text, CHAOS_USER_FAULT_BYTES,
+                   "the clock of n%u has a fault that this run did not inject (raftctl heal "
+                   "removes all faults)",
+                   view->nodes[i].id);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool chaos_user_faults_find(const struct chaos *chaos, enum chaos_fault_filter filter, char *text)
 {
     text[0] = 0;
     return find_node(chaos, text) || find_link(chaos, filter, text) || find_disk(chaos, text) ||
-           find_breakpoint(chaos, filter, text);
+           find_clock(chaos, text) || find_breakpoint(chaos, filter, text);
 }
 
 /* Events do not have the quality of a link, so a fault that has ended is not known to be mild. */

@@ -356,18 +356,26 @@ static bool have_clocks(const struct call *call, char *why, size_t why_bytes)
     return true;
 }
 
-void call_stoppable(const struct call *call)
+bool call_controls_clocks(const struct call *call, char *why, size_t why_bytes)
 {
-    char why[256] = "Time control is unavailable: the cluster file sets program_real_time.";
     struct raft_spec spec;
     if (raft_view_can(call->view, RAFT_CAN_FREEZE)) {
-        return;
+        return true;
     }
 
     must(call_spec(call, &spec));
-    /* The two tests replace `why` by their own reason. */
-    if (spec.program_real_time || !raft_program_test(why, sizeof why) ||
-        !have_clocks(call, why, sizeof why)) {
+    if (spec.program_real_time) {
+        snprintf(why, why_bytes,
+                 "Time control is unavailable: the cluster file sets program_real_time.");
+        return false;
+    }
+    return raft_program_test(why, why_bytes) && have_clocks(call, why, why_bytes);
+}
+
+void call_stoppable(const struct call *call)
+{
+    char why[256];
+    if (!call_controls_clocks(call, why, sizeof why)) {
         fatal(call, EXIT_REFUSED,
               "%s \"raftctl pause\" works, but the timers of your program keep running during the "
               "pause.",

@@ -199,6 +199,8 @@ int call_own_nodes(const struct call *call);
 /* Ends the program if the open cluster cannot be frozen: it runs a program of the user, and the
  * cluster file or the system does not allow to control the program's clock. */
 void call_stoppable(const struct call *call);
+/* The test behind it. False: `why` has a sentence that says why the clocks are not controlled. */
+bool call_controls_clocks(const struct call *call, char *why, size_t why_bytes);
 
 /* Reads call->view again from the open table. */
 void call_refresh(struct call *call);
@@ -290,7 +292,8 @@ extern const struct command command_up, command_down, command_ls, command_use, c
 extern const struct command command_start, command_stop, command_restart, command_member,
     command_transfer, command_campaign, command_snapshot;
 extern const struct command command_kill, command_pause, command_resume, command_partition,
-    command_link, command_disk, command_heal, command_exec, command_faults, command_chaos;
+    command_link, command_disk, command_clock, command_heal, command_exec, command_faults,
+    command_chaos;
 extern const struct command command_freeze, command_thaw, command_step, command_held, command_break,
     command_continue, command_rate, command_poke;
 extern const struct command command_status, command_top, command_events, command_timeline,

@@ -41,6 +41,11 @@ void fault_require(const struct call *call, enum raft_fault_kind kind)
     if (raft_fault_row(kind)->needs_disk_faults) {
         disk_faults_require(call);
     }
+
+    char reason[256];
+    if (kind == RAFT_FAULT_CLOCK && !call_controls_clocks(call, reason, sizeof reason)) {
+        fatal(call, EXIT_REFUSED, "%s", reason);
+    }
 }
 
 enum raft_error disk_faults_check(const struct raft_spec *spec, char *message, size_t message_bytes)

@@ -8,6 +8,7 @@
 #include "common/disk_faults.h"
 #include "common/print.h"
 #include "failover/experiment.h"
+#include "faults/line.h"
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/variant.h"
@@ -88,7 +89,7 @@ static void note_faults(const struct raft_view *view, struct failover_result *re
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
         if (fault->id != 0) {
-            raft_link_text(&fault->link, words, sizeof words);
+            raft_fault_effect_text(&fault->link, &fault->clock, words, sizeof words);
             append(text, sizeof text, "; %s %s %s", fault->kind, fault->target, words);
         }
     }

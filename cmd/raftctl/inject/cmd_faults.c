@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* faults: lists the active partitions, bad links and faults of disks. */
+/* faults: lists the active partitions, bad links, and faults of disks and clocks. */
 #include <inttypes.h>
 #include <string.h>
 

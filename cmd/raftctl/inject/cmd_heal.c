@@ -10,6 +10,8 @@
 #include "base/text.h"
 #include "common/command.h"
 #include "common/inactive_nodes.h"
+#include "faults/clocks.h"
+#include "inject/fault_make.h"
 #include "view/fields.h"
 
 static int run_heal(struct call *call);
@@ -96,12 +98,14 @@ static int run_heal(struct call *call)
         (void)snprintf(arguments_text, sizeof arguments_text, "f%" PRIu64, wanted.faults[0]);
     }
 
+    uint64_t wrong_clocks = raft_faults_clock_slots(&call->view->faults);
     bool heals_all = wanted.faults_count == 0 && !has_targets(&wanted);
     bool has_final_request = has_targets(&wanted) || heals_all;
     uint32_t requests = wanted.faults_count + (has_final_request ? 1 : 0);
     for (uint32_t i = 0; i < requests; i++) {
         healed += send_request(call, &wanted, i);
     }
+    fault_await_clocks(call, wrong_clocks);
 
     const struct raft_target *nodes = wanted.nodes.count > 0 ? &wanted.nodes : NULL;
     if (healed > 0) {

@@ -11,13 +11,14 @@
 #include "common/disk_faults.h"
 #include "common/successor.h"
 #include "common/test_warnings.h"
+#include "control/control.h"
 #include "faults/split.h"
 #include "process/sockets.h"
 #include "shm/clients.h"
 #include "spec/spec_faults.h"
 #include "view/checks.h"
 
-enum { TIMEOUT_MS = 30000 };
+enum { TIMEOUT_MS = 30000, PING_MS = 5000 };
 
 void fault_read(struct call *call, struct raft_fault_line *line)
 {
@@ -129,6 +130,35 @@ static void add_fault(struct raft_json *request, const struct raft_view *view,
             raft_json_add_integer(values, raft_link_quality_name((enum raft_link_quality)i),
                                   fault->link.quality[i]);
         }
+    }
+
+    if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
+        struct raft_json *values = raft_json_add_object(request, "clock");
+        raft_json_add_count(values, "rate_permille", fault->clock.rate_permille);
+        raft_json_add_integer(values, "offset_us", fault->clock.offset_us);
+    }
+}
+
+void fault_await_clocks(struct call *call, uint64_t slots)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if ((slots >> node->slot & 1) == 0 || node->process != RAFT_SHM_PROCESS_UP) {
+            continue;
+        }
+
+        char path[PATH_MAX];
+        char message[256];
+        struct raft_json *request = request_new(call, "ping");
+        struct raft_json *answer = NULL;
+        raft_paths_node_socket(&call->paths, node->id, path, sizeof path);
+
+        /* A node reads its faults before it answers. One that cannot answer reads them later. */
+        enum raft_error error =
+            raft_control_request(path, request, PING_MS, &answer, message, sizeof message);
+        (void)error;
+        raft_json_free(&answer);
+        raft_json_free(&request);
     }
 }
 
@@ -283,6 +313,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         }
         break;
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         break;
     }
@@ -303,6 +334,10 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         /* A client of `exec --drop` applies a cut itself. This command waits for that. */
         raft_shm_faults_await_subscribers(call->shm);
         warn_of_clients_apart(call, &fault);
+    }
+
+    if (line->kind == RAFT_FAULT_CLOCK) {
+        fault_await_clocks(call, raft_fault_slots(&fault));
     }
 
     raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What partition, link and disk share: they read one fault (faults/line.h) and send it to the
- * supervisor. An error ends the program.
+ * What partition, link, disk and clock share: they read one fault (faults/line.h) and send it to
+ * the supervisor. An error ends the program.
  */
 #ifndef RAFTCTL_INJECT_FAULT_MAKE_H
 #define RAFTCTL_INJECT_FAULT_MAKE_H
@@ -18,6 +18,9 @@ void fault_add_links(struct call *call, const char *text, struct raft_fault *fau
 /* Makes the fault in the open cluster, and prints the result; with -v the matrix too. Returns the
  * exit code of --wait. */
 int fault_make(struct call *call, const struct raft_fault_line *line);
+
+/* Waits until the running nodes in these slots have the clocks that their faults give them. */
+void fault_await_clocks(struct call *call, uint64_t slots);
 
 /* A server may have traffic that faults do not reach. Returns a new object with a text for each
  * kind of such traffic: the report of the first node that has seen it. */

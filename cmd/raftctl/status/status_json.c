@@ -38,6 +38,16 @@ void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
     }
 }
 
+static void add_clock(struct raft_json *to, const struct raft_clock_fault *clock)
+{
+    if (clock->rate_permille != 0) {
+        raft_json_add_number(to, "rate", (double)clock->rate_permille / 1000);
+    }
+    if (clock->offset_us != 0) {
+        raft_json_add_number(to, "offset_ms", (double)clock->offset_us / 1000);
+    }
+}
+
 struct raft_json *status_json_faults(const struct raft_view *view)
 {
     struct raft_json *faults = raft_json_array();
@@ -59,6 +69,10 @@ struct raft_json *status_json_faults(const struct raft_view *view)
         if (raft_link_is_shaped(&fault->link)) {
             const char *key = raft_fault_row(raft_fault_kind_of(fault))->command;
             status_json_add_link(raft_json_add_object(json, key), &fault->link);
+        }
+
+        if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
+            add_clock(raft_json_add_object(json, "clock"), &fault->clock);
         }
 
         raft_json_add_count(json, "since", fault->since);

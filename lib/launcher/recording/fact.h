@@ -75,8 +75,13 @@ enum raft_fact_logs {
     RAFT_FACT_HIGHER_TERM
 };
 
-/* Faults of disks are told in the same steps as those of the network. */
-enum raft_fact_disk { RAFT_FACT_NO_DISK, RAFT_FACT_DISK_FAULT, RAFT_FACT_DISK_LOSS };
+/* Faults of disks and clocks are told in the same steps as those of the network. */
+enum raft_fact_device {
+    RAFT_FACT_LINKS,
+    RAFT_FACT_DISK_FAULT,
+    RAFT_FACT_DISK_LOSS,
+    RAFT_FACT_CLOCK_FAULT
+};
 
 /* The meaning of each union depends on the kind. Code for all kinds uses the first member. */
 struct raft_fact {
@@ -93,7 +98,7 @@ struct raft_fact {
     union {
         uint32_t way;           /* the variant of its kind */
         uint32_t process;       /* PROCESS: enum raft_fact_process */
-        uint32_t disk;          /* NETWORK: enum raft_fact_disk */
+        uint32_t device;        /* NETWORK: enum raft_fact_device */
         uint32_t cause;         /* ASK: enum raft_fact_cause */
         uint32_t voted_for;     /* ANSWER, if it has voted already; 0 = not known */
         uint32_t logs;          /* other ANSWERs: enum raft_fact_logs */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records the faults of links and disks. A partition divides the nodes into "sides"; all have side
- * 0 while the network is whole. A cut link that the sides do not show is a "hidden cut".
+ * Records the faults of links, disks and clocks. A partition divides the nodes into "sides"; all
+ * have side 0 while the network is whole. A cut link that the sides do not show is a "hidden cut".
  */
 #include "base/text.h"
 #include "faults/kinds.h"
@@ -193,17 +193,25 @@ static void connect_sides(struct raft_recording *recording, const struct raft_sh
     }
 }
 
-static void record_disk_fault(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_device_fault(struct raft_recording *recording,
+                                const struct raft_shm_event *event, enum raft_fact_device device)
 {
-    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK, .node = event->node};
+    struct raft_fact fact = {.kind = RAFT_FACT_NETWORK,
+                             .node = event->node,
+                             .device = device,
+                             .has_ended = !event->fault.is_made};
     if (event->type == RAFT_SHM_EVENT_FAULT) {
-        fact.disk = RAFT_FACT_DISK_FAULT;
-        fact.has_ended = !event->fault.is_made;
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
         raft_steps_record(recording, &fact, NULL);
-    } else if (event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->power_cut.files > 0) {
+    }
+}
+
+static void record_power_cut(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    struct raft_fact fact = {
+        .kind = RAFT_FACT_NETWORK, .node = event->node, .device = RAFT_FACT_DISK_LOSS};
+    if (event->power_cut.files > 0) {
         char text[RAFT_SHM_SENTENCE];
-        fact.disk = RAFT_FACT_DISK_LOSS;
         raft_shm_event_text(event, text, sizeof text);
         raft_text_format(fact.text, sizeof fact.text, "%s", text);
         raft_steps_record(recording, &fact, NULL);
@@ -216,7 +224,10 @@ void raft_recording_fault_event(struct raft_recording *recording,
     uint32_t change = event->data.change;
     switch (raft_fault_scope_stored(event->data.kind)) {
     case RAFT_FAULT_OF_DISKS:
-        record_disk_fault(recording, event);
+        record_device_fault(recording, event, RAFT_FACT_DISK_FAULT);
+        return;
+    case RAFT_FAULT_OF_CLOCKS:
+        record_device_fault(recording, event, RAFT_FACT_CLOCK_FAULT);
         return;
     case RAFT_FAULT_OF_LINKS: /* also each event without a fault */
     case RAFT_FAULT_OF_PROCESSES:
@@ -224,7 +235,7 @@ void raft_recording_fault_event(struct raft_recording *recording,
     }
 
     if (change == RAFT_SHM_CHANGE_POWER_CUT) {
-        record_disk_fault(recording, event);
+        record_power_cut(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
         record_fault(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_PROCESS) {

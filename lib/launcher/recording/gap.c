@@ -68,6 +68,7 @@ static void load_faults(struct raft_recording *recording, const struct raft_arch
                                     fault->data.nodes.count == 0 && !fault->fault.is_of_clients);
             break;
         case RAFT_FAULT_OF_DISKS:
+        case RAFT_FAULT_OF_CLOCKS:
         case RAFT_FAULT_OF_PROCESSES:
             raft_recording_sideless(recording, fault->fault.id, false);
             break;

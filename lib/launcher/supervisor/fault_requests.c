@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The verbs `partition`, `link` and `heal`: they change the list of network faults
+ * The verbs `partition`, `link`, `disk`, `clock` and `heal`: they change the list of faults
  * (faults/faults.h), publish it in the status table, and write an event for each change. Faults
  * also change when they expire, and when a node takes or frees a slot.
  */
@@ -11,10 +11,12 @@
 
 #include "base/text.h"
 #include "control/control.h"
+#include "faults/clocks.h"
 #include "faults/line.h"
 #include "shm/clients.h"
 #include "shm/event_text.h"
 #include "spec/spec_faults.h"
+#include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
 
@@ -24,6 +26,16 @@ static void report_fault(struct raft_supervisor *supervisor, const struct raft_f
     const struct raft_shm_event event =
         raft_shm_event_of_fault(&supervisor->faults, raft_shm_now(supervisor->shm), fault, change);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
+}
+
+/* Begins a change of the faults: copies them to `former`, and stores the drift that they have
+ * caused so far. Returns the time of the change. */
+static raft_time begin_change(struct raft_supervisor *supervisor, struct raft_faults *former)
+{
+    raft_time now = raft_shm_now(supervisor->shm);
+    raft_faults_settle_clocks(&supervisor->faults, now);
+    *former = supervisor->faults;
+    return now;
 }
 
 /* Publishes the faults. Writes an event with `change` for each fault that is only in `former`. */
@@ -42,6 +54,11 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
     }
 
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
+
+    /* An idle node would not notice that its clock has changed. */
+    if ((raft_faults_clock_slots(former) | raft_faults_clock_slots(&supervisor->faults)) != 0) {
+        raft_members_announce(supervisor);
+    }
 }
 
 /* Looks for a fault without a deadline that has the links and qualities of this one of the cluster
@@ -109,7 +126,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
 {
     static struct raft_faults former;
     struct raft_faults *faults = &supervisor->faults;
-    former = *faults;
+    (void)begin_change(supervisor, &former);
 
     raft_id ids[RAFT_NODES_MAX];
     memcpy(ids, faults->ids, sizeof ids);
@@ -156,8 +173,13 @@ void raft_fault_append_hint(const struct raft_supervisor *supervisor, uint32_t s
 void raft_fault_end_expired(struct raft_supervisor *supervisor)
 {
     static struct raft_faults former; /* 40 kB: too much for the stack */
-    former = supervisor->faults;
-    if (raft_faults_expire(&supervisor->faults, raft_shm_now(supervisor->shm)) > 0) {
+    raft_time next = raft_fault_next_expiry(supervisor);
+    if (next == 0 || next > raft_shm_now(supervisor->shm)) {
+        return;
+    }
+
+    raft_time now = begin_change(supervisor, &former);
+    if (raft_faults_expire(&supervisor->faults, now) > 0) {
         publish_faults(supervisor, &former, RAFT_SHM_CHANGE_EXPIRED);
     }
 }
@@ -242,7 +264,10 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
         }
     }
 
-    return read_link(json, &fault->link);
+    const struct raft_json *clock = raft_json_get(json, "clock");
+    fault->clock.rate_permille = (uint64_t)raft_json_integer(clock, "rate_permille", 0);
+    fault->clock.offset_us = raft_json_integer(clock, "offset_us", 0);
+    return read_link(json, &fault->link) && raft_clock_fault_is_valid(&fault->clock);
 }
 
 struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
@@ -257,8 +282,7 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     }
 
     follow_members(supervisor, json, &fault);
-    former = supervisor->faults;
-    fault.made = raft_shm_now(supervisor->shm);
+    fault.made = begin_change(supervisor, &former);
     fault.until = for_ms > 0 ? fault.made + (raft_time)for_ms * 1000 : 0;
     fault.since = raft_supervisor_report_command(supervisor, json);
     bool replaces = !raft_json_bool(json, "add", false);
@@ -298,7 +322,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
                                  "expected a fault id, a list of nodes or \"all\"");
     }
 
-    former = supervisor->faults;
+    (void)begin_change(supervisor, &former);
     uint64_t seq = raft_supervisor_report_command(supervisor, json);
     uint32_t healed = raft_faults_heal(&supervisor->faults, id > 0 ? (uint64_t)id : 0, mask);
     if (healed > 0 && raft_json_bool(json, "reset", false)) {

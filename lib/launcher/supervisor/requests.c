@@ -48,6 +48,7 @@ static const struct verb {
     {"partition", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"link", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"disk", raft_request_fault, RAFT_GOAL_NONE, 0},
+    {"clock", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"sync", raft_request_sync, RAFT_GOAL_NONE, 0},
     {"heal", raft_request_heal, RAFT_GOAL_NONE, 0},
     {"client", raft_request_client, RAFT_GOAL_NONE, 0},

@@ -43,6 +43,7 @@ static void add_effect(struct raft_disk_fault *sum, const struct raft_fault *fau
     case RAFT_FAULT_DUPLICATE:
     case RAFT_FAULT_REORDER:
     case RAFT_FAULT_CORRUPT:
+    case RAFT_FAULT_CLOCK:
     case RAFT_FAULT_KINDS:
         break;
     }

@@ -18,7 +18,7 @@ struct raft_disk_fault {
     raft_time full_since; /* when the oldest such fault was made */
 };
 
-/* Adds the disks of these slots, which may contain RAFT_FAULT_LATER_BIT. */
+/* Adds the disks, or the clocks, of these slots, which may contain RAFT_FAULT_LATER_BIT. */
 void raft_fault_add_disks(struct raft_fault *fault, uint64_t slots);
 
 /* Combines the active faults of a disk. False: it has none, and *sum is all 0. */

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Adds, heals and expires network faults, and looks up the fault of a link. The masks `used` and
  * `shaping` have a bit for each position in the list. A shaping fault makes links slow or lossy,
- * or is one of disks (disks.h); any other one cuts them. */
+ * or is one of disks or clocks (disks.h, clocks.h); any other one cuts them. */
 #include "faults/faults.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "faults/clients.h"
-#include "faults/kinds.h"
+#include "faults/line.h"
 
 _Static_assert(RAFT_FAULTS_MAX <= 64, "used has a bit for each");
 
@@ -110,10 +110,10 @@ bool raft_faults_link(const struct raft_faults *faults, raft_time now, raft_id f
 
 void raft_fault_text(const struct raft_fault *fault, char *text, size_t bytes)
 {
-    char link[RAFT_LINK_TEXT];
-    raft_link_text(&fault->link, link, sizeof link);
+    char effect[RAFT_LINK_TEXT];
+    raft_fault_effect_text(&fault->link, &fault->clock, effect, sizeof effect);
     (void)snprintf(text, bytes, "%.*s%s%s", RAFT_FAULT_TEXT, fault->target,
-                   link[0] != '\0' ? " " : "", link); /* RAFT_FAULT_LINE bytes are enough. */
+                   effect[0] != '\0' ? " " : "", effect); /* RAFT_FAULT_LINE bytes are enough. */
 }
 
 static bool cuts_links(const struct raft_fault *fault)
@@ -122,6 +122,7 @@ static bool cuts_links(const struct raft_fault *fault)
     case RAFT_FAULT_OF_LINKS:
         return !raft_link_is_shaped(&fault->link);
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         break;
     }

@@ -26,6 +26,19 @@ enum { RAFT_FAULTS_MAX = 64, RAFT_FAULT_TEXT = 128, RAFT_FAULT_KIND = 16 };
 enum { RAFT_FAULT_LATER = RAFT_NODES_MAX };
 #define RAFT_FAULT_LATER_BIT (UINT64_C(1) << RAFT_FAULT_LATER)
 
+/* What a fault does to the clocks of its nodes. */
+struct raft_clock_fault {
+    uint64_t rate_permille; /* of the cluster's clock; 0 = the speed is right */
+    int64_t offset_us;      /* added to the date */
+};
+
+/* How far the clocks of a node had drifted from the cluster's clock at the time `at`. */
+struct raft_clock_drift {
+    raft_time at;
+    int64_t monotonic_us; /* it outlasts the faults, because such a clock cannot be set */
+    int64_t date_us;      /* it ends with the last wrong rate */
+};
+
 /* Bit d of row[s]: the fault affects the link from slot s to slot d. */
 struct raft_fault {
     uint64_t id;                  /* 1, 2, ..: printed as f1, f2; 0 = free */
@@ -37,6 +50,7 @@ struct raft_fault {
     char rule[RAFT_FAULT_TEXT];   /* the command that makes it: "partition n1,n2"; "" = unknown */
     uint64_t row[RAFT_NODES_MAX + 1];
     struct raft_link link; /* quality of the links; all 0 = they are cut */
+    struct raft_clock_fault clock;
 };
 
 struct raft_faults {
@@ -45,6 +59,7 @@ struct raft_faults {
     uint64_t shaping; /* bit i: this fault does not cut its links, but makes them worse */
     raft_id ids[RAFT_NODES_MAX]; /* node in each slot; 0 = free */
     struct raft_fault list[RAFT_FAULTS_MAX];
+    struct raft_clock_drift drifts[RAFT_NODES_MAX]; /* by slot */
 };
 
 /* Groups of nodes. Each link between two sides is cut in both directions, and no other link is. */

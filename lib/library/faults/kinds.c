@@ -49,6 +49,14 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
     [RAFT_FAULT_DUPLICATE] = {{"dup", "duplicate", "twice"}, PER_MESSAGE},
     [RAFT_FAULT_REORDER] = {{"reorder"}, PER_MESSAGE},
     [RAFT_FAULT_CORRUPT] = {{"corrupt"}, PER_MESSAGE},
+    [RAFT_FAULT_CLOCK] = {{"clock"},
+                          .command = "clock",
+                          .scope = RAFT_FAULT_OF_CLOCKS,
+                          .needs_naming = true,
+                          .stored = "clock",
+                          .refused = RAFT_FAULT_IN_SIM,
+                          .why = "rate= and offset= work only in a real cluster: in a story, a "
+                                 "clock can only jump forwards, as in: clock n1 +150ms"},
     RAFT_DISK_FAULTS(DISK_ROW, )};
 
 const struct raft_fault_row *raft_fault_row(enum raft_fault_kind kind)

@@ -28,12 +28,18 @@ enum raft_fault_kind {
     RAFT_FAULT_DUPLICATE,
     RAFT_FAULT_REORDER,
     RAFT_FAULT_CORRUPT,
+    RAFT_FAULT_CLOCK,
     RAFT_FAULT_KINDS /* also: no such kind */
 };
 
 #define RAFT_FAULT_BIT(name) (UINT64_C(1) << RAFT_FAULT_##name)
 
-enum raft_fault_scope { RAFT_FAULT_OF_LINKS, RAFT_FAULT_OF_DISKS, RAFT_FAULT_OF_PROCESSES };
+enum raft_fault_scope {
+    RAFT_FAULT_OF_LINKS,
+    RAFT_FAULT_OF_DISKS,
+    RAFT_FAULT_OF_CLOCKS,
+    RAFT_FAULT_OF_PROCESSES
+};
 
 /* The kinds of the command `disk`: kind, word, its value in the usage and in an example, help, and
  * more fields of its row. OR is put between two of them. */

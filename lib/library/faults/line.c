@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "faults/clocks.h"
 
 /* A word that names an effect: "loss=20%", "hold". */
 struct effect {
@@ -156,6 +157,66 @@ static bool read_disk(struct raft_fault_site *site, struct raft_fault_line *line
     return true;
 }
 
+/* Sets the rate or the offset of a clock from an effect with a value: "rate=4". */
+static bool read_clock_value(struct raft_fault_site *site, const struct effect *effect,
+                             struct raft_clock_fault *clock)
+{
+    bool is_rate = strcmp(effect->name, "rate") == 0;
+    if (!is_rate && strcmp(effect->name, "offset") != 0) {
+        return raft_fault_site_fail(site, "unknown setting \"%s\" (expected rate or offset)",
+                                    effect->name);
+    }
+
+    if (is_rate ? clock->rate_permille != 0 : clock->offset_us != 0) {
+        return raft_fault_site_fail(site, "%s is given twice", effect->name);
+    }
+
+    if (is_rate && !raft_clock_fault_read_rate(clock, effect->value)) {
+        return raft_fault_site_fail(
+            site, "rate: expected a number from 0.1 to 20, such as 4 or 0.5, got \"%s\"",
+            effect->value);
+    }
+    if (!is_rate && !raft_clock_fault_read_offset(clock, effect->value)) {
+        return raft_fault_site_fail(site,
+                                    "offset: expected a time with a unit, such as +1h or -30s, of "
+                                    "at most %dh, got \"%s\"",
+                                    RAFT_CLOCK_OFFSET_HOURS_MAX, effect->value);
+    }
+    return true;
+}
+
+/* "n1 n2 rate=4 offset=+1h": moves the values to line->clock. The nodes stay as words. */
+static bool read_clock(struct raft_fault_site *site, struct raft_fault_line *line)
+{
+    uint32_t nodes_count = 0;
+    for (uint32_t i = 0; i < line->count; i++) {
+        const char *word = line->words[i];
+        const struct effect effect = decode_effect(word);
+
+        /* Stories have this form, in which the monotonic clock jumps. */
+        if (word[0] == '+') {
+            return raft_fault_site_fail(
+                site, "only a simulated clock can jump; to shift the date, use offset=%s", word);
+        }
+
+        if (effect.value == NULL) {
+            line->words[nodes_count++] = word;
+        } else if (!read_clock_value(site, &effect, &line->clock)) {
+            return false;
+        }
+    }
+    line->count = nodes_count;
+
+    if (nodes_count == 0) {
+        return raft_fault_site_fail(site, "missing target; expected n1, leader or all");
+    }
+    if (line->clock.rate_permille == 0 && line->clock.offset_us == 0) {
+        return raft_fault_site_fail(site, "this would change nothing: add a value such as rate=4 "
+                                          "or offset=+1h (to restore a clock, use heal)");
+    }
+    return true;
+}
+
 bool raft_fault_line_read(struct raft_fault_site *site, const char *command, uint32_t count,
                           const char *const *arguments, struct raft_fault_line *line)
 {
@@ -172,6 +233,9 @@ bool raft_fault_line_read(struct raft_fault_site *site, const char *command, uin
     line->kind = raft_fault_kind_named(command);
     if (line->kind == RAFT_FAULT_LINK) {
         return read_link(site, line);
+    }
+    if (line->kind == RAFT_FAULT_CLOCK) {
+        return read_clock(site, line);
     }
 
     /* A partition has only a shape and nodes, which raft_fault_line_make() reads. */

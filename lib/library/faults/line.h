@@ -29,6 +29,7 @@ struct raft_fault_line {
     uint32_t count;
     const char
         *words[RAFT_FAULT_WORDS_MAX]; /* a partition's shape, then nodes or links; borrowed */
+    struct raft_clock_fault clock;
 };
 
 /* The cluster for which a line is read. */
@@ -43,7 +44,7 @@ struct raft_fault_site {
     char why[600];  /* after a function has returned false: any other error */
 };
 
-/* Reads the arguments of the command "partition", "link" or "disk" into a line. */
+/* Reads the arguments of the command "partition", "link", "disk" or "clock" into a line. */
 bool raft_fault_line_read(struct raft_fault_site *site, const char *command, uint32_t count,
                           const char *const *arguments, struct raft_fault_line *line);
 
@@ -54,6 +55,10 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
 /* Adds the links of a word such as "n1:n2" or "n3" to the fault, its target and its rule. */
 bool raft_fault_line_links(struct raft_fault_site *site, const char *word,
                            struct raft_fault *fault);
+
+/* Writes the values of a fault: "loss=20%", "rate=4". RAFT_LINK_TEXT bytes are enough. */
+void raft_fault_effect_text(const struct raft_link *link, const struct raft_clock_fault *clock,
+                            char *text, size_t bytes);
 
 /* Writes a line of any kind. */
 void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_t bytes);

@@ -390,6 +390,7 @@ static bool add_targets(struct raft_fault_site *site, const struct raft_fault_li
         }
         return true;
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
         if (!find_list(site, line, 0, &nodes)) {
             return false;
         }
@@ -435,7 +436,13 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
         return raft_fault_site_fail(site, "%s", refusal);
     }
 
-    *fault = (struct raft_fault){.link = line->link};
+    if (line->clock.offset_us != 0 && site->place == RAFT_FAULT_IN_NODES) {
+        return raft_fault_site_fail(site,
+                                    "offset works only with stdio nodes and socket servers: "
+                                    "the Raft of these nodes never reads the date (use rate)");
+    }
+
+    *fault = (struct raft_fault){.link = line->link, .clock = line->clock};
     add_word(fault->rule, row->command);
 
     if (line->kind == RAFT_FAULT_PARTITION) {
@@ -447,7 +454,7 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     }
 
     char qualities[RAFT_LINK_TEXT];
-    raft_link_text(&line->link, qualities, sizeof qualities);
+    raft_fault_effect_text(&line->link, &line->clock, qualities, sizeof qualities);
     add_word(fault->rule, qualities[0] != '\0' ? qualities : row->names[0]);
     if (row->stored != NULL) {
         raft_text_append(fault->kind, sizeof fault->kind, "%s", row->stored);

@@ -4,8 +4,16 @@
  */
 #include "base/duration.h"
 #include "base/text.h"
+#include "faults/clocks.h"
 #include "faults/line.h"
 #include "faults/split.h"
+
+void raft_fault_effect_text(const struct raft_link *link, const struct raft_clock_fault *clock,
+                            char *text, size_t bytes)
+{
+    raft_link_text(link, text, bytes);
+    raft_clock_fault_append(clock, text, bytes);
+}
 
 void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_t bytes)
 {
@@ -26,7 +34,7 @@ void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_
 
     /* The effect comes last: "loss=20%", or for a disk "delay=30ms" or "hold". */
     char qualities[RAFT_LINK_TEXT];
-    raft_link_text(&line->link, qualities, sizeof qualities);
+    raft_fault_effect_text(&line->link, &line->clock, qualities, sizeof qualities);
     if (qualities[0] != '\0') {
         raft_text_append(text, bytes, " %s", qualities);
         return;
@@ -37,6 +45,7 @@ void raft_fault_line_write(const struct raft_fault_line *line, char *text, size_
         raft_text_append(text, bytes, " %s", row->names[0]);
         break;
     case RAFT_FAULT_OF_LINKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         break; /* The command names the kind. */
     }
@@ -48,6 +57,7 @@ static void print_line(const struct raft_fault *fault, const char *target, raft_
     /* A fault may need several lines. Without --add, each partition would replace the last one. */
     struct raft_fault_line line = {.kind = raft_fault_kind_of(fault),
                                    .link = fault->link,
+                                   .clock = fault->clock,
                                    .duration = fault->until != 0 ? fault->until - now : 0,
                                    .adds = true};
 
@@ -97,6 +107,7 @@ void raft_fault_print(const struct raft_fault *fault, const raft_id ids[RAFT_NOD
 {
     switch (raft_fault_row(raft_fault_kind_of(fault))->scope) {
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         print_nodes(fault, ids, now, out);
         break;

@@ -70,6 +70,7 @@ static void reset_slot(struct raft_fault *fault, uint32_t slot, bool is_taken)
 {
     switch (raft_fault_scope_stored(fault->kind)) {
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         fault->row[slot] = is_taken && fault->row[RAFT_FAULT_LATER] != 0 ? BIT(slot) : 0;
         return;
@@ -90,6 +91,7 @@ static void renew_target(struct raft_fault *fault, bool target_lists_sides, cons
 {
     switch (raft_fault_scope_stored(fault->kind)) {
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         return; /* The text is the target that was given, such as "all". */
     case RAFT_FAULT_OF_LINKS:

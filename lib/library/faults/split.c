@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "faults/kinds.h"
+#include "faults/line.h"
 
 uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT_NODES_MAX])
 {
@@ -261,6 +261,7 @@ bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t byt
     enum raft_fault_kind kind = raft_fault_kind_stored(fault->kind);
     switch (raft_fault_row(kind)->scope) {
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         return false;
     case RAFT_FAULT_OF_LINKS:
@@ -288,8 +289,8 @@ bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t byt
 void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                          char *text, size_t bytes)
 {
-    char link[RAFT_LINK_TEXT];
-    raft_link_text(&fault->link, link, sizeof link);
-    raft_fault_target(fault, ids, text, bytes - strlen(link) - 1);
-    raft_text_append(text, bytes, "%s%s", link[0] != '\0' ? " " : "", link);
+    char effect[RAFT_LINK_TEXT];
+    raft_fault_effect_text(&fault->link, &fault->clock, effect, sizeof effect);
+    raft_fault_target(fault, ids, text, bytes - strlen(effect) - 1);
+    raft_text_append(text, bytes, "%s%s", effect[0] != '\0' ? " " : "", effect);
 }

@@ -56,7 +56,8 @@ struct raft_native {
     struct raft *core;
     struct raft_random random;
     raft_time now;
-    raft_time deadline; /* of the core's next timer */
+    raft_time deadline;           /* of the core's next timer */
+    uint32_t clock_rate_permille; /* by which the core's durations are divided */
     bool started;
     bool is_in_step;       /* raft_node_step() runs */
     bool leading;          /* the core's role is leader */
@@ -164,6 +165,7 @@ struct raft_native {
 
 /* node.c: steps the core with an event, or queues it during a step. */
 void raft_node_step(struct raft_native *node, struct raft_event *event);
+void raft_native_set_clock_rate(struct raft_node *base, uint32_t permille);
 
 /* effects.c */
 void raft_node_execute(struct raft_native *node, const struct raft_effect *effect);

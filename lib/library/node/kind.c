@@ -312,6 +312,11 @@ void raft_node_pause_timers(struct raft_node *node, uint32_t paused)
     CALL(pause_timers, node, paused);
 }
 
+void raft_node_set_clock_rate(struct raft_node *node, uint32_t permille)
+{
+    CALL(set_clock_rate, node, permille);
+}
+
 void raft_node_recall_loss(struct raft_node *node, raft_index lost)
 {
     CALL(recall_loss, node, lost);

@@ -81,6 +81,7 @@ struct raft_node_kind {
     void (*resume)(struct raft_node *node);
     void (*abandon)(struct raft_node *node);
     void (*pause_timers)(struct raft_node *node, uint32_t paused);
+    void (*set_clock_rate)(struct raft_node *node, uint32_t permille);
     void (*await_search)(struct raft_node *node, const struct raft_config *nodes);
     void (*recall_loss)(struct raft_node *node, raft_index lost);
     void (*recall_difference)(struct raft_node *node, raft_index differs);
@@ -121,6 +122,10 @@ void raft_node_poll(struct raft_node *node);
 /* A cheaper raft_node_poll() for input that changes no state of the node, such as relayed bytes.
  * Call it only while the gate holds nothing. Returns false if other input may wait. */
 bool raft_node_pass(struct raft_node *node);
+
+/* Divides the election timeout, the heartbeat interval and the lease of a started node by this
+ * rate, as a wrong clock would. Do not call it from a callback of the node. */
+void raft_node_set_clock_rate(struct raft_node *node, uint32_t permille);
 
 /* As raft_node_command(), for an entry of this node. */
 struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry);

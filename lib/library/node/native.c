@@ -328,6 +328,7 @@ const struct raft_node_kind raft_native_kind = {
     .resume = resume_applying,
     .abandon = abandon,
     .pause_timers = pause_timers,
+    .set_clock_rate = raft_native_set_clock_rate,
     .await_search = raft_native_await_search,
     .recall_loss = recall_loss,
     .recall_difference = recall_difference,

@@ -13,6 +13,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "faults/clocks.h"
 #include "node/internal.h"
 
 enum {
@@ -43,6 +44,7 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     node->ports = *ports;
     node->deadline = UINT64_MAX;
     node->first = 1;
+    node->clock_rate_permille = RAFT_CLOCK_RATE_RIGHT;
 
     struct raft_node_options *set = &node->options; /* Replaces each 0 by its default. */
     if (set->tail_bytes_max == 0) {
@@ -233,6 +235,31 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
     raft_tail_trim(&node->tail, MIN(node->applied, node->first - 1), COMPACTED_TAIL_BYTES);
 }
 
+/* Returns how long a duration on the node's own clock lasts on the host's. */
+static raft_time scale_duration(const struct raft_native *node, raft_time duration)
+{
+    if (node->clock_rate_permille == RAFT_CLOCK_RATE_RIGHT) {
+        return duration;
+    }
+    return duration * RAFT_CLOCK_RATE_RIGHT / node->clock_rate_permille;
+}
+
+void raft_native_set_clock_rate(struct raft_node *base, uint32_t permille)
+{
+    struct raft_native *node = raft_native_of(base);
+    const struct raft_options *core = &node->options.core;
+    if (permille == node->clock_rate_permille) {
+        return;
+    }
+
+    node->clock_rate_permille = permille;
+    struct raft_event event = {
+        .type = RAFT_EVENT_TIMING,
+        .timing = {.election_timeout = MAX(scale_duration(node, core->election_timeout), 2),
+                   .heartbeat_interval = MAX(scale_duration(node, core->heartbeat_interval), 1)}};
+    raft_node_step(node, &event);
+}
+
 /* Reads the stored state, and fills the start event from it. The caller frees *configs. */
 static enum raft_error load_log(struct raft_native *node, struct raft_event *start,
                                 struct raft_run *runs, struct raft_config_at **configs)
@@ -402,11 +429,12 @@ static uint64_t draw_entropy(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
     if (options->entropy != NULL) {
-        return options->entropy(options->entropy_context);
+        return scale_duration(node, options->entropy(options->entropy_context));
     }
 
     return options->core.pre_vote
-               ? raft_random_below(&node->random, options->core.election_timeout / 2)
+               ? scale_duration(
+                     node, raft_random_below(&node->random, options->core.election_timeout / 2))
                : raft_random_next(&node->random);
 }
 

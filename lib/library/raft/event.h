@@ -59,7 +59,8 @@ struct raft_edit {
     X(TIMERS, "timers")                                                                            \
     X(REPLACED, "replaced")                                                                        \
     X(DIFFERS, "differs")                                                                          \
-    X(SPACE_LOW, "space_low")
+    X(SPACE_LOW, "space_low")                                                                      \
+    X(TIMING, "timing")
 
 enum raft_event_type {
 #define X(name, text) RAFT_EVENT_##name,
@@ -157,6 +158,10 @@ struct raft_event {
         struct {             /* by hand: these timers do not fire, and all others do */
             uint32_t paused; /* mask of 1 << enum raft_timer */
         } timers;
+        struct { /* replaces these two options; running timers are stretched in proportion */
+            raft_time election_timeout;
+            raft_time heartbeat_interval;
+        } timing;
         struct { /* another disk answers for this member: it has none of its acknowledged entries,
                     and a voter must join again */
             raft_id peer;

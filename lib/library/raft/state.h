@@ -292,6 +292,7 @@ void raft_transfer_note_differs(struct raft *r, const struct raft_event *event);
 bool raft_timer_is_due(const struct raft *r, enum raft_timer timer);
 raft_time raft_timers_next(const struct raft *r);
 void raft_timers_pause(struct raft *r, uint32_t paused);
+void raft_timers_retime(struct raft *r, raft_time election_timeout, raft_time heartbeat_interval);
 
 /* change.c, edit.c, install_snapshot.c, repair.c, start.c: events */
 void raft_change(struct raft *r, const struct raft_event *event);

@@ -129,6 +129,9 @@ static void dispatch(struct raft *r, const struct raft_event *event)
     case RAFT_EVENT_TIMERS:
         raft_timers_pause(r, event->timers.paused);
         break;
+    case RAFT_EVENT_TIMING:
+        raft_timers_retime(r, event->timing.election_timeout, event->timing.heartbeat_interval);
+        break;
     case RAFT_EVENT_REPLACED:
         raft_change_replaced(r, event->replaced.peer);
         break;

@@ -41,6 +41,35 @@ void raft_timers_pause(struct raft *r, uint32_t paused)
     }
 }
 
+/* Returns a deadline whose remaining time has grown as the election timeout is about to. */
+static raft_time stretch(const struct raft *r, raft_time deadline, raft_time election_timeout)
+{
+    if (deadline == RAFT_NEVER || deadline <= r->now) {
+        return deadline;
+    }
+
+    double factor = (double)election_timeout / (double)r->options.election_timeout;
+    return r->now + (raft_time)((double)(deadline - r->now) * factor);
+}
+
+/* A node with a wrong clock behaves like one with other durations, from this moment on. */
+void raft_timers_retime(struct raft *r, raft_time election_timeout, raft_time heartbeat_interval)
+{
+    ASSERT(election_timeout > 1 && heartbeat_interval > 0);
+    r->election_deadline = stretch(r, r->election_deadline, election_timeout);
+    r->granted_until = stretch(r, r->granted_until, election_timeout);
+
+    if (r->role == RAFT_ROLE_LEADER) {
+        r->as_leader.heartbeat_at = stretch(r, r->as_leader.heartbeat_at, election_timeout);
+        r->as_leader.transfer_at = stretch(r, r->as_leader.transfer_at, election_timeout);
+    } else if (r->role == RAFT_ROLE_CANDIDATE) {
+        r->candidate.resend_at = stretch(r, r->candidate.resend_at, election_timeout);
+    }
+
+    r->options.election_timeout = election_timeout;
+    r->options.heartbeat_interval = heartbeat_interval;
+}
+
 void raft_timers(const struct raft *r, struct raft_timers *timers)
 {
     timers->paused = r->paused_timers;

@@ -19,6 +19,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "comms/silence.h"
+#include "faults/clocks.h"
 #include "log/log_journal.h"
 #include "server/http/http.h"
 #include "server/internal.h"
@@ -39,6 +40,11 @@ enum { LATE_NS = 10000000 }; /* the longest sleep while the table shows an outda
 static void read_faults(struct raft_server *server)
 {
     (void)raft_shm_faults_read(server->options.shm, &server->faults_epoch, &server->faults);
+}
+
+static struct raft_node_clock read_own_clock(const struct raft_server *server)
+{
+    return raft_faults_clock(&server->faults, server->now, server->options.slot);
 }
 
 /* The coarse clock is cheap enough for each entry. Its steps have at most 10 ms. */
@@ -96,8 +102,12 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
     raft_server_log_release(server->log_thread);
 
     uint64_t sleep = raft_parking_end(server);
-    uint64_t delay = raft_shm_real_until(server->options.shm, raft_comms_fault_due(server->comms));
-    sleep = MIN(sleep, delay); /* until a bad link sends a delayed packet */
+
+    /* A bad link may have to send a delayed packet, and a fault of the clock may expire. */
+    raft_time due = raft_comms_fault_due(server->comms);
+    raft_time clock_until = read_own_clock(server).until;
+    uint64_t delay = raft_shm_real_until(server->options.shm, MIN(due, clock_until));
+    sleep = MIN(sleep, delay);
 
     raft_server_publish(&server->publisher, server->now);
     raft_waits_turn(server);
@@ -120,6 +130,7 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
 static bool run_round(struct raft_server *server, bool was_empty)
 {
     raft_server_turn_begin(server);
+    raft_node_set_clock_rate(server->node, read_own_clock(server).rate_permille);
 
     bool must_read = !was_empty || server->now >= raft_node_timer(server->node);
     bool has_unread = must_read && raft_comms_read(server->options.udp, DATAGRAMS_PER_ROUND);

@@ -28,7 +28,7 @@
 
 /* Programs with different RAFT_SHM_ABI must not run in one cluster. Raise it when an older program
  * would misread the table, and together with RAFT_WIRE_VERSION. */
-enum { RAFT_SHM_ABI = 16, RAFT_SHM_RING_EVENTS = 1024, RAFT_SHM_NAME = 16 };
+enum { RAFT_SHM_ABI = 17, RAFT_SHM_RING_EVENTS = 1024, RAFT_SHM_NAME = 16 };
 enum { RAFT_SHM_FAILURE = 256 };
 struct raft_shm; /* one mapping of one table */
 

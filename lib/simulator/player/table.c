@@ -553,6 +553,7 @@ static void write_fault(struct raft_player *player, struct raft_fault fault,
     struct raft_shm_event event = raft_shm_event_of_fault(&sim->faults, sim->now, &fault, change);
     switch (raft_fault_scope_stored(fault.kind)) {
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
     case RAFT_FAULT_OF_PROCESSES:
         add_event(player, event);
         return;

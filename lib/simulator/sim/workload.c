@@ -73,6 +73,8 @@ static enum raft_sim_fault find_counterpart(enum raft_fault_kind kind)
         return RAFT_SIM_FAULT_REORDER;
     case RAFT_FAULT_CORRUPT:
         return RAFT_SIM_FAULT_CORRUPT;
+    case RAFT_FAULT_CLOCK:
+        return RAFT_SIM_FAULT_CLOCK;
     case RAFT_FAULT_LINK:
     case RAFT_FAULT_POWER:
     case RAFT_FAULT_TORN:

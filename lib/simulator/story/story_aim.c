@@ -82,6 +82,13 @@ bool raft_story_clock(struct raft_story *story)
     struct raft_sim *sim = raft_story_world(story);
     raft_story_set set;
     raft_time jump;
+
+    /* These options belong to the command of the same name, which is for real clusters. */
+    if (story->words_count > 3 || strchr(story->words[2], '=') != NULL) {
+        return raft_story_fail(story, "%s",
+                               raft_fault_refusal(RAFT_FAULT_CLOCK, RAFT_FAULT_IN_SIM));
+    }
+
     if (story->words[2][0] != '+') {
         return raft_story_fail(story, "a clock can only jump forwards, as in: clock n1 +150ms");
     }

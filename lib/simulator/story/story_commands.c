@@ -84,7 +84,7 @@ static const struct story_command commands[] = {
      "within=", raft_story_until},
     {"sender", "sender n1", 2, 2, "", raft_story_sender},
     {"elect", "elect n1 [voters=SET]", 2, 2, "voters=", raft_story_elect},
-    {"clock", "clock SET +TIME", 3, 3, "", raft_story_clock},
+    {"clock", "clock SET +TIME", 3, 3, "rate= offset=", raft_story_clock},
     {"ask", "ask SET read|write|cas [key=1|new] [count=K]", 3, 3, "key= -n:count=", raft_story_ask},
     {"verify", "verify [all]", 1, 2, "", raft_story_verify},
     {"count", "count", 1, 1, "", run_count},

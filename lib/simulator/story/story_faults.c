@@ -315,6 +315,7 @@ bool raft_story_disk(struct raft_story *story)
     case RAFT_FAULT_DUPLICATE:
     case RAFT_FAULT_REORDER:
     case RAFT_FAULT_CORRUPT:
+    case RAFT_FAULT_CLOCK:
     case RAFT_FAULT_KINDS:
         break;
     }

@@ -35,6 +35,7 @@ struct raft_program {
     pid_t pid;            /* of its first process, and the id of its process group */
     uint64_t start_ticks; /* of that process; 0 = it had ended already */
     bool has_clock;
+    int64_t date_shift;                  /* as it was last set */
     const struct raft_disk_tracer *disk; /* may be NULL */
 };
 
@@ -95,6 +96,7 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     ssize_t got;
     program->has_clock = options->has_clock;
     program->disk = options->disk;
+    program->date_shift = options->time.date_shift;
 
     program->keeper = raft_keeper_start(options, &program->socket, &failure);
     if (program->keeper < 0) {
@@ -151,6 +153,7 @@ bool raft_program_has_clock(const struct raft_program *program)
 bool raft_program_set_time(struct raft_program *program, const struct raft_program_time *time)
 {
     int unused;
+    program->date_shift = time->date_shift;
     return send(program->socket, time, sizeof *time, MSG_NOSIGNAL) == (ssize_t)sizeof *time &&
            receive_value(program, &unused);
 }
@@ -216,8 +219,10 @@ uint32_t raft_program_pid(const struct raft_program *program)
 
 void raft_program_terminate(struct raft_program *program, uint64_t shown)
 {
-    const struct raft_program_time time = {
-        .real = raft_clock_read(CLOCK_BOOTTIME), .shown = shown, .rate = REAL_RATE};
+    const struct raft_program_time time = {.real = raft_clock_read(CLOCK_BOOTTIME),
+                                           .shown = shown,
+                                           .rate = REAL_RATE,
+                                           .date_shift = program->date_shift};
     kill(program->keeper, SIGTERM); /* First, so that it waits for all processes (keeper.h). */
     raft_process_signal_below(getpid(), SIGTERM);
     raft_process_signal_below(getpid(), SIGCONT);

@@ -31,9 +31,10 @@ struct raft_program;
  * get the same values have the same time. It never goes back: after a step back it stands until it
  * has caught up. CLOCK_MONOTONIC is a day ahead of it, since programs subtract from it. */
 struct raft_program_time {
-    uint64_t real;  /* CLOCK_BOOTTIME, in ns */
-    uint64_t shown; /* ns */
-    uint64_t rate;  /* Q32.32: 1 << 32 is real time, 0 stands still */
+    uint64_t real;      /* CLOCK_BOOTTIME, in ns */
+    uint64_t shown;     /* ns */
+    uint64_t rate;      /* Q32.32: 1 << 32 is real time, 0 stands still */
+    int64_t date_shift; /* ns that are added to the date, but not to the monotonic clocks */
 };
 
 struct raft_program_options {
@@ -49,8 +50,8 @@ struct raft_program_options {
     /* Returns the time with which a paused program continues, if its clock was running. The keeper
      * calls it, so it sees only shared memory change. NULL = the clock stays as it is. */
     struct raft_program_time (*read_time)(void);
-    /* The date (CLOCK_REALTIME, in ns) when its clock shows 0. Nodes with the same value have the
-     * same date. 0: the program starts with the date of this machine. */
+    /* The date (CLOCK_REALTIME, in ns) when its clock shows 0, before any date_shift. Nodes with
+     * the same value have the same date. 0: the program starts with the date of this machine. */
     uint64_t date;
     /* The keeper calls it with end_file when all processes have ended. May be NULL. */
     void (*write_end)(int file);

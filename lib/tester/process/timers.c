@@ -192,6 +192,11 @@ void raft_timers_change(struct raft_timer_fds *timers, int number, struct raft_t
     }
 
     timer->next = MAX(timer->next, earliest);
+    if (timer->is_of_date) {
+        uint64_t date = timer->next + former->date;
+        timer->next = date - MIN(date, clock->date);
+    }
+
     struct itimerspec value = convert(timer, clock, -1); /* relative */
     raft_tracee_write(thread, data, &value, sizeof value);
     raft_tracee_call(thread, thread->page, SYS_timerfd_settime, settime_arguments);

@@ -22,6 +22,7 @@ struct raft_timer_fd {
     int fd;
     uint64_t next;
     uint64_t interval; /* 0: it fires once */
+    bool is_of_date;   /* it was set to a date, so it moves when the date is shifted */
 };
 
 struct raft_timer_fds {

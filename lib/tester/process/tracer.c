@@ -38,6 +38,7 @@ enum { CALL_BIT = 0x80, CALL_STOP = SIGTRAP | CALL_BIT /* a stop at a system cal
 struct raft_tracer {
     struct raft_inside clock;
     struct raft_timer_fds timers;
+    int64_t date_shift; /* that clock.date includes */
     bool is_light;      /* the seccomp filter stops at fewer system calls (calls.h) */
     bool is_stopping;   /* threads that stop are held until raft_tracer_set() */
     uint64_t paused_at; /* real time at which the last thread was paused; 0 = one runs */
@@ -82,6 +83,12 @@ static void enter_call(struct raft_tracer *tracer, struct raft_tracee *thread)
     raft_tracee_resume(thread, needs_exit ? PTRACE_SYSCALL : PTRACE_CONT, 0);
 }
 
+static void shift_date(struct raft_tracer *tracer, int64_t shift)
+{
+    tracer->clock.date += (uint64_t)(shift - tracer->date_shift);
+    tracer->date_shift = shift;
+}
+
 struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program)
 {
     const struct raft_program_time *time = &program->time;
@@ -105,6 +112,7 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
         tracer->clock.date = raft_clock_read(CLOCK_REALTIME) -
                              raft_inside_shown(&tracer->clock, raft_clock_read(CLOCK_BOOTTIME));
     }
+    shift_date(tracer, time->date_shift);
 
     find_or_add(tracer, child)->is_known = true;
     return tracer;
@@ -151,7 +159,8 @@ static bool has_missed_change(const struct raft_tracer *tracer)
     }
 
     struct raft_program_time time = tracer->read_time();
-    return time.rate != clock->rate || time.shown != clock->shown || time.real != clock->real;
+    return time.rate != clock->rate || time.shown != clock->shown || time.real != clock->real ||
+           time.date_shift != tracer->date_shift;
 }
 
 /* Handles PTRACE_EVENT_STOP: after PTRACE_INTERRUPT, in a new thread, or after a stop signal. */
@@ -364,6 +373,7 @@ void raft_tracer_set(struct raft_tracer *tracer, const struct raft_program_time 
     clock->real = time->real;
     clock->shown = time->shown;
     clock->rate = time->rate;
+    shift_date(tracer, time->date_shift);
 
     /* The clock stands still, but was stepped forward. Steps count as processor time. */
     bool stays_stopped = former.rate == 0 && time->rate == 0;

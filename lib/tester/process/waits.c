@@ -265,15 +265,22 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
     uint64_t real = raft_clock_read(CLOCK_BOOTTIME);
     uint64_t shown = raft_inside_shown(clock, real);
     if (!is_again) {
-        thread->deadline = wait.is_absolute ? wait.ns - MIN(wait.ns, ahead) : shown + wait.ns;
+        thread->deadline = shown + wait.ns;
         thread->wait = registers;
     }
+
+    /* An absolute deadline is computed at each entry, because the date may have been shifted. */
+    if (wait.is_absolute) {
+        thread->deadline = wait.ns - MIN(wait.ns, ahead);
+    }
+
     uint64_t left = raft_timers_left(clock, real, thread->deadline);
     bool sleeps_in_real_time = clock->rate == 0 && is_short_sleep(call, &wait);
 
     if (call->kind == RAFT_CALLS_TIMER) {
         const struct raft_timer_fd timer = {thread->pid, (int)registers.rdi, thread->deadline,
-                                            wait.interval};
+                                            wait.interval,
+                                            .is_of_date = wait.is_absolute && ahead == clock->date};
         struct itimerspec value =
             raft_timers_set(timers, &timer, clock, wait.is_absolute ? wait.clock : -1);
         raft_tracee_write(thread, data, &value, sizeof value);

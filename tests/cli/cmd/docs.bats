@@ -59,7 +59,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-faults(7)" {
-  run_page raftctl-faults.7 '/^export.*try-nats/,/^unset/d; s/--for 10/--for 3/'
+  run_page raftctl-faults.7 '/^export.*try-\(nats\|clock\|lease\)/,/^unset/d; s/--for 10/--for 3/'
   if is_whole; then assert_line 2; fi
 }
 

@@ -61,7 +61,8 @@ static bool is_cut(const struct chaos_fault *fault)
     return (CHAOS_CUTS >> fault->kind & 1) != 0;
 }
 
-/* Makes a fault of processes or disks. Only a power cut hits a node that is killed or paused. */
+/* Makes a fault of processes, disks or clocks. Only a power cut hits a node that is killed or
+ * paused. */
 static int hit_nodes(struct chaos *chaos, bool stops_nodes)
 {
     const struct chaos_fault *fault = &chaos->next;
@@ -82,9 +83,12 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
         }
     }
 
-    const struct raft_fault_line line = {
-        fault->kind, .link.quality[RAFT_LINK_DELAY] = fault->delay_ms * 1000,
-        .duration = stops_nodes ? 0 : fault->for_ms * 1000, .count = 1, .words = {names}};
+    const struct raft_fault_line line = {fault->kind,
+                                         .link.quality[RAFT_LINK_DELAY] = fault->delay_ms * 1000,
+                                         .duration = stops_nodes ? 0 : fault->for_ms * 1000,
+                                         .count = 1,
+                                         .words = {names},
+                                         .clock = fault->clock};
     return names[0] != 0 ? chaos_make(chaos, &line) : EXIT_DONE;
 }
 
@@ -102,6 +106,7 @@ int chaos_make_next(struct chaos *chaos)
     case RAFT_FAULT_OF_PROCESSES:
         return hit_nodes(chaos, true);
     case RAFT_FAULT_OF_DISKS:
+    case RAFT_FAULT_OF_CLOCKS:
         return hit_nodes(chaos, false);
     case RAFT_FAULT_OF_LINKS:
         break;

@@ -24,8 +24,8 @@ enum { UNITS = 40, UNIT_MS_MIN = 500 };
 /* Every fifth fault of a program isolates its leader, for four election timeouts. */
 enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
-/* A node may have to start on a held or slow disk, and a start has a time limit. */
-enum { DISK_MS_MAX = 10000 };
+/* A node may have to start with a held disk or a slow clock, and a start has a time limit. */
+enum { SLOW_MS_MAX = 10000 };
 
 /* Bridges, rings and chains are drawn only with at least so many nodes. */
 enum { SHAPES_NODES = 5 };
@@ -193,7 +193,7 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
         return (plan->disks >> fault->kind & 1) != 0;
     }
 
-    fault->for_ms = MIN(fault->for_ms, DISK_MS_MAX);
+    fault->for_ms = MIN(fault->for_ms, SLOW_MS_MAX);
     if ((plan->disks & RAFT_FAULT_BIT(FULL)) != 0 && dice % 3 == 0) {
         fault->kind = RAFT_FAULT_FULL;
         return true;
@@ -208,6 +208,25 @@ static bool draw_disk_fault(struct chaos_plan *plan, struct chaos_fault *fault)
     return (plan->disks & RAFT_FAULT_BIT(DELAY)) != 0;
 }
 
+/* Draws a wrong rate, or in one of three cases a shift of the date by 1 s to about 4.5 h. */
+static void draw_clock_fault(struct chaos_plan *plan, struct chaos_fault *fault)
+{
+    static const uint64_t rates_permille[] = {100, 250, 500, 2000, 4000, 10000};
+    *fault = (struct chaos_fault){plan->at_ms, draw_ms(plan, DURATION_MIN, DURATION_MAX),
+                                  .kind = RAFT_FAULT_CLOCK};
+    fault->for_ms = MIN(fault->for_ms, SLOW_MS_MAX);
+    fault->nodes = draw_nodes(plan);
+    fault->is_leader = draw_below(plan, 2) == 0;
+
+    if (plan->has_dates && draw_below(plan, 3) == 0) {
+        int64_t offset_us = INT64_C(1000000) << draw_below(plan, 15);
+        fault->clock.offset_us = draw_below(plan, 2) == 0 ? offset_us : -offset_us;
+    } else {
+        fault->clock.rate_permille =
+            rates_permille[draw_below(plan, sizeof rates_permille / sizeof rates_permille[0])];
+    }
+}
+
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
     /* A single node has no links. */
@@ -220,6 +239,12 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
                                       .is_leader = true};
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
+        return;
+    }
+
+    /* One of three faults hits clocks, or all if no other fault is allowed. */
+    if (plan->has_clocks && ((faults | plan->disks) == 0 || draw_below(plan, 3) == 0)) {
+        draw_clock_fault(plan, fault);
         return;
     }
 

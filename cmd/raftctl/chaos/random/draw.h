@@ -17,7 +17,7 @@
 
 /* The faults that a plan can draw. CHAOS_ALL are those that every cluster has. */
 #define CHAOS_NAMES                                                                                \
-    "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay|torn|full"
+    "crash|pause|partition|loss|duplicate|reorder|corrupt|power|hold|delay|torn|full|clock"
 #define CHAOS_CUTS (RAFT_FAULT_BIT(POWER) | RAFT_FAULT_BIT(TORN))
 #define CHAOS_DISKS                                                                                \
     (CHAOS_CUTS | RAFT_FAULT_BIT(HOLD) | RAFT_FAULT_BIT(DELAY) | RAFT_FAULT_BIT(FULL))
@@ -37,6 +37,7 @@ struct chaos_fault {
     bool is_leader;                /* hit or isolate the leader instead, if there is one */
     char words[CHAOS_WORDS_BYTES]; /* the arguments of partition or link */
     uint32_t delay_ms;             /* of a slow disk */
+    struct raft_clock_fault clock;
 };
 
 struct chaos_plan {
@@ -48,6 +49,8 @@ struct chaos_plan {
     uint64_t isolate_ms; /* how long the leader of a program is cut off; 0 = no program */
     uint32_t drawn;      /* counts the draws that could have isolated the leader */
     uint64_t disks;      /* the allowed ones of CHAOS_DISKS */
+    bool has_clocks;     /* clock faults are allowed */
+    bool has_dates;      /* .. and may shift the date */
     bool is_stream;      /* the links can only delay; that counts as the fault reorder */
 };
 

@@ -124,14 +124,16 @@ static void begin_sentence(struct raft_describe *out)
     }
 }
 
-/* Names a fault. Those of disks are facts of the kind NETWORK too. */
+/* Names a fault. Those of disks and clocks are facts of the kind NETWORK too. */
 static void describe_fault(const struct raft_fact *fact, struct raft_describe *out)
 {
     begin_sentence(out);
-    if (fact->disk == RAFT_FACT_DISK_LOSS) {
+    if (fact->device == RAFT_FACT_DISK_LOSS) {
         SAY("On n%u %s.", fact->node, fact->text);
-    } else if (fact->disk == RAFT_FACT_DISK_FAULT) {
+    } else if (fact->device == RAFT_FACT_DISK_FAULT) {
         SAY("%s: %s.", fact->has_ended ? "A disk fault ends" : "A disk fault begins", fact->text);
+    } else if (fact->device == RAFT_FACT_CLOCK_FAULT) {
+        SAY("%s: %s.", fact->has_ended ? "A clock fault ends" : "A clock fault begins", fact->text);
     } else {
         SAY("%s: %s.", fact->has_ended ? "A network fault ends" : "A network fault begins",
             fact->text);

@@ -155,7 +155,7 @@ static void a_node_that_is_frozen_alone_keeps_its_time(void **state)
     expect_frozen_at(7500);
     raft_shm_freeze_slots(parts.shm, 1U << slots[5]);
     expect_frozen_at(9500);
-    assert_int_equal(adapter_read_cluster_time().rate, 0);
+    assert_int_equal(adapter_read_time().rate, 0);
     adapter.common.options.core.heartbeat_interval = 50000;
     adapter_advance(NULL, 9500);
     assert_int_equal(adapter_find_timer(NULL), 19500);

@@ -161,7 +161,8 @@ static void draw_line(struct raft_fault_line *line)
                                      .seed = view.now ^ story.options.seed};
     do {
         line->kind = (enum raft_fault_kind)draw(RAFT_FAULT_KINDS);
-    } while (line->kind != RAFT_FAULT_PARTITION && raft_fault_row(line->kind)->stored == NULL);
+    } while (line->kind == RAFT_FAULT_CLOCK || /* Stories have no such fault. */
+             (line->kind != RAFT_FAULT_PARTITION && raft_fault_row(line->kind)->stored == NULL));
     if (line->kind == RAFT_FAULT_PARTITION) {
         const char *const arguments[RAFT_PARTITION_COUNT] = {
             [RAFT_PARTITION_ISOLATE] = some.text, [RAFT_PARTITION_GROUPS] = some.text,
@@ -258,6 +259,13 @@ static void a_wrong_line_is_refused_with_its_reason(void **state)
                 {"link", 2, {"n1", "luck=1"}, "unknown impairment \"luck\" (expected one of: "},
                 {"link", 2, {"n1", "loss=x"}, "loss: expected "},
                 {"link", 3, {"n1", "loss=1%", "loss=2%"}, "loss is given twice"},
+                {"clock", 2, {"n1", "rate=1"}, "this would change nothing"},
+                {"clock", 2, {"n1", "rate=21"}, "rate: expected "},
+                {"clock", 2, {"n1", "offset=5"}, "offset: expected "},
+                {"clock", 2, {"n1", "speed=2"}, "unknown setting"},
+                {"clock", 2, {"n1", "+1s"}, "only a simulated clock"},
+                {"clock", 2, {"rate=2", "offset=1h"}, "missing target"},
+                {"clock", 3, {"n1", "rate=2", "rate=3"}, "rate is given twice"},
                 {"disk", 2, {"n1", "melt"}, "expected one of "},
                 {"disk", 2, {"n1", "partition"}, "expected one of "},
                 {"disk", 2, {"n1", "full=1s"}, "expected one of "},
