@@ -24,6 +24,7 @@
 #include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
 #include "chaos/judge.h"
+#include "chaos/leader.h"
 #include "chaos/planned/rows.h"
 #include "chaos/planned/table.h"
 #include "chaos/random/apply.h"
@@ -398,6 +399,12 @@ static int finish(struct chaos *chaos, int code)
         ending.signal = chaos->child.signal;
     }
 
+    /* Clients need only one working leader, so their answers do not show a second one. */
+    if (needs_last_tests(chaos, &ending)) {
+        ending.code = chaos_demand_one_leader(chaos);
+        ending.signal = chaos->child.signal;
+    }
+
     if (chaos->clients != NULL) {
         copy_results_of_clients(chaos);
     }
@@ -618,11 +625,6 @@ static void announce(const struct chaos *chaos)
         chaos->plan.count < call->view->nodes_count
             ? "; the others are not running and will not be started"
             : "");
-
-    if (options_number(&call->options, "timeout", UINT64_MAX) < chaos_patience_ms(chaos)) {
-        say(call, "raising --timeout to %g s: a healthy cluster may need this long",
-            (double)chaos_patience_ms(chaos) / 1000);
-    }
 }
 
 static int run_chaos(struct call *call)
@@ -646,6 +648,7 @@ static int run_chaos(struct call *call)
     undo_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
     announce(&chaos);
+    chaos_announce_patience(&chaos);
 
     raft_view_checks_init(&chaos.checks);
     raft_view_checks_keep(&chaos.checks, call->shm); /* Earlier passes do not count for this run. */

@@ -366,6 +366,7 @@ int chaos_watch(struct chaos *chaos)
     sleep_briefly(chaos);
     call_refresh(chaos->call);
     raft_view_checks_read(&chaos->checks, chaos->call->shm);
+    chaos_announce_patience(chaos);
     if (chaos->clients != NULL) {
         update_clients_and_judge(chaos);
     }
@@ -409,4 +410,25 @@ uint64_t chaos_patience_ms(const struct chaos *chaos)
     ms = options_number(&chaos->call->options, "timeout",
                         ms > CHAOS_PATIENCE_MS ? ms : CHAOS_PATIENCE_MS);
     return ms > least ? ms : least;
+}
+
+uint64_t chaos_leader_patience_ms(const struct chaos *chaos)
+{
+    return chaos->has_missed_leader ? ANSWER_MS + 4 * chaos_timeout_ms(chaos)
+                                    : chaos_patience_ms(chaos);
+}
+
+void chaos_announce_patience(struct chaos *chaos)
+{
+    uint64_t ms = chaos_patience_ms(chaos);
+    if (options_number(&chaos->call->options, "timeout", UINT64_MAX) >= ms) {
+        return;
+    }
+
+    /* A measured election timeout varies, so only a rise by a tenth is worth another line. */
+    if (ms > chaos->announced_ms + chaos->announced_ms / 10) {
+        say(chaos->call, "raising --timeout to %g s: a healthy cluster may need this long",
+            (double)ms / 1000);
+        chaos->announced_ms = ms;
+    }
 }

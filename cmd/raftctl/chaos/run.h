@@ -85,6 +85,8 @@ struct chaos {
     uint64_t situations_before[RAFT_SITUATION_COUNT]; /* see chaos_record_begin() */
     bool plays_only_situations;
     bool has_seen_followers; /* all nodes but the leader, at the beginning of a situation */
+    bool has_missed_leader;  /* a situation has waited in vain for one stable leader */
+    uint64_t announced_ms;   /* the --timeout that the user was last told of; 0 = none */
     bool has_rows;           /* the planned situations were played */
     struct chaos_row rows[CHAOS_SITUATIONS];
     bool is_healed;
@@ -114,6 +116,11 @@ uint64_t chaos_now_ms(const struct chaos *chaos); /* since the run began */
 uint64_t chaos_timeout_ms(const struct chaos *chaos);
 /* Returns how long the healed cluster may make no progress. */
 uint64_t chaos_patience_ms(const struct chaos *chaos);
+
+/* Returns how long to wait for a stable leader at the end: briefly, if that has failed before. */
+uint64_t chaos_leader_patience_ms(const struct chaos *chaos);
+/* Says so if --timeout is too short for this cluster, and has been raised. */
+void chaos_announce_patience(struct chaos *chaos);
 
 /* Returns a shorter time, in which a working cluster normally recovers. */
 uint64_t chaos_recovery_ms(const struct chaos *chaos);

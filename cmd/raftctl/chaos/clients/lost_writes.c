@@ -234,7 +234,7 @@ struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_
         .leader = chaos->call->view->leader,
         .is_stale = chaos->recipe != NULL && !chaos->recipe->is_linearizable,
         .settle_ms = MIN(SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos), READING_MS_MAX / 2),
-        .stall_ms = MAX(usual_ms, given_ms),
+        .stall_ms = MIN(MAX(usual_ms, given_ms), chaos_patience_ms(chaos)),
         .limit_ms = READING_MS_MAX};
 }
 

@@ -14,6 +14,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "chaos/leader.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
 #include "chaos/stopwatch.h"
@@ -139,20 +140,6 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     return code;
 }
 
-/* Returns whether several servers show the role leader. Their roles come from probes, and may be
- * old. For other nodes it returns false. */
-static bool has_several_leaders(const struct chaos *chaos)
-{
-    const struct raft_view *view = chaos->call->view;
-    uint32_t leaders = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER)) {
-            leaders++;
-        }
-    }
-    return chaos->recipe != NULL && leaders > 1;
-}
-
 /* Returns the id of a frozen leader, or 0. view->leader becomes 0 soon after the leader freezes,
  * so this also looks at the roles. */
 static raft_id find_frozen_leader(const struct raft_view *view)
@@ -171,13 +158,20 @@ static raft_id find_frozen_leader(const struct raft_view *view)
 static int wait_for_roles(struct chaos *chaos, bool *is_stable)
 {
     const char *condition = "leader & converged | leader & commit+1";
-    uint64_t ms = chaos_patience_ms(chaos);
+    uint64_t ms = chaos_leader_patience_ms(chaos);
     if (chaos->recipe != NULL) {
         condition = "stable";
-        ms += 2 * chaos_timeout_ms(chaos); /* This condition needs the extra time. */
-        if (chaos->call->view->leader == 0) {
-            say(chaos->call, "waiting up to %g s for a stable leader", (double)ms / 1000);
-        }
+    }
+
+    /* A leader is stable only after two election timeouts. The least --timeout includes them. */
+    if (chaos->recipe != NULL && !options_given(&chaos->call->options, "timeout")) {
+        ms += 2 * chaos_timeout_ms(chaos);
+    }
+
+    if (chaos->recipe != NULL && chaos->call->view->leader == 0) {
+        char states[CHAOS_STATES_BYTES];
+        chaos_describe_nodes(chaos, UINT64_MAX, states, sizeof states);
+        say(chaos->call, "waiting up to %g s for a stable leader: %s", (double)ms / 1000, states);
     }
 
     char command[128];
@@ -187,7 +181,7 @@ static int wait_for_roles(struct chaos *chaos, bool *is_stable)
 
     /* A former leader may learn of its successor late. */
     int code = chaos_watch(chaos);
-    while (*is_stable && can_continue(chaos, code) && has_several_leaders(chaos) &&
+    while (*is_stable && can_continue(chaos, code) && chaos_has_rivals(chaos) &&
            chaos_now_ms(chaos) < end_ms) {
         code = chaos_watch(chaos);
     }
@@ -198,7 +192,7 @@ static int wait_for_roles(struct chaos *chaos, bool *is_stable)
 static int doubt_roles(const struct chaos *chaos, bool is_stable)
 {
     const struct call *call = chaos->call;
-    bool has_rivals = has_several_leaders(chaos);
+    bool has_rivals = chaos_has_rivals(chaos);
     if (raft_view_reads_traffic(call->view) && (!is_stable || has_rivals)) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: the traffic of the %s does not show one stable leader (see "
@@ -207,11 +201,7 @@ static int doubt_roles(const struct chaos *chaos, bool is_stable)
     }
 
     if (has_rivals && (is_stable || chaos_has_roles_from_log(chaos->recipe))) {
-        return complain(
-            call, EXIT_INCONCLUSIVE,
-            "INCONCLUSIVE: several nodes of the %s claim to be the leader. Either a former leader "
-            "does not step down, or the probe's role rule misses the change",
-            chaos_name_cluster(chaos));
+        return chaos_doubt_rivals(chaos);
     }
 
     /* The role of a frozen node is old. */
@@ -220,7 +210,8 @@ static int doubt_roles(const struct chaos *chaos, bool is_stable)
         return complain(call, EXIT_INCONCLUSIVE, "INCONCLUSIVE: " CHAOS_FROZEN, frozen);
     }
 
-    if (!is_stable && call->view->health == RAFT_HEALTH_UNKNOWN) {
+    /* After the short wait that follows an earlier stall, a missing leader proves nothing. */
+    if (!is_stable && (call->view->health == RAFT_HEALTH_UNKNOWN || chaos->has_missed_leader)) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "INCONCLUSIVE: cannot determine the leader of the %s",
                         chaos_name_cluster(chaos));
@@ -292,12 +283,16 @@ static bool has_written(struct chaos *chaos)
     return !is_due;
 }
 
-/* Waits for a new write. Returns EXIT_NOT_LIVE, without a message, if none succeeds in time. */
-static int await_write(struct chaos *chaos, uint64_t ms, struct chaos_stopwatch *watch)
+static void begin_write(struct chaos *chaos, struct chaos_stopwatch *watch)
 {
     chaos_tell_clients(chaos, chaos_answers_demand_write);
     chaos_stopwatch_start(chaos, watch);
+}
 
+/* Waits for that write until the watch shows `ms`. Returns EXIT_NOT_LIVE, without a message, if
+ * none succeeds in time. */
+static int await_write(struct chaos *chaos, uint64_t ms, struct chaos_stopwatch *watch)
+{
     int code = EXIT_DONE;
     while (can_continue(chaos, code) && !has_written(chaos)) {
         if (watch->counted_ms >= ms || chaos_stopwatch_is_starved(watch, ms)) {
@@ -312,22 +307,29 @@ static int await_write(struct chaos *chaos, uint64_t ms, struct chaos_stopwatch 
 int chaos_try_write(struct chaos *chaos)
 {
     struct chaos_stopwatch watch;
+    begin_write(chaos, &watch);
     return await_write(chaos, chaos_recovery_ms(chaos), &watch);
 }
 
 int chaos_demand_write(struct chaos *chaos)
 {
-    /* A working cluster needs no explanation, so the long wait follows a silent attempt. */
-    int code = chaos_try_write(chaos);
+    /* A working cluster needs no explanation, so the first part of the wait is silent. */
+    struct chaos_stopwatch watch;
+    begin_write(chaos, &watch);
+    int code = await_write(chaos, chaos_recovery_ms(chaos), &watch);
     if (code != EXIT_NOT_LIVE) {
         return code;
     }
 
     uint64_t ms = chaos_patience_ms(chaos);
-    say(chaos->call, "no write has succeeded since the final reads; waiting up to %g s more",
-        (double)ms / 1000);
+    if (watch.counted_ms < ms) {
+        char states[CHAOS_STATES_BYTES];
+        chaos_describe_nodes(chaos, UINT64_MAX, states, sizeof states);
+        say(chaos->call,
+            "no write has succeeded since the final reads; waiting up to %.0f s more: %s",
+            (double)(ms - watch.counted_ms) / 1000, states);
+    }
 
-    struct chaos_stopwatch watch;
     code = await_write(chaos, ms, &watch);
     if (code == EXIT_NOT_LIVE) {
         code = chaos_user_faults_judge(chaos);

@@ -66,7 +66,7 @@ static raft_term find_campaign(const struct chaos_stage *stage, const struct raf
         return 0;
     }
 
-    raft_term term = chaos_stage_term(stage, node->id);
+    raft_term term = chaos_term_of(stage->chaos, node->id);
     return term > stage->term ? term : 0;
 }
 
@@ -120,7 +120,8 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
 
     uint64_t race_ms = 2 * delay_ms;
     if (attempt->awaits_rivals &&
-        chaos_stage_await(stage, race_ms + timer_ms, is_race_decided, rivalry) == CHAOS_ENDED) {
+        chaos_stage_await(stage, MIN(race_ms + timer_ms, chaos_patience_ms(stage->chaos)),
+                          is_race_decided, rivalry) == CHAOS_ENDED) {
         return false;
     }
 

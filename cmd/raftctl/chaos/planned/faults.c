@@ -142,7 +142,7 @@ bool chaos_stage_cut_successor(struct chaos_stage *stage)
     }
 
     stage->leader = successor;
-    stage->term = chaos_stage_term(stage, successor);
+    stage->term = chaos_term_of(stage->chaos, successor);
     return chaos_stage_move_cut(stage, successor);
 }
 

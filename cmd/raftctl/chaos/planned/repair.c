@@ -29,14 +29,19 @@ static uint64_t find_missing(const struct chaos_stage *stage, raft_time repaired
     if (!stage->shows_all) {
         wanted &= stage->followers & ~chaos_stage_node(stage, stage->leader);
     }
-    return wanted & ~chaos_stage_team(stage, repaired);
+    return wanted & ~stage->unseen & ~chaos_stage_team(stage, repaired);
 }
 
-/* context: the cluster time of the repair. */
-static bool have_rejoined(struct chaos_stage *stage, void *context)
+struct rejoin_wait {
+    raft_time repaired;  /* on the cluster's clock */
+    uint64_t give_up_ms; /* from then on, one leader is enough to end the wait */
+};
+
+static bool is_rejoin_decided(struct chaos_stage *stage, void *context)
 {
-    const raft_time *repaired = context;
-    return stage->chaos->call->view->leader != 0 && find_missing(stage, *repaired) == 0;
+    const struct rejoin_wait *wait = context;
+    return chaos_has_one_leader(stage->chaos) &&
+           (find_missing(stage, wait->repaired) == 0 || raft_clock_ms() >= wait->give_up_ms);
 }
 
 /* A log need not have a line for a node that gives up its campaign or its role. */
@@ -54,36 +59,63 @@ static bool may_follow_unseen(const struct chaos *chaos)
     return raft_view_reads_traffic(view) && !explain_traffic_is_whole(chaos->call);
 }
 
+static bool judge_lack_of_leader(struct chaos_stage *stage)
+{
+    struct chaos *chaos = stage->chaos;
+    if (may_follow_unseen(chaos)) {
+        return chaos_stage_doubt_leader(stage, chaos_patience_ms(chaos));
+    }
+
+    char states[CHAOS_STATES_BYTES];
+    stage->lacks_leader = true;
+    chaos_describe_nodes(chaos, chaos_stage_all(stage), states, sizeof states);
+    return chaos_stage_fail(stage, "%s %g s after a repair: %s",
+                            chaos_has_rivals(chaos) ? "several leaders" : "no leader",
+                            (double)chaos_patience_ms(chaos) / 1000, states);
+}
+
+static bool judge_missing_followers(struct chaos_stage *stage, uint64_t missing)
+{
+    const struct chaos *chaos = stage->chaos;
+    char states[CHAOS_STATES_BYTES];
+    chaos_describe_nodes(chaos, missing, states, sizeof states);
+    stage->unseen |= missing;
+
+    if (may_follow_unseen(chaos)) {
+        return chaos_stage_skip(stage, "cannot tell whether all nodes follow the leader: %s",
+                                states);
+    }
+    return chaos_stage_fail(stage, "%g s after a repair n%u leads, but %s",
+                            (double)chaos_patience_ms(chaos) / 1000, chaos->call->view->leader,
+                            states);
+}
+
 static bool await_followers(struct chaos_stage *stage)
 {
     const struct chaos *chaos = stage->chaos;
-    raft_time repaired = chaos->call->view->now;
-    uint64_t ms =
-        has_loose_roles(chaos) ? chaos_stage_patience_ms(stage) : chaos_patience_ms(chaos);
+    struct rejoin_wait wait = {.repaired = chaos->call->view->now, .give_up_ms = UINT64_MAX};
+    if (has_loose_roles(chaos)) {
+        wait.give_up_ms = raft_clock_ms() + chaos_stage_patience_ms(stage);
+    }
+
     stage->awaited = "all nodes to follow one leader";
-    enum chaos_wait wait = chaos_stage_await(stage, ms, have_rejoined, &repaired);
-    if (wait != CHAOS_MISSED) {
-        return wait == CHAOS_MET;
+    if (chaos_stage_await(stage, chaos_patience_ms(chaos), is_rejoin_decided, &wait) ==
+        CHAOS_ENDED) {
+        return false;
+    }
+
+    uint64_t missing = find_missing(stage, wait.repaired);
+    if (chaos_has_one_leader(chaos) && missing == 0) {
+        return true;
     }
     if (!chaos_stage_is_undisturbed(stage)) {
         return false;
     }
 
-    raft_id leader = chaos->call->view->leader;
-    char nodes[160];
-    chaos_stage_describe(stage,
-                         leader != 0 ? find_missing(stage, repaired) : chaos_stage_all(stage),
-                         nodes, sizeof nodes);
-    if (may_follow_unseen(chaos)) {
-        return chaos_stage_skip(stage, "cannot tell whether all nodes follow the leader: %s",
-                                nodes);
+    if (!chaos_has_one_leader(chaos)) {
+        return judge_lack_of_leader(stage);
     }
-
-    double seconds = (double)ms / 1000;
-    if (leader == 0) {
-        return chaos_stage_fail(stage, "no leader %g s after a repair: %s", seconds, nodes);
-    }
-    return chaos_stage_fail(stage, "%g s after a repair n%u leads, but %s", seconds, leader, nodes);
+    return judge_missing_followers(stage, missing);
 }
 
 /* -- catching up ------------------------------------------------------------------------------- */

@@ -292,7 +292,7 @@ bool chaos_requests_read_back(struct situation_clients *clients)
         }
 
         raft_id leader = view->leader;
-        raft_term term = chaos_stage_term(stage, leader);
+        raft_term term = chaos_term_of(stage->chaos, leader);
         if (!read_keys(&reader, &counts)) {
             return false;
         }
@@ -301,7 +301,7 @@ bool chaos_requests_read_back(struct situation_clients *clients)
             return accuse_of_loss(clients);
         }
         if (counts.unread == 0 ||
-            (leader == view->leader && term == chaos_stage_term(stage, leader))) {
+            (leader == view->leader && term == chaos_term_of(stage->chaos, leader))) {
             break;
         }
     }

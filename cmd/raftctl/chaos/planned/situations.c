@@ -82,7 +82,7 @@ static bool has_leader_changed(struct chaos_stage *stage, void *context)
     const struct raft_view_node *leader = raft_view_find(stage->chaos->call->view, stage->leader);
     (void)context;
     return !raft_view_has_role(leader, RAFT_ROLE_LEADER) ||
-           chaos_stage_term(stage, stage->leader) != stage->term;
+           chaos_term_of(stage->chaos, stage->leader) != stage->term;
 }
 
 /* The follower may have won an election just before the cut. Then its voters depose the leader. */
@@ -111,7 +111,7 @@ static bool judge_lone_leader(struct chaos_stage *stage)
 bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind kind)
 {
     raft_id id = choose_follower(stage);
-    uint64_t ms = MAX(LONE_TIMEOUTS * chaos_stage_timeout_ms(stage), 2 * stage->slowest_ms);
+    uint64_t ms = MAX(LONE_TIMEOUTS * chaos_stage_timeout_ms(stage), chaos_stage_timer_ms(stage));
     if (!chaos_stage_hit(stage, kind, id)) {
         return false;
     }
@@ -144,7 +144,7 @@ static bool judge_term(struct chaos_stage *stage)
         .words = "currentTerm is on stable storage before a server answers (figure 2)",
         .causes = "the term is not stored before it is used, or is not loaded at startup"};
     raft_id leader = stage->chaos->call->view->leader;
-    raft_term term = chaos_stage_term(stage, leader);
+    raft_term term = chaos_term_of(stage->chaos, leader);
     char text[160];
     if (term == 0 || stage->term == 0) {
         return true;

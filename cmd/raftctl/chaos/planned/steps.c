@@ -14,6 +14,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "chaos/leader.h"
 #include "chaos/planned/rows.h"
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
@@ -40,7 +41,8 @@ uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage)
 uint64_t chaos_stage_timer_ms(const struct chaos_stage *stage)
 {
     /* A timer lasts up to two timeouts, and a failover has lasted at least one. */
-    return 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
+    uint64_t ms = 2 * MAX(chaos_stage_timeout_ms(stage), stage->slowest_ms);
+    return MIN(ms, chaos_patience_ms(stage->chaos));
 }
 
 static uint64_t usual_recovery_ms(const struct chaos_stage *stage)
@@ -51,16 +53,7 @@ static uint64_t usual_recovery_ms(const struct chaos_stage *stage)
 uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
 {
     uint64_t given_ms = options_number(&stage->chaos->call->options, "timeout", 0);
-    return MAX(usual_recovery_ms(stage), given_ms);
-}
-
-raft_term chaos_stage_term(const struct chaos_stage *stage, raft_id id)
-{
-    const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
-
-    /* The bit RAFT_SHM_LOOSE_TERM must be clear too: such a term may be an earlier one. */
-    bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
-    return is_known ? node->node.term : 0;
+    return MIN(MAX(usual_recovery_ms(stage), given_ms), chaos_patience_ms(stage->chaos));
 }
 
 /* -- sets of nodes ----------------------------------------------------------------------------- */
@@ -121,29 +114,6 @@ uint64_t chaos_stage_team(const struct chaos_stage *stage, raft_time since)
         }
     }
     return team & chaos_stage_all(stage);
-}
-
-void chaos_stage_describe(const struct chaos_stage *stage, uint64_t nodes, char *text, size_t bytes)
-{
-    const struct raft_view *view = stage->chaos->call->view;
-    text[0] = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if ((nodes >> node->slot & 1) == 0) {
-            continue;
-        }
-
-        raft_text_join(text, bytes, ", ", "n%u ", node->id);
-        if (!raft_view_is_current(node) || !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
-            append(text, bytes, "shows no role");
-            continue;
-        }
-
-        append(text, bytes, "is %s", raft_role_name((enum raft_role)node->node.role));
-        if (chaos_stage_term(stage, node->id) != 0) {
-            append(text, bytes, " in term %" PRIu64, node->node.term);
-        }
-    }
 }
 
 /* -- results ----------------------------------------------------------------------------------- */
@@ -334,6 +304,14 @@ static bool gives_up(struct chaos_stage *stage, const struct chaos_stopwatch *wa
     return true;
 }
 
+static void announce_wait(const struct chaos_stage *stage, const char *awaited, uint64_t left_ms)
+{
+    char states[CHAOS_STATES_BYTES];
+    chaos_describe_nodes(stage->chaos, chaos_stage_all(stage), states, sizeof states);
+    say(stage->chaos->call, "still waiting for %s, about %" PRIu64 " s more: %s", awaited,
+        (left_ms + 999) / 1000, states);
+}
+
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),
                                   void *context)
@@ -361,8 +339,8 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
             return CHAOS_ENDED;
         }
         if (awaited != NULL && may_announce && watch.real_ms > SILENCE_MS) {
-            say(stage->chaos->call, "still waiting for %s, about %" PRIu64 " s more", awaited,
-                (ms - watch.counted_ms + 999) / 1000);
+            uint64_t limit_ms = MIN(ms, chaos_patience_ms(stage->chaos));
+            announce_wait(stage, awaited, limit_ms - MIN(limit_ms, watch.counted_ms));
             may_announce = false;
         }
     }
@@ -420,16 +398,18 @@ static bool judge_missing_leader(struct chaos_stage *stage, const char *what)
     }
 
     char nodes[160];
-    chaos_stage_describe(stage, chaos_stage_all(stage) & ~chaos_stage_node(stage, stage->leader),
-                         nodes, sizeof nodes);
+    chaos_describe_nodes(stage->chaos,
+                         chaos_stage_all(stage) & ~chaos_stage_node(stage, stage->leader), nodes,
+                         sizeof nodes);
+    const struct raft_view *view = stage->chaos->call->view;
     raft_id unseen = find_unseen_leader(stage);
     if (unseen != 0) {
+        bool has_probe = raft_view_is_polled(&view->nodes[0]);
         return chaos_stage_skip(
-            stage, "cannot determine whether n%u is the leader: %s (add a probe to the recipe)",
-            unseen, nodes);
+            stage, "cannot determine whether n%u is the leader: %s (%s)", unseen, nodes,
+            has_probe ? "check the probe's role rule" : "add a probe to the recipe");
     }
 
-    const struct raft_view *view = stage->chaos->call->view;
     stage->row->shows_election = !raft_view_is_polled(&view->nodes[0]);
     return chaos_stage_fail(
         stage, "%s in %g s: %s%s", what, (double)chaos_patience_ms(stage->chaos) / 1000, nodes,
@@ -473,11 +453,12 @@ bool chaos_stage_await_roles(struct chaos_stage *stage, uint64_t limit_ms)
 static bool is_steady(struct chaos_stage *stage, void *context)
 {
     const struct raft_view *view = stage->chaos->call->view;
-    raft_term term = chaos_stage_term(stage, view->leader);
+    raft_term term = chaos_term_of(stage->chaos, view->leader);
     (void)context;
 
     /* The time of a steady leader begins anew with each change of the leader or its term. */
-    if (view->leader == 0 || view->leader != stage->leader || term != stage->term) {
+    if (!chaos_has_one_leader(stage->chaos) || view->leader != stage->leader ||
+        term != stage->term) {
         stage->leader = view->leader;
         stage->term = term;
         stage->leads_ms = raft_clock_ms();
@@ -510,6 +491,44 @@ static bool has_settled(struct chaos_stage *stage, void *context)
     return settling->is_steady || chaos_now_ms(stage->chaos) > settling->limit_ms;
 }
 
+bool chaos_stage_doubt_leader(struct chaos_stage *stage, uint64_t waited_ms)
+{
+    char states[CHAOS_STATES_BYTES];
+    chaos_describe_nodes(stage->chaos, chaos_stage_all(stage), states, sizeof states);
+    stage->lacks_leader = true;
+    stage->chaos->has_missed_leader = true;
+
+    const char *advice = chaos_has_rivals(stage->chaos) ? CHAOS_RIVALS_ADVICE
+                                                        : "see raftctl timeline and raftctl logs";
+    return chaos_stage_doubt(stage, advice, "no stable leader in %g s without a fault: %s",
+                             (double)waited_ms / 1000, states);
+}
+
+/* For a cluster without a fault that has not shown a steady leader for the whole time limit. */
+static bool judge_unsettled(struct chaos_stage *stage, const struct settling *settling,
+                            uint32_t leader_changes)
+{
+    struct chaos *chaos = stage->chaos;
+    if (!chaos_stage_is_undisturbed(stage)) {
+        return false;
+    }
+    chaos->has_missed_leader = true;
+
+    /* If no leader was ever seen, the probe may be unable to show one, and the clients decide. */
+    bool is_probe_blind = chaos->leader == 0 && !chaos_has_rivals(chaos);
+    if (!settling->has_seen_leader && (is_probe_blind || find_unseen_leader(stage) == 0)) {
+        return judge_missing_leader(stage, "no leader");
+    }
+
+    /* Such a cluster may still accept some writes, and would then pass the last tests. */
+    if (leader_changes >= FLAPPING_CHANGES) {
+        return chaos_stage_doubt(stage, "raftctl timeline shows which nodes start the elections",
+                                 "the leader or its term changed %u times without a fault",
+                                 leader_changes);
+    }
+    return chaos_stage_doubt_leader(stage, chaos_patience_ms(chaos));
+}
+
 bool chaos_stage_settle(struct chaos_stage *stage, uint64_t limit_ms)
 {
     struct chaos *chaos = stage->chaos;
@@ -534,16 +553,8 @@ bool chaos_stage_settle(struct chaos_stage *stage, uint64_t limit_ms)
     }
 
     stage->lacks_leader = true;
-    if (wait == CHAOS_MISSED && !settling.has_seen_leader) {
-        return judge_missing_leader(stage, "no leader");
-    }
-
-    /* Such a cluster may still accept some writes, and would then pass the last tests. */
-    uint32_t changes = chaos->leader_changes - changes_before;
-    if (wait == CHAOS_MISSED && changes >= FLAPPING_CHANGES && chaos_stage_is_undisturbed(stage)) {
-        return chaos_stage_doubt(stage, "raftctl timeline shows which nodes start the elections",
-                                 "the leader or its term changed %u times without a fault",
-                                 changes);
+    if (wait == CHAOS_MISSED) {
+        return judge_unsettled(stage, &settling, chaos->leader_changes - changes_before);
     }
     return chaos_stage_skip(stage, "no stable leader was seen in %.3g s (see raftctl status)",
                             (double)(raft_clock_ms() - begin_ms) / 1000);

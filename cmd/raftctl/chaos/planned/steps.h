@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_CHAOS_PLANNED_STEPS_H
 #define RAFTCTL_CHAOS_PLANNED_STEPS_H
 
-#include "chaos/run.h"
+#include "chaos/leader.h"
 
 struct chaos_stage {
     struct chaos *chaos;
@@ -23,7 +23,8 @@ struct chaos_stage {
     uint32_t repairs;         /* after which the nodes were seen to follow */
     bool has_acked;           /* a write, in this run */
     /* What later situations would only wait for again. */
-    bool lacks_leader;         /* chaos_stage_settle() has timed out */
+    bool lacks_leader;         /* a wait for a stable leader has ended without one */
+    uint64_t unseen;           /* the nodes that were not seen to follow after a repair */
     bool lacks_writes;         /* none was acknowledged within the time limit */
     uint64_t failed_failovers; /* mask of the faults after which no leader was elected */
     /* At the beginning of the present situation. */
@@ -66,8 +67,6 @@ uint64_t chaos_stage_timeout_ms(const struct chaos_stage *stage);
 uint64_t chaos_stage_timer_ms(const struct chaos_stage *stage);
 /* Returns how long to wait for something whose absence is no failure. */
 uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage);
-/* Returns the term that a node certainly has; 0 = not known. */
-raft_term chaos_stage_term(const struct chaos_stage *stage, raft_id id);
 
 /* Return sets: of one node, of all that take part in the run, and of the members among these. */
 uint64_t chaos_stage_node(const struct chaos_stage *stage, raft_id id);
@@ -75,9 +74,6 @@ uint64_t chaos_stage_all(const struct chaos_stage *stage);
 uint64_t chaos_stage_members(const struct chaos_stage *stage);
 /* Returns the leader and the nodes that have followed it since this time; 0 without a leader. */
 uint64_t chaos_stage_team(const struct chaos_stage *stage, raft_time since);
-/* Writes what the nodes show: "n1 is candidate in term 7, n3 is follower in term 7". */
-void chaos_stage_describe(const struct chaos_stage *stage, uint64_t nodes, char *text,
-                          size_t bytes);
 
 /* Waits briefly, and runs the checks. Ends the situation if someone else has ended its fault. */
 bool chaos_stage_look(struct chaos_stage *stage);
@@ -95,6 +91,9 @@ bool chaos_stage_await_roles(struct chaos_stage *stage, uint64_t limit_ms);
 /* Waits for a steady leader, at most until this time of the run, and notes it with its followers.
  */
 bool chaos_stage_settle(struct chaos_stage *stage, uint64_t limit_ms);
+/* For a healed cluster that has not shown one stable leader, which may be the fault of its probe:
+ * makes the row inconclusive. Returns false. */
+bool chaos_stage_doubt_leader(struct chaos_stage *stage, uint64_t waited_ms);
 /* Watches the repaired cluster for a moment, so that a late failure still belongs to the row. */
 void chaos_stage_linger(struct chaos_stage *stage);
 /* Waits until another node than stage->leader leads. Fails the row if none does. */

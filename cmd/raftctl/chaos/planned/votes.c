@@ -53,7 +53,7 @@ static bool play(struct chaos_stage *stage)
     }
 
     /* After a split vote, the voters refuse the old leader for its term alone. */
-    if (chaos_stage_term(stage, stage->chaos->call->view->leader) != stage->term + 1) {
+    if (chaos_term_of(stage->chaos, stage->chaos->call->view->leader) != stage->term + 1) {
         return true;
     }
 

@@ -23,10 +23,11 @@ static struct servers {
     bool never_elects; /* without all nodes */
     bool elects_alone;
     bool forgets_term;
-    raft_id mute;     /* this node follows no leader after a restart */
-    bool is_starved;  /* the nodes wait for a processor nine tenths of the time */
-    bool spins;       /* each uses half a processor */
-    uint32_t workers; /* additional threads, each of which waits a tenth of the time */
+    bool stays_leader; /* n4 shows this role for ever */
+    raft_id mute;      /* this node follows no leader after a restart */
+    bool is_starved;   /* the nodes wait for a processor nine tenths of the time */
+    bool spins;        /* each uses half a processor */
+    uint32_t workers;  /* additional threads, each of which waits a tenth of the time */
     bool (*takes_write)(void);
     bool (*reads)(raft_id id, uint64_t key, uint64_t *value); /* false: the node does not answer */
     bool has_rivals; /* followers become candidates while a link is delayed */
@@ -208,6 +209,9 @@ static void run_servers(void)
         if (servers.elects_alone && ids[i] == find_cut_off() && servers.leader != 0) {
             node->role = RAFT_ROLE_LEADER;
         }
+        if (servers.stays_leader && ids[i] == 4) {
+            node->role = RAFT_ROLE_LEADER;
+        }
         if (servers.has_rivals && is_delayed() && node->role != RAFT_ROLE_LEADER) {
             node->role = RAFT_ROLE_CANDIDATE;
         }
@@ -313,7 +317,7 @@ static void a_stall_on_a_busy_machine_is_inconclusive(void **state)
     (void)state;
     servers.never_elects = servers.is_starved = true;
     play(UINT64_MAX, EXIT_INCONCLUSIVE, "??oo?----?o");
-    expect_output("still waiting for a new leader, about 60 s more");
+    expect_output("still waiting for a new leader, about 60 s more: n2 is follower in term 3,");
     expect_output("the machine was too busy: the nodes could run for 9.");
 }
 
@@ -367,6 +371,37 @@ static void a_node_that_does_not_come_back_fails(void **state)
     expect_output("60 s after a repair n4 leads, but n2 is follower in term 7");
     expect_output("to reproduce \"after each repair every node follows\" by hand:\n"
                   "  old=$(raftctl status leader -o id)\n  raftctl kill $old\n");
+}
+
+static void two_lasting_leaders_never_pass_and_are_awaited_once(void **state)
+{
+    (void)state;
+    servers.stays_leader = true;
+    give_options("--timeout=40");
+    play(UINT64_MAX, EXIT_NOT_LIVE, "o---------F");
+    expect_output("several leaders 40 s after a repair");
+    assert_in_range(chaos_now_ms(&chaos), 40000, 50000);
+}
+
+static void two_leaders_in_a_log_are_inconclusive(void **state)
+{
+    (void)state;
+    servers.stays_leader = true;
+    recipe.probes_count = 1;
+    recipe.probes[0].source = RAFT_RECIPE_FILE;
+    recipe.probes[0].rules[RAFT_RECIPE_ROLE][0] = '.';
+    play(UINT64_MAX, EXIT_INCONCLUSIVE, "o---------?");
+    expect_output("does not step down");
+    assert_in_range(chaos_now_ms(&chaos), 60000, 70000);
+}
+
+static void no_wait_exceeds_the_timeout_after_a_slow_failover(void **state)
+{
+    struct chaos_stage stage = {.chaos = &chaos, .slowest_ms = 75000};
+    (void)state;
+    give_options("--timeout=130");
+    assert_int_equal(chaos_stage_patience_ms(&stage), 130000);
+    assert_int_equal(chaos_stage_timer_ms(&stage), 130000);
 }
 
 static void a_fault_that_the_user_ends_accuses_nobody(void **state)
@@ -774,6 +809,12 @@ int main(void)
         TEST(a_follower_that_elects_itself_breaks_a_rule),
         TEST(a_term_that_goes_back_breaks_a_rule),
         TEST(a_node_that_does_not_come_back_fails),
+        TEST(two_lasting_leaders_never_pass_and_are_awaited_once),
+        TEST(a_node_that_the_user_kills_accuses_nobody),
+        TEST(two_leaders_in_a_log_are_inconclusive),
+        TEST(a_node_that_the_user_kills_accuses_nobody),
+        TEST(no_wait_exceeds_the_timeout_after_a_slow_failover),
+        TEST(a_node_that_the_user_kills_accuses_nobody),
         TEST(a_fault_that_the_user_ends_accuses_nobody),
         TEST(a_node_that_the_user_kills_accuses_nobody),
         TEST(a_node_that_refuses_all_appends_is_no_pass),

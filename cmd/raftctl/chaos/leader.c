@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Tests whether the nodes show one leader, and describes what they show instead.
+ */
+#include "chaos/leader.h"
+
+#include <inttypes.h>
+
+#include "chaos/user_faults.h"
+#include "shm/cause.h"
+
+bool chaos_has_rivals(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    uint32_t leaders = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER)) {
+            leaders++;
+        }
+    }
+    return chaos->recipe != NULL && leaders > 1;
+}
+
+bool chaos_has_one_leader(const struct chaos *chaos)
+{
+    return chaos->call->view->leader != 0 && !chaos_has_rivals(chaos);
+}
+
+raft_term chaos_term_of(const struct chaos *chaos, raft_id id)
+{
+    const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
+
+    /* The bit RAFT_SHM_LOOSE_TERM must be clear too: such a term may be an earlier one. */
+    bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
+    return is_known ? node->node.term : 0;
+}
+
+void chaos_describe_nodes(const struct chaos *chaos, uint64_t slots, char *text, size_t bytes)
+{
+    const struct raft_view *view = chaos->call->view;
+    text[0] = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if ((slots >> node->slot & 1) == 0) {
+            continue;
+        }
+
+        raft_text_join(text, bytes, ", ", "n%u ", node->id);
+        if (!raft_view_is_up(node)) {
+            append(text, bytes, "is %s", raft_shm_process_name(node->process));
+            continue;
+        }
+        if (!raft_view_is_current(node) || !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+            append(text, bytes, "shows no role");
+            continue;
+        }
+
+        append(text, bytes, "is %s", raft_role_name((enum raft_role)node->node.role));
+        if (chaos_term_of(chaos, node->id) != 0) {
+            append(text, bytes, " in term %" PRIu64, node->node.term);
+        }
+    }
+}
+
+int chaos_doubt_rivals(const struct chaos *chaos)
+{
+    char states[CHAOS_STATES_BYTES];
+    chaos_describe_nodes(chaos, UINT64_MAX, states, sizeof states);
+    return complain(chaos->call, EXIT_INCONCLUSIVE,
+                    "INCONCLUSIVE: several nodes of the %s claim to be the leader (%s): %s",
+                    chaos_name_cluster(chaos), states, CHAOS_RIVALS_ADVICE);
+}
+
+int chaos_demand_one_leader(struct chaos *chaos)
+{
+    char text[CHAOS_USER_FAULT_BYTES];
+
+    /* A fault of the user may keep a former leader from learning of its successor. */
+    if (!chaos_has_rivals(chaos) || chaos_user_faults_find(chaos, CHAOS_SEVERE_FAULTS, text)) {
+        return EXIT_DONE;
+    }
+
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_leader_patience_ms(chaos);
+    while (chaos_has_rivals(chaos)) {
+        if (chaos_now_ms(chaos) >= end_ms) {
+            return chaos_doubt_rivals(chaos);
+        }
+
+        int code = chaos_watch(chaos);
+        if (code != EXIT_DONE || chaos->child.signal != 0) {
+            return code;
+        }
+    }
+    return EXIT_DONE;
+}
