@@ -7,11 +7,15 @@
 
 #include "chaos/run.h"
 
-enum { CHAOS_CAUSES_BYTES = 640 };
+enum { CHAOS_CAUSES_BYTES = 768 };
 
-/* signs is a mask of enum chaos_sign. */
-void chaos_causes_of_answers(const struct chaos *chaos, uint32_t signs,
-                             char text[CHAOS_CAUSES_BYTES]);
-void chaos_causes_of_loss(const struct chaos *chaos, char text[CHAOS_CAUSES_BYTES]);
+/* zero_us is the wall time from which the times of the answers count. */
+void chaos_causes_of_answers(const struct chaos *chaos, const struct chaos_answers *answers,
+                             uint64_t zero_us, char text[CHAOS_CAUSES_BYTES]);
+/* For a stale read at a leader that the run has deposed. */
+void chaos_causes_of_late_read(const struct chaos *chaos, char text[CHAOS_CAUSES_BYTES]);
+/* restarts is chaos_count_restarts() at the time of the first write. */
+void chaos_causes_of_loss(const struct chaos *chaos, uint64_t restarts,
+                          char text[CHAOS_CAUSES_BYTES]);
 
 #endif

@@ -36,6 +36,12 @@ enum { LEAST_MS = 5000, LEAST_SERVER_MS = 30 * 1000, LEAST_TIMEOUTS = 10 };
 /* Clients wait for an answer for this time and two election timeouts. */
 enum { ANSWER_MS = 1000, HEALED_ANSWER_MS = 5000 };
 
+uint64_t chaos_count_restarts(const struct chaos *chaos)
+{
+    return chaos->made[RAFT_FAULT_CRASH] + chaos->made[RAFT_FAULT_POWER] +
+           chaos->made[RAFT_FAULT_TORN];
+}
+
 uint64_t chaos_count_faults(const struct chaos *chaos)
 {
     uint64_t count = 0;
@@ -271,6 +277,13 @@ uint64_t chaos_timeout_ms(const struct chaos *chaos)
     return timeout * 1000 / (is_slow ? view->rate : REAL_RATE_PPM);
 }
 
+/* Returns the wall time of the clients' start, from which the times of their answers count. */
+static uint64_t find_zero_us(const struct chaos *chaos)
+{
+    return raft_shm_wall(chaos->call->shm) / 1000 -
+           (raft_clock_ms() - chaos->clients->begin_ms) * 1000;
+}
+
 /* Gives the clients the present state of the cluster. Checks that their answers are linearizable:
  * once a second, and after the last demanded answer. */
 static void update_clients_and_judge(struct chaos *chaos)
@@ -308,7 +321,7 @@ static void update_clients_and_judge(struct chaos *chaos)
 
     if (chaos->wrong != NULL) {
         char causes[CHAOS_CAUSES_BYTES];
-        chaos_causes_of_answers(chaos, clients->answers.signs, causes);
+        chaos_causes_of_answers(chaos, &clients->answers, find_zero_us(chaos), causes);
         chaos_accuse(chaos, text, chaos_wrong_answers.words, causes, clients->answers.wrong_ms);
     }
     pthread_mutex_unlock(&clients->lock);
@@ -318,9 +331,7 @@ void chaos_accuse(struct chaos *chaos, const char *text, const char *words, cons
                   uint64_t ms)
 {
     struct raft_view_rule rule = {.words = words, .causes = causes};
-    /* The times of the answers count from the clients' start. This is its wall time. */
-    rule.zero_us = raft_shm_wall(chaos->call->shm) / 1000 -
-                   (raft_clock_ms() - chaos->clients->begin_ms) * 1000;
+    rule.zero_us = find_zero_us(chaos);
     rule.end_us = rule.zero_us + (ms + 1) * 1000; /* rounded up */
     raft_view_checks_accuse(&chaos->checks, chaos->call->shm, RAFT_LIVE_STATE_MACHINE, text, &rule);
 }

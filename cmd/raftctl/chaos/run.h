@@ -101,7 +101,8 @@ struct chaos {
     struct raft_shm_service services[RAFT_NODES_MAX]; /* before the run, by slot */
 };
 
-uint64_t chaos_count_faults(const struct chaos *chaos); /* that were made so far */
+uint64_t chaos_count_faults(const struct chaos *chaos);   /* that were made so far */
+uint64_t chaos_count_restarts(const struct chaos *chaos); /* crashes and power cuts so far */
 
 bool chaos_has_own_fault(const struct chaos *chaos); /* own_fault is still in force */
 

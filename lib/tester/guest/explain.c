@@ -1,69 +1,56 @@
 /* SPDX-License-Identifier: MIT
  *
  * Names the likely causes of a finding. A broken rule brings its own, and standstill.c has those of
- * a lack of progress. The causes of a wrong answer are chosen here, by what the run has shown.
+ * a lack of progress. For a wrong answer, this file collects the clues that the run has shown.
  */
 #include "base/text.h"
 #include "guest/internal.h"
 #include "rules/causes.h"
 
-/* What has happened on any node of the run. */
-struct run_history {
-    bool has_forwarded; /* it has sent a message that is not one of Raft, such as a request */
-    bool has_snapshot;
-    bool has_restart;
-};
-
-static struct run_history read_history(const struct raft_guest *guest)
+/* Returns what has happened on a node at any time of the run. */
+static uint32_t find_node_clues(const struct raft_guest_node *node)
 {
-    struct run_history history = {.has_forwarded = false};
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        const struct raft_guest_node *node = &guest->list[i];
-        history.has_forwarded |= node->adapter.has_sent_other;
-        history.has_snapshot |= node->adapter.has_snapshot;
-        history.has_restart |= node->process->lives > 1;
+    uint32_t clues = 0;
+
+    /* A message that is not one of Raft may be a request. */
+    if (node->adapter.has_sent_other) {
+        clues |= RAFT_ANSWER_FORWARDED;
     }
-    return history;
+    if (node->adapter.has_snapshot) {
+        clues |= RAFT_ANSWER_SNAPSHOT;
+    }
+    if (node->process->lives > 1) {
+        clues |= RAFT_ANSWER_RESTART;
+    }
+    return clues;
 }
 
 static void explain_answers(const struct raft_guest *guest, char *text, size_t bytes)
 {
     const struct raft_sim *sim = guest->sim;
-    const struct run_history history = read_history(guest);
-
-    /* The likeliest come first. */
-    const struct {
-        bool fits;
-        const char *text;
-    } causes[] = {
-        {sim->has_read_refused && guest->server == NULL,
-         "a request is refused but applied later: if that can happen, respond with error 0"},
-        {sim->has_read_refused && guest->server != NULL,
-         "a request is refused but applied later: the recipe's refused rule must match only if "
-         "that cannot happen"},
-        {sim->has_wrong_cas,
-         "a node evaluates a cas against its own store before the commit, or compares incorrectly"},
-        {!guest->report.has_logged_read && !sim->has_wrong_cas && !guest->nodes.has_stale_reads,
-         "a read does not go through the log, so a follower, an old leader or a leader that has "
-         "not yet committed an entry answers it"},
-        {history.has_forwarded,
-         "a request is applied twice: a node forwards it, and the node or the link repeats it"},
-        {history.has_snapshot, "a snapshot lacks data, or does not match its index"},
-        {history.has_restart, "a restarted node does not reload and reapply its whole log"},
-        {sim->counts.elections > 1,
-         "a write is acknowledged before it is committed, or after its entry was replaced"},
-        {sim->counts.elections > 1,
-         "a follower stores or applies entries that it was not sent, and later becomes the leader: "
-         "check prev_log_term and leader_commit"},
-        {true, "the store loses a value, or a node skips or repeats entries when it applies them"}};
-
-    size_t added = 0;
-    for (size_t i = 0; i < sizeof causes / sizeof causes[0] && added < RAFT_RULES_CAUSES_MAX; i++) {
-        if (causes[i].fits) {
-            raft_text_append(text, bytes, "%s%s", added > 0 ? "\n" : "", causes[i].text);
-            added++;
-        }
+    bool has_election = sim->counts.elections > 1;
+    uint32_t clues = has_election ? RAFT_ANSWER_ELECTION : 0;
+    for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
+        clues |= find_node_clues(&guest->list[i]);
     }
+
+    if (guest->server != NULL) {
+        clues |= RAFT_ANSWER_RECIPE;
+    }
+    if (sim->has_read_refused) {
+        clues |= RAFT_ANSWER_REFUSED_WRITE;
+    }
+
+    bool may_read_locally = !guest->report.has_logged_read && !guest->nodes.has_stale_reads;
+    if (sim->has_wrong_cas) {
+        clues |= RAFT_ANSWER_WRONG_CAS;
+    } else if (may_read_locally && has_election) {
+        clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_NEW_LEADER;
+    } else if (may_read_locally) {
+        clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
+    }
+
+    raft_rules_answer_causes(clues, text, bytes);
 }
 
 void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)

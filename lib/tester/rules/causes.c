@@ -19,27 +19,14 @@
     "the term after stepping down"
 #define NO_ELECTION "a node becomes leader without an election"
 
+#define OLD_VOTES                                                                                  \
+    "a candidate counts the votes of an earlier election after its term has changed: it must "     \
+    "check its term and role again when a reply arrives"
+
 struct rule_cause {
     enum raft_program_rule rule;
     uint32_t clues; /* all of which it requires */
     const char *text;
-};
-
-/* The first one that fits is the only cause. */
-static const struct rule_cause proven[] = {
-    {RULE(MAJORITY), RAFT_CLUE_NO_CAMPAIGN | RAFT_CLUE_LED_BEFORE, STAYS_LEADER},
-    {RULE(MAJORITY), RAFT_CLUE_NO_CAMPAIGN, NO_ELECTION},
-    {RULE(ONE_LEADER), RAFT_CLUE_NO_CAMPAIGN | RAFT_CLUE_LED_BEFORE, STAYS_LEADER},
-    {RULE(ONE_LEADER), RAFT_CLUE_NO_CAMPAIGN, NO_ELECTION},
-    {RULE(COMPLETE_LEADER), RAFT_CLUE_SHORTER_LOG | RAFT_CLUE_HAD_ENTRIES,
-     "the node once had these entries: it does not store its log, or reports the wrong last index"},
-    {RULE(COMPLETE_LEADER), RAFT_CLUE_SHORTER_LOG,
-     "the entry was committed without a majority, or a voter has granted its vote to a shorter log "
-     "than its own"},
-    {RULE(COMPLETE_LEADER), 0,
-     "the entry was committed without a majority, or a voter has granted its vote to a log with an "
-     "older last term"},
-    {RULE(PREV_ENTRY), 0, "append_entries does not compare the term of the previous entry"},
 };
 
 static const struct rule_cause usual[] = {
@@ -73,12 +60,26 @@ static const struct rule_cause usual[] = {
     {RULE(UP_TO_DATE), 0, "after a snapshot the voter's last index or term is wrong"},
     {RULE(UP_TO_DATE), 0,
      "the voter has lost entries through an append_entries that arrived late or has an older term"},
+    {RULE(COMPLETE_LEADER), RAFT_CLUE_HAD_ENTRIES | RAFT_CLUE_RESTART,
+     "the node once had these entries: it does not store its log, or does not read it on startup"},
+    {RULE(COMPLETE_LEADER), RAFT_CLUE_HAD_ENTRIES,
+     "the node has deleted entries that did not conflict, or reports the wrong last index"},
+    {RULE(COMPLETE_LEADER), RAFT_CLUE_SHORTER_LOG,
+     "the entry was committed without a majority, or a voter has granted its vote to a shorter log "
+     "than its own"},
+    {RULE(COMPLETE_LEADER), RAFT_CLUE_OLDER_LOG,
+     "the entry was committed without a majority, or a voter has granted its vote to a log with an "
+     "older last term"},
+    {RULE(COMPLETE_LEADER), RAFT_CLUE_RESTART,
+     "a voter has lost entries in a restart, because they were not stored and synced"},
     {RULE(LAST_ENTRY), 0, "after a snapshot the last index or term is wrong"},
     {RULE(LAST_ENTRY), 0, "entries were lost"},
     {RULE(MAJORITY), RAFT_CLUE_OLD_REPLY, "the candidate counts a vote from an older term"},
     {RULE(MAJORITY), RAFT_CLUE_COPY, "the candidate counts a vote twice"},
     {RULE(MAJORITY), RAFT_CLUE_REFUSAL, "the candidate counts refusals as votes"},
-    {RULE(MAJORITY), 0, "the quorum is too small, or the node counts its own vote twice"},
+    {RULE(MAJORITY), 0,
+     "the quorum is too small or counts only the nodes that respond, or the node counts its own "
+     "vote twice"},
     {RULE(MAJORITY), RAFT_CLUE_LED_BEFORE,
      "a former leader reads the term for its message after it has stepped down, or it adopts a "
      "higher term but remains the leader"},
@@ -129,28 +130,53 @@ static const struct rule_cause usual[] = {
      "older than what was applied"},
     {RULE(APPLY_ORDER), 0, "several threads apply entries"},
     {RULE(APPLY_ORDER), 0, "an entry, such as a no-op, is not sent on applyCh"},
+    {RULE(PREV_ENTRY), 0, "append_entries does not compare the term of the previous entry"},
     {RULE(TERM_RISES), 0, "append_entries adopts the term of the request without comparing it"},
 };
 
-static bool fits(const struct rule_cause *cause, enum raft_program_rule rule, uint32_t clues)
+/* For a node that sends appends in a term in which it has not asked for votes. The clues are those
+ * of its last campaign. Returns whether they leave only one cause. */
+static bool explain_missing_election(uint32_t clues, char *text, size_t bytes)
 {
-    return cause->rule == rule && (cause->clues & ~clues) == 0;
+    bool has_led = (clues & RAFT_CLUE_LED_BEFORE) != 0;
+    if (has_led && (clues & RAFT_CLUE_OLD_REPLY) != 0) {
+        raft_text_append(text, bytes, STAYS_LEADER "; " OLD_VOTES);
+        return false;
+    }
+    if (has_led) {
+        raft_text_append(text, bytes, STAYS_LEADER);
+        return true;
+    }
+
+    if ((clues & RAFT_CLUE_OLD_VOTE) != 0) {
+        raft_text_append(text, bytes,
+                         OLD_VOTES "; a new leader reads the term for its first append after it "
+                                   "has stepped down");
+        return false;
+    }
+    if ((clues & RAFT_CLUE_REFUSAL) != 0) {
+        raft_text_append(text, bytes,
+                         NO_ELECTION "; a candidate counts refusals from an older term as votes");
+        return false;
+    }
+
+    raft_text_append(text, bytes, NO_ELECTION);
+    return true;
 }
 
 bool raft_rules_causes(enum raft_program_rule rule, uint32_t clues, char *text, size_t bytes)
 {
-    for (size_t i = 0; i < sizeof proven / sizeof proven[0]; i++) {
-        if (fits(&proven[i], rule, clues)) {
-            raft_text_append(text, bytes, "%s", proven[i].text);
-            return true;
-        }
+    if ((clues & RAFT_CLUE_NO_CAMPAIGN) != 0) {
+        return explain_missing_election(clues, text, bytes);
     }
 
     uint32_t count = 0;
     for (size_t i = 0; i < sizeof usual / sizeof usual[0] && count < RAFT_RULES_CAUSES_MAX; i++) {
-        if (fits(&usual[i], rule, clues)) {
+        if (usual[i].rule == rule && (usual[i].clues & ~clues) == 0) {
             raft_text_append(text, bytes, "%s%s", count++ > 0 ? "; " : "", usual[i].text);
         }
     }
-    return false;
+
+    /* The messages that prove this violation show its cause too. */
+    return rule == RULE(PREV_ENTRY);
 }

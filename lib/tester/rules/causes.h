@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The likely causes of each broken rule, for stdio nodes and socket servers alike. The caller
- * passes "clues": what it has observed of the accused node.
+ * passes "clues": what it has observed of the accused node. The causes of wrong answers are here
+ * too, so that `chaos`, `check` and `sim` name the same ones.
  */
 #ifndef RAFT_RULES_CAUSES_H
 #define RAFT_RULES_CAUSES_H
@@ -20,15 +21,47 @@ enum raft_rules_clue {
     RAFT_CLUE_LED_BEFORE = 1 << 3,
     RAFT_CLUE_LATE_APPEND = 1 << 4, /* the third proof is a shorter append that came late */
     /* In the term of the verdict, the node: */
-    RAFT_CLUE_OLD_REPLY = 1 << 5,   /* received a reply of an older term */
-    RAFT_CLUE_COPY = 1 << 6,        /* received a second reply to one request */
-    RAFT_CLUE_REFUSAL = 1 << 7,     /* was refused a vote */
-    RAFT_CLUE_NO_CAMPAIGN = 1 << 8, /* did not request votes */
-    RAFT_CLUE_SHORTER_LOG = 1 << 9, /* campaigned with a log that ends before a committed entry */
-    RAFT_CLUE_HAD_ENTRIES = 1 << 10 /* lacked entries that it once had */
+    RAFT_CLUE_OLD_REPLY = 1 << 5,    /* received a reply of an older term */
+    RAFT_CLUE_COPY = 1 << 6,         /* received a second reply to one request */
+    RAFT_CLUE_REFUSAL = 1 << 7,      /* was refused a vote */
+    RAFT_CLUE_NO_CAMPAIGN = 1 << 8,  /* did not request votes */
+    RAFT_CLUE_SHORTER_LOG = 1 << 9,  /* campaigned with a log that ends before a committed entry */
+    RAFT_CLUE_HAD_ENTRIES = 1 << 10, /* lacked entries that it once had */
+    RAFT_CLUE_OLD_VOTE = 1 << 11, /* had votes from an earlier campaign, whose term it never led */
+    RAFT_CLUE_OLDER_LOG = 1 << 12 /* campaigned with a last term before that of a committed entry */
 };
 
 /* Appends the causes that fit a mask of clues. Returns true if the clues prove a single cause. */
 bool raft_rules_causes(enum raft_program_rule rule, uint32_t clues, char *text, size_t bytes);
+
+/* What is known of a run whose clients got a wrong answer or lost a write. A clue that can be
+ * neither seen nor ruled out counts as present. */
+enum raft_answer_clue {
+    /* Who may have answered a stale read: */
+    RAFT_ANSWER_BY_FOLLOWER = 1 << 0,
+    RAFT_ANSWER_BY_OLD_LEADER = 1 << 1,
+    RAFT_ANSWER_BY_NEW_LEADER = 1 << 2, /* that was elected after the write began */
+    RAFT_ANSWER_BY_LEADER = 1 << 3,     /* that has also acknowledged the write */
+    RAFT_ANSWER_ROLE_SEEN = 1 << 4,     /* the four above were seen, and are no guess */
+    /* The requests in conflict: */
+    RAFT_ANSWER_REFUSED_WRITE = 1 << 5, /* the value of a refused write was read */
+    RAFT_ANSWER_WRONG_CAS = 1 << 6,
+    /* What has happened while they ran, or between them: */
+    RAFT_ANSWER_ELECTION = 1 << 7, /* or two nodes acted as leaders */
+    RAFT_ANSWER_RESTART = 1 << 8,
+    RAFT_ANSWER_POWER_CUT = 1 << 9,
+    RAFT_ANSWER_SNAPSHOT = 1 << 10,
+    RAFT_ANSWER_FORWARDED = 1 << 11,  /* a node has passed a request on */
+    RAFT_ANSWER_DUPLICATED = 1 << 12, /* chaos has made a link duplicate messages */
+    RAFT_ANSWER_WRONG_CLOCK = 1 << 13,
+    /* The cluster: */
+    RAFT_ANSWER_RECIPE = 1 << 14, /* a recipe interprets its responses */
+    RAFT_ANSWER_LEASES = 1 << 15, /* it is known to use lease reads */
+    RAFT_ANSWER_BANK = 1 << 16,
+    RAFT_ANSWER_SHARED = 1 << 17 /* other clients can reach it */
+};
+
+/* Appends the causes that fit a mask of these clues, one on each line. */
+void raft_rules_answer_causes(uint32_t clues, char *text, size_t bytes);
 
 #endif

@@ -94,6 +94,7 @@ static void write_claim(const struct raft_traffic_claim *claim, struct raft_json
 
     raft_json_add_count(json, "term", claim->term);
     raft_json_add_bool(json, "campaigned", claim->has_campaigned);
+    raft_json_add_count(json, "clues", claim->clues);
     raft_json_add_bool(json, "vague", claim->is_vague);
     raft_json_add_string(json, "leader", claim->leader);
     raft_json_add_string(json, "line", claim->line);
@@ -170,6 +171,7 @@ static void read_claim(const struct raft_json *json, struct raft_traffic_record 
 
     claim->has_campaigned = raft_json_bool(json, "campaigned", false);
     claim->is_vague = raft_json_bool(json, "vague", true);
+    claim->clues = (uint32_t)read_count(json, "clues");
     claim->has_free_port = ports != NULL;
     read_text(json, "leader", claim->leader, sizeof claim->leader);
     read_text(json, "line", claim->line, sizeof claim->line);

@@ -32,6 +32,7 @@ struct raft_traffic_claim {
     raft_term term;
     bool has_campaigned;                  /* the node has asked for votes in this term */
     bool is_vague;                        /* it has not, and a follower may send such a message */
+    uint32_t clues;                       /* if it has not: why it may lead (rules/causes.h) */
     bool has_free_port;                   /* only `ports` can show that the group is the same */
     char leader[RAFT_TRAFFIC_NAME_BYTES]; /* as the message names it; "" = it does not */
     char line[RAFT_TRAFFIC_LINE_BYTES];

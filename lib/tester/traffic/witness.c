@@ -38,6 +38,9 @@ struct own_campaign {
     char answers[ANSWERS_MAX][RAFT_TRAFFIC_LINE_BYTES];
     uint32_t answers_count;
     bool has_refusal;
+    bool has_vote;       /* of another node */
+    bool has_late_vote;  /* that came after the node had moved on to a higher term */
+    bool has_older_vote; /* a vote for an earlier campaign has come during this one */
 };
 
 /* Entries that the node has written as a leader, and that no later append can have replaced. */
@@ -252,9 +255,25 @@ static void report_second_vote(struct raft_traffic_witness *witness,
     report(witness, &finding);
 }
 
-static uint32_t clues_of_missing_election(bool has_led)
+/* For the first append of a term in which the node has not asked for votes. */
+static uint32_t clues_of_missing_election(const struct raft_traffic_witness *witness)
 {
-    return RAFT_CLUE_NO_CAMPAIGN | (has_led ? RAFT_CLUE_LED_BEFORE : 0);
+    const struct own_campaign *campaign = &witness->campaign;
+    uint32_t clues = RAFT_CLUE_NO_CAMPAIGN;
+
+    /* A leadership that ended before its last campaign explains nothing. */
+    if (witness->has_led && witness->led >= campaign->term) {
+        clues |= RAFT_CLUE_LED_BEFORE;
+    } else if (campaign->has_vote) {
+        clues |= RAFT_CLUE_OLD_VOTE;
+    } else if (campaign->has_refusal) {
+        clues |= RAFT_CLUE_REFUSAL;
+    }
+
+    if (campaign->has_late_vote) {
+        clues |= RAFT_CLUE_OLD_REPLY;
+    }
+    return clues;
 }
 
 static uint32_t clues_of_missing_votes(const struct raft_traffic_witness *witness)
@@ -262,6 +281,9 @@ static uint32_t clues_of_missing_votes(const struct raft_traffic_witness *witnes
     uint32_t clues = 0;
     if (witness->campaign.has_refusal) {
         clues |= RAFT_CLUE_REFUSAL;
+    }
+    if (witness->campaign.has_older_vote) {
+        clues |= RAFT_CLUE_OLD_REPLY;
     }
     if (witness->has_led && witness->led < witness->campaign.term) {
         clues |= RAFT_CLUE_LED_BEFORE;
@@ -281,17 +303,19 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
                          "n%u sends an append in term %llu, but it last asked for votes in term "
                          "%llu",
                          witness->record->node, (ull)term, (ull)campaign->term);
-        finding.clues =
-            clues_of_missing_election(witness->has_led && witness->led == campaign->term);
+        finding.clues = clues_of_missing_election(witness);
     } else {
         uint32_t votes = raft_traffic_count_votes(witness->options.state);
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u leads term %llu with %u vote%s, its own included",
                          witness->record->node, (ull)term, votes, raft_plural(votes));
         finding.clues = clues_of_missing_votes(witness);
-        for (uint32_t i = 0; i < campaign->answers_count; i++) {
-            finding.lines[count++] = campaign->answers[i];
-        }
+    }
+
+    /* The replies show which votes it may have counted. Those of a term that it led do not. */
+    bool has_won = campaign->term != term && (finding.clues & RAFT_CLUE_LED_BEFORE) != 0;
+    for (uint32_t i = 0; i < campaign->answers_count && !has_won; i++) {
+        finding.lines[count++] = campaign->answers[i];
     }
 
     finding.lines[count] = quote(witness);
@@ -359,10 +383,20 @@ static void note_answer(struct raft_traffic_witness *witness)
     const struct raft_traffic_message *reply = witness->message;
     const struct raft_message *asked = &reply->request->meaning;
     struct own_campaign *campaign = &witness->campaign;
-    if (!asked->vote.pre && asked->term == campaign->term &&
-        campaign->answers_count < ANSWERS_MAX) {
+    if (asked->vote.pre) {
+        return;
+    }
+
+    if (asked->term != campaign->term) {
+        campaign->has_older_vote |= reply->is_yes && asked->term < campaign->term;
+        return;
+    }
+
+    campaign->has_refusal |= !reply->is_yes;
+    campaign->has_vote |= reply->is_yes;
+    campaign->has_late_vote |= reply->is_yes && witness->record->promise.term > campaign->term;
+    if (campaign->answers_count < ANSWERS_MAX) {
         keep_line(witness, campaign->answers[campaign->answers_count++]);
-        campaign->has_refusal |= !reply->is_yes;
     }
 }
 
@@ -390,8 +424,7 @@ static void compare_claims(struct raft_traffic_witness *witness,
 
     /* A request for votes can be read, so one of them has sent none. */
     if (own->has_campaigned != rival->has_campaigned) {
-        const struct raft_traffic_record *record = own->has_campaigned ? other : witness->record;
-        finding.clues = clues_of_missing_election(record->claims_count > 1);
+        finding.clues = own->has_campaigned ? rival->clues : own->clues;
     }
 
     witness->options.find(witness->options.context, &finding);
@@ -424,6 +457,7 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
 
     if (!is_shorter) {
         raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
+        finding.clues = RAFT_CLUE_OLDER_LOG;
     } else if (witness->record->had > campaign->last + 1) {
         finding.clues = RAFT_CLUE_SHORTER_LOG | RAFT_CLUE_HAD_ENTRIES;
     } else {
@@ -462,6 +496,9 @@ static void claim_term(struct raft_traffic_witness *witness)
         .has_free_port = witness->way->port_kind == 0 && !ignores_ports(witness),
         .ports = witness->ports};
     claim.is_vague = witness->message->is_vague && !claim.has_campaigned;
+    if (!claim.has_campaigned) {
+        claim.clues = clues_of_missing_election(witness);
+    }
 
     keep_line(witness, claim.line);
     read_leader_name(&witness->reading->keys, &claim);

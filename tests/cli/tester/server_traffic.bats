@@ -92,6 +92,39 @@ END
   wait_for leader
 }
 
+@test "traffic: nodes with one port on their own addresses are told apart, also on all interfaces" {
+  local port=$((10000 + RANDOM % 5000)) net=127.$((1 + RANDOM % 250)).$((RANDOM % 250))
+  sed 's/\.bind(.*)$/.bind(("", '"$port"'))/' clusters/own/socket_raft.py > "$BATS_TEST_TMPDIR/node.py"
+  grep -qF 'bind(("", ' "$BATS_TEST_TMPDIR/node.py"
+  require_pidfd_getfd # Without it, the program would listen on all interfaces.
+  raftctl up -d -f - << END
+run: python3 -S $BATS_TEST_TMPDIR/node.py {host}:{port} {peers}
+nodes: [{host: $net.1, port: $port}, {host: $net.2, port: $port}, {host: $net.3, port: $port}]
+END
+  wait_for converged
+  raftctl partition isolate leader --wait
+  raftctl heal
+  raftctl kill leader --wait
+  raftctl check
+}
+
+@test "traffic: unread gRPC calls ask for their .proto file, and not for a probe" {
+  cat > "$BATS_TEST_TMPDIR/node.py" << 'END'
+import socket, sys, time
+def frame(kind, flags, payload): return len(payload).to_bytes(3, "big") + bytes([kind, flags, 0, 0, 0, 1]) + payload
+server = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+while (peer := socket.socket()).connect_ex(("127.0.0.1", int(sys.argv[2]))):
+    time.sleep(0.1)
+peer.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(1, 4, b"\x04\x0a/Raft/Vote") + frame(0, 1, b"\0\0\0\0\2\x08\1"))
+time.sleep(600)
+END
+  raftctl up 2 -d --timing fast --each '{port}' --join '' -- python3 -S "$BATS_TEST_TMPDIR/node.py" '{port}' '{peers}'
+  require_pidfd_getfd
+  await_text 'raftctl up --proto FILE' status
+  run raftctl status
+  refute_output --partial probe
+}
+
 @test "traffic: of two named groups one is shown" {
   up_variant groups=shard
   wait_for converged

@@ -18,6 +18,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/text.h"
@@ -352,15 +353,35 @@ static void add_request(const struct client_request *request, struct raft_json *
     }
 }
 
-static uint32_t find_signs(const struct client_request *request, raft_id first_node)
+/* Takes the requests in conflict in the order of their ends. */
+static void add_to_conflict(struct chaos_conflict *conflict, const struct client_request *request)
 {
     const struct raft_history_operation *facts = &request->facts;
     bool is_wrong_cas = request->is_wrongly_refused || facts->expected == CHAOS_NO_VALUE;
-    return (facts->action == RAFT_HISTORY_GET ? CHAOS_SIGN_READ : 0U) |
-           (facts->status == RAFT_HISTORY_ABSENT ? CHAOS_SIGN_ABSENT : 0U) |
-           (request->node != first_node ? CHAOS_SIGN_SEVERAL_NODES : 0U) |
-           (is_wrong_cas ? CHAOS_SIGN_WRONG_CAS : 0U) |
-           (request->is_refused && !is_wrong_cas ? CHAOS_SIGN_REFUSED_WRITE : 0U);
+    conflict->begin_ms = MIN(conflict->begin_ms, request->begin_ms);
+    conflict->lacks_key |= facts->status == RAFT_HISTORY_ABSENT;
+    conflict->has_wrong_cas |= is_wrong_cas;
+    conflict->has_refused_write |= request->is_refused && !is_wrong_cas;
+
+    /* A value that no client has written is wrong, but not stale. */
+    if (facts->action == RAFT_HISTORY_GET && facts->result != RAFT_HISTORY_FOREIGN &&
+        facts->call >= conflict->read.facts.call) {
+        conflict->read = *request;
+    }
+}
+
+/* Returns when the last write of a key began that was acknowledged before this read. */
+static uint64_t find_last_write_ms(const struct chaos_key *key, const struct client_request *read)
+{
+    uint64_t ms = 0;
+    for (uint32_t i = 0; i < key->count; i++) {
+        const struct client_request *write = &key->requests[i];
+        if (write->facts.argument != 0 && !write->is_refused &&
+            write->facts.done < read->facts.call) {
+            ms = MAX(ms, write->begin_ms);
+        }
+    }
+    return ms;
 }
 
 /* Lists the requests in conflict, and the writes whose values they have seen. If the conflict is
@@ -373,7 +394,7 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
 {
     struct raft_json *json = raft_json_object();
     char lines[LINES_BYTES] = "";
-    raft_id first_node = 0;
+    struct chaos_conflict conflict = {.begin_ms = UINT64_MAX};
     uint32_t unlisted = raft_history_unlisted(report);
 
     raft_json_add_count(json, "key", key->number);
@@ -396,13 +417,13 @@ static struct raft_json *describe_conflict(struct chaos_answers *answers,
                 answers->wrong_ms = request->end_ms;
             }
 
-            if (first_node == 0) {
-                first_node = request->node;
-            }
-            answers->signs |= find_signs(request, first_node);
+            add_to_conflict(&conflict, request);
             add_request(request, list, lines);
         }
     }
+
+    conflict.write_ms = MAX(conflict.begin_ms, find_last_write_ms(key, &conflict.read));
+    answers->conflict = conflict;
 
     raft_text_mark_cut(lines, sizeof lines);
     (void)snprintf(text, bytes, "wrong answers for %s%" PRIu64 ": no order explains them%s",

@@ -32,13 +32,14 @@ enum {
     CHAOS_CAS_MAX = 10          /* after so many failures and no success, no more cas is sent */
 };
 
-/* What the requests in conflict show. */
-enum chaos_sign {
-    CHAOS_SIGN_READ = 1,
-    CHAOS_SIGN_ABSENT = 2, /* a read found no key */
-    CHAOS_SIGN_SEVERAL_NODES = 4,
-    CHAOS_SIGN_REFUSED_WRITE = 8, /* its value was seen */
-    CHAOS_SIGN_WRONG_CAS = 16
+/* What the requests in conflict show. Its times count from the start of the clients. */
+struct chaos_conflict {
+    uint64_t begin_ms;          /* of the first request */
+    uint64_t write_ms;          /* when the last write began that was acknowledged before `read` */
+    struct client_request read; /* the last get that may be stale; node 0 = none */
+    bool lacks_key;             /* a read found no key */
+    bool has_refused_write;     /* its value was seen */
+    bool has_wrong_cas;
 };
 
 struct chaos_key {
@@ -69,9 +70,9 @@ struct chaos_answers {
     const char *undecided; /* why the last search that gave up did so; NULL = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
-    uint64_t wrong_ms;             /* when the last of the reported wrong answers came */
-    uint32_t signs;                /* of these answers; enum chaos_sign */
-    struct client_request doubted; /* the last get with is_doubted; node 0 = none */
+    uint64_t wrong_ms;              /* when the last of the reported wrong answers came */
+    struct chaos_conflict conflict; /* of these answers */
+    struct client_request doubted;  /* the last get with is_doubted; node 0 = none */
     struct chaos_bank bank;
     struct client_request open[CHAOS_CLIENTS_MAX]; /* of each client; object 0 = none */
     struct chaos_key keys[CHAOS_KEYS];

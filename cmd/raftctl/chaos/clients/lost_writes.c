@@ -310,7 +310,7 @@ static int accuse(struct chaos *chaos)
     }
 
     raft_acked_describe(acked, text, sizeof text);
-    chaos_causes_of_loss(chaos, causes);
+    chaos_causes_of_loss(chaos, 0, causes);
     chaos_accuse(chaos, text, CHAOS_NO_LOSS, causes, first->ms);
     return chaos_watch(chaos); /* It saves the evidence. */
 }

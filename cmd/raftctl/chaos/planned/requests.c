@@ -23,7 +23,9 @@ enum {
 
 void chaos_requests_open(struct chaos_stage *stage, struct situation_clients *clients)
 {
-    *clients = (struct situation_clients){.stage = stage, .trying_ms = raft_clock_ms()};
+    *clients = (struct situation_clients){.stage = stage,
+                                          .trying_ms = raft_clock_ms(),
+                                          .restarts = chaos_count_restarts(stage->chaos)};
     client_pool_open(stage->chaos->call, &clients->pool, CHAOS_WAITING + 1, clients);
 }
 
@@ -261,7 +263,7 @@ static bool accuse_of_loss(struct situation_clients *clients)
     char text[512];
     char causes[CHAOS_CAUSES_BYTES];
     raft_acked_describe(&clients->acked, text, sizeof text);
-    chaos_causes_of_loss(clients->stage->chaos, causes);
+    chaos_causes_of_loss(clients->stage->chaos, clients->restarts, causes);
 
     const struct raft_view_rule rule = {.words = CHAOS_NO_LOSS, .causes = causes};
     return chaos_stage_accuse(clients->stage, RAFT_LIVE_STATE_MACHINE, text, &rule);

@@ -20,6 +20,7 @@ struct situation_clients {
     struct client_keys keys;
     struct raft_acked acked;
     uint64_t sent;                /* writes; each has its number as its value */
+    uint64_t restarts;            /* of the run, before the situation */
     uint32_t turn;                /* counts the writes of the caller that were not executed */
     uint64_t trying_ms;           /* since when the caller has had no request executed */
     char said[CLIENT_SAID_BYTES]; /* of its last request that was not executed */

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "adapter/adapter.h"
 #include "base/clock.h"
 #include "chaos/causes.h"
 #include "chaos/planned/faults.h"
@@ -21,8 +22,18 @@
 #include "chaos/planned/votes.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
+#include "rules/causes.h"
 
 enum { LONE_TIMEOUTS = 3 }; /* for which a follower is cut off */
+
+static bool accuse_of(struct chaos_stage *stage, enum raft_program_rule broken, const char *text)
+{
+    char causes[CHAOS_CAUSES_BYTES] = "";
+    const struct raft_adapter_rule *row = raft_adapter_rule(broken);
+    const struct raft_view_rule rule = {.words = row->rule, .causes = causes};
+    (void)raft_rules_causes(broken, 0, causes, sizeof causes);
+    return chaos_stage_accuse(stage, row->check, text, &rule);
+}
 
 /* -- elections --------------------------------------------------------------------------------- */
 
@@ -88,9 +99,6 @@ static bool has_leader_changed(struct chaos_stage *stage, void *context)
 /* The follower may have won an election just before the cut. Then its voters depose the leader. */
 static bool judge_lone_leader(struct chaos_stage *stage)
 {
-    static const struct raft_view_rule rule = {
-        .words = "a candidate needs the votes of a majority in its term (section 5.2)",
-        .causes = "a candidate miscounts its votes, or counts only the nodes that respond"};
     char text[160];
 
     enum chaos_wait wait =
@@ -105,7 +113,7 @@ static bool judge_lone_leader(struct chaos_stage *stage)
     (void)snprintf(text, sizeof text,
                    "n%u became leader while it was cut off and n%u was still the leader",
                    stage->cut_off, stage->leader);
-    return chaos_stage_accuse(stage, RAFT_LIVE_ELECTION, text, &rule);
+    return accuse_of(stage, RAFT_PROGRAM_RULE_MAJORITY, text);
 }
 
 bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind kind)
@@ -140,9 +148,6 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
 
 static bool judge_term(struct chaos_stage *stage)
 {
-    static const struct raft_view_rule rule = {
-        .words = "currentTerm is on stable storage before a server answers (figure 2)",
-        .causes = "the term is not stored before it is used, or is not loaded at startup"};
     raft_id leader = stage->chaos->call->view->leader;
     raft_term term = chaos_term_of(stage->chaos, leader);
     char text[160];
@@ -160,7 +165,7 @@ static bool judge_term(struct chaos_stage *stage)
     (void)snprintf(text, sizeof text,
                    "n%u led term %" PRIu64 ", but after all nodes crashed, n%u leads term %" PRIu64,
                    stage->leader, stage->term, leader, term);
-    return chaos_stage_accuse(stage, RAFT_LIVE_PROMISES, text, &rule);
+    return accuse_of(stage, RAFT_PROGRAM_RULE_TERM_KEPT, text);
 }
 
 static bool crash_all(struct situation_clients *clients, enum raft_fault_kind kind)
@@ -316,10 +321,8 @@ static bool has_had_its_chance(struct chaos_stage *stage, void *context)
 /* puts: the first write of the key, and the acknowledged later one. */
 static bool judge_late_reads(struct situation_clients *clients, const struct client_request *puts)
 {
-    const struct raft_view_rule rule = {
-        .words = chaos_wrong_answers.words,
-        .causes = "a leader serves a read without confirming its leadership with a majority; if "
-                  "that is intended, set reads: stale in the recipe"};
+    char causes[CHAOS_CAUSES_BYTES];
+    const struct raft_view_rule rule = {.words = chaos_wrong_answers.words, .causes = causes};
     char text[512] = "";
 
     for (uint32_t i = 0; i < CHAOS_WAITING; i++) {
@@ -336,6 +339,7 @@ static bool judge_late_reads(struct situation_clients *clients, const struct cli
             client_request_print(&puts[0], text, sizeof text);
             client_request_print(&puts[1], text, sizeof text);
             client_request_print(get, text, sizeof text);
+            chaos_causes_of_late_read(clients->stage->chaos, causes);
             return chaos_stage_accuse(clients->stage, RAFT_LIVE_STATE_MACHINE, text, &rule);
         }
     }

@@ -218,6 +218,10 @@ static void a_leader_lacks_its_votes(void **state)
         {WINS(1, 2, 5, 0) "1>2" BEAT(6),
          "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to "
          "n2,) a former leader"},
+        /* It has led before, but this time it counts the vote of its last campaign too late. */
+        {WINS(1, 2, 3, 0) ASKS "2>1" VOTE(5, true) "3>1" VOTE(6, false) "1>2" BEAT(6),
+         "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n2 to n1,"
+         "n3 to n1,n1 to n2,) a candidate counts the votes of an earlier election"},
         {WINS(1, 2, 5, 0) "1>2 {'type':'take_over','term':6};" "1>2" BEAT(6), ""},
         {WINS(1, 2, 5, 0) "1>2" ASK(6, 0, ",'urgent':true") "1>2" BEAT(6), ""},
         {"1>2" BEAT(1) "1>2" BEAT(2), ""}, /* a fixed leader */
@@ -242,7 +246,7 @@ static void a_leader_lacks_committed_entries(void **state)
          "to n2,n3 to n2,n3 to n2,) the entry was committed without a majority"},
         {COMMITS "1 restarts;" WINS(1, 2, 6, 0),
          "n1 leads term 6 with a log that ended at 0, but n1 had committed entry 4 in term 5 (n1 "
-         "to n2,n1 to n2,n1 to n2,) the node once had"},
+         "to n2,n1 to n2,n1 to n2,) the node has deleted entries"},
         {COMMITS WINS_WITH(4),
          "n3 leads term 6 with a log that ended at 9 in term 4, but n1 had committed entry 4 in "
          "term 5 (n1 to n2,n3 to n2,n3 to n2,) the entry was committed without a majority, or a "
