@@ -5,7 +5,7 @@
 #   bats first.bats
 #
 # Each test gets its own RAFTCTL_HOME in a temporary directory, so tests can run in parallel with
-# `bats --jobs`. The library requires bats 1.2.1 or later.
+# `bats --jobs`. Its clusters stop even if the test is killed. The library requires bats 1.2.1 or later.
 #
 #   cluster_home              creates an empty home; cluster_up calls it if necessary
 #   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
@@ -52,6 +52,8 @@ cluster_home() {
   # No test gets a port of a cluster that another test has stopped.
   export RAFTCTL_PORT_COUNTER=${RAFTCTL_PORT_COUNTER:-${BATS_RUN_TMPDIR:-$RAFTCTL_HOME}/raftctl-ports}
   unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED RAFTCTL_TIMING RAFTCTL_APP
+  # bats runs each test in its own process, and setup_file in one that outlives the tests of the file.
+  [[ $0 != */bats-exec-* ]] || export RAFTCTL_OWNER=$$
   [[ -z ${RAFTCTL_TEST_TIMEOUT:-} ]] || export RAFTCTL_TIMEOUT=$RAFTCTL_TEST_TIMEOUT
 }
 

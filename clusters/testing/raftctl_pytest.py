@@ -51,6 +51,7 @@ class Cluster:
     def __init__(self, home: Path, ports: Path) -> None:
         self.env = {name: value for name, value in os.environ.items() if name not in DEFAULTS}
         self.env["RAFTCTL_HOME"] = str(home)
+        self.env["RAFTCTL_OWNER"] = str(os.getpid())  # The clusters stop even if pytest is killed.
         # No test gets a port of a cluster that another test has stopped.
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):

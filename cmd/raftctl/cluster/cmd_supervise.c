@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * supervise --cluster NAME --ready-fd N [--sockets N] [--start-all] [--frozen] (internal): runs the
- * supervisor. Users do not type this command: raft_supervisor_spawn() starts it.
+ * supervise (internal): runs the supervisor. Users do not type this command:
+ * raft_supervisor_spawn() starts it.
  */
 #include "common/command.h"
 #include "common/node_program.h"
@@ -26,6 +26,8 @@ static const struct option_row rows[] = {
     COUNT_OPTION(0, "sockets", "N", 0, RAFT_SPEC_SOCKETS_MAX, ""),
     FLAG_OPTION(0, "start-all", ""),
     FLAG_OPTION(0, "frozen", ""),
+    COUNT_OPTION(0, "owner", "PID", 1, INT32_MAX, ""),
+    COUNT_OPTION(0, "owner-start", "TICKS", 0, INT64_MAX, ""),
     {.kind = OPTION_END},
 };
 
@@ -57,6 +59,8 @@ static int run_supervise(struct call *call)
             options_given(&options, "ready-fd") ? (int)options_number(&options, "ready-fd", 0) : -1,
         .sockets_count = (uint32_t)options_number(&options, "sockets", 0),
         .start_all = options_given(&options, "start-all"),
-        .frozen = options_given(&options, "frozen")};
+        .frozen = options_given(&options, "frozen"),
+        .owner = {(uint32_t)options_number(&options, "owner", 0),
+                  options_number(&options, "owner-start", 0)}};
     return raft_supervisor_run(&supervisor);
 }

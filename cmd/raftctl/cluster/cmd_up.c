@@ -116,6 +116,14 @@ static const struct option_row up_options[] = {
     FLAG_OPTION(0, "http-open", "let every user of this machine access the HTTP API"),
     FLAG_OPTION(0, "disk-faults", "enable the disk command and kill --power; slows the nodes down"),
     FLAG_OPTION(0, "frozen", "start with the cluster frozen"),
+    {.kind = OPTION_COUNT,
+     .name = "owner",
+     .metavar = "PID",
+     .since = 9,
+     .help = "stop the cluster when this process exits",
+     .env = "RAFTCTL_OWNER",
+     .min = 1,
+     .max = INT32_MAX},
     TIMEOUT_OPTION("how long to wait for a leader (default: 30s)"),
     {.kind = OPTION_END},
 };
@@ -287,6 +295,7 @@ static int run_up(struct call *call)
 {
     struct up up = {.call = call, .lock = -1};
     check_options(call);
+    up_read_owner(&up);
     read_wanted(&up);
 
     bool is_fresh = options_given(&call->options, "fresh");
@@ -302,6 +311,7 @@ static int run_up(struct call *call)
 
     bool is_new = open_or_delete(&up);
     up.is_unstarted |= is_new;
+    up_refuse_other_owner(&up);
     warn_of_other_file(&up);
     up_prepare_data(&up);
     if (is_new && up.file != NULL) {

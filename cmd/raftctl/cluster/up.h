@@ -11,6 +11,7 @@
 
 #include "common/command.h"
 #include "spec/spec_file.h"
+#include "supervisor/owner.h"
 
 /* One run of `up`. The other wanted settings are read from the options. */
 struct up {
@@ -22,6 +23,7 @@ struct up {
     char folder[PATH_MAX];                 /* where the program runs; "" = not given */
     char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
     char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
+    struct raft_owner owner;               /* of --owner */
     bool runs;                             /* the cluster ran when the command began */
     bool is_unstarted;                     /* it is new, or its first `up` has failed */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
@@ -54,6 +56,11 @@ void up_read_names(struct up *up);
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec);
 /* Puts the names into a cluster; with is_file_new also those of the file. True: they are new. */
 bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new);
+
+/* Sets up->owner. An owner that does not run is an error, unless the environment has named it. */
+void up_read_owner(struct up *up);
+/* Refuses --owner for a cluster that already runs for someone else. */
+void up_refuse_other_owner(const struct up *up);
 
 /* For a program that did not start: says if its command line seems meant for a server. */
 void up_hint_at_recipes(const struct call *call);

@@ -78,6 +78,7 @@ void up_start_supervisor(struct up *up, bool is_frozen)
 
     const struct raft_supervisor_start start = {.start_all = true,
                                                 .frozen = is_frozen,
+                                                .owner = up->owner,
                                                 .sockets = sockets->fds,
                                                 .sockets_count = sockets->count};
     enum raft_error error =

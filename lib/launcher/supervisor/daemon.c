@@ -2,6 +2,7 @@
  *
  * Starting a supervisor as a daemon, and reading whether it is ready.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -35,10 +36,12 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     char log[PATH_MAX];
     char ready[8];
     char sockets[16];
+    char owner[32];
+    char owner_start[48];
     char name[RAFT_CLUSTER_NAME_MAX + 1];
-    char *argv[] = {"raftctl",   "supervise", "--cluster", name, "--ready-fd", ready,
-                    "--sockets", sockets,     NULL,        NULL, NULL};
-    size_t words = 8; /* The rest of argv has room for two flags and the final NULL. */
+    char *argv[] = {"raftctl", "supervise", "--cluster", name, "--ready-fd", ready, "--sockets",
+                    sockets,   NULL,        NULL,        NULL, NULL,         NULL};
+    size_t words = 8; /* The rest of argv has room for four options and the final NULL. */
     char self[PATH_MAX];
     struct raft_spawn how = {.program = raftctl != NULL ? raftctl : self,
                              .argv = argv,
@@ -57,6 +60,13 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     }
     if (start->frozen) {
         argv[words++] = "--frozen";
+    }
+    if (start->owner.pid != 0) {
+        snprintf(owner, sizeof owner, "--owner=%" PRIu32, start->owner.pid);
+        snprintf(owner_start, sizeof owner_start, "--owner-start=%" PRIu64,
+                 start->owner.start_ticks);
+        argv[words++] = owner;
+        argv[words++] = owner_start;
     }
 
     snprintf(name, sizeof name, "%s", paths->name);

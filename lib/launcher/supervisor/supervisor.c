@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "base/text.h"
 #include "control/control.h"
 #include "supervisor/children.h"
@@ -26,11 +28,12 @@ enum {
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
     ADOPTED_MS = 10,  /* poll interval while an adopted node is starting */
     WAIT_MAX_MS = 60000,
-    DESCRIPTORS_MAX = 4 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
+    DESCRIPTORS_MAX = 5 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
 static void end_freeze(struct raft_supervisor *supervisor);
+static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run);
 static void run_loop(struct raft_supervisor *supervisor);
 static void answer_down(struct raft_supervisor *supervisor);
 
@@ -78,7 +81,9 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
 
     /* Each run begins with the faults of the cluster file. A successor inherits them. */
-    if (!supervisor.is_successor || (options->start_all && !has_processes(&supervisor))) {
+    bool is_new_run =
+        !supervisor.is_successor || (options->start_all && !has_processes(&supervisor));
+    if (is_new_run) {
         raft_fault_begin(&supervisor);
     }
 
@@ -100,6 +105,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
 
     raft_supervisor_record_start(&supervisor.run_record, &supervisor.paths, supervisor.shm);
+    watch_owner(&supervisor, is_new_run);
     report_ready(options, "ok");
 
     run_loop(&supervisor);
@@ -164,6 +170,27 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
     raft_supervisor_report(supervisor, &event, "%s", why);
     fprintf(stderr, "supervisor: %s\n", why);
     raft_children_stop(supervisor, UINT64_MAX, 0);
+}
+
+static void handle_owner_end(struct raft_supervisor *supervisor)
+{
+    raft_file_close(&supervisor->owner);
+    stop_all(supervisor, "the owner of the cluster has exited: stopping the nodes");
+}
+
+static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run)
+{
+    struct raft_owner owner = supervisor->options->owner;
+    if (!is_new_run) {
+        owner = raft_owner_read(supervisor->shm);
+    } else if (!raft_owner_write(supervisor->shm, owner)) {
+        fprintf(stderr, "supervisor: cannot store the owner of the cluster\n");
+    }
+
+    supervisor->owner = raft_process_find(owner.pid, owner.start_ticks);
+    if (owner.pid != 0 && supervisor->owner < 0) {
+        handle_owner_end(supervisor);
+    }
 }
 
 static void handle_signals(struct raft_supervisor *supervisor)
@@ -238,6 +265,7 @@ static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *w
     waiting->count = 0;
     add_descriptor(waiting, supervisor->signals, NULL);
     add_descriptor(waiting, supervisor->watch, NULL);
+    add_descriptor(waiting, supervisor->owner, NULL);
     add_descriptor(waiting, supervisor->run_record.fd, NULL);
     add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
@@ -253,6 +281,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
         handle_signals(supervisor);
     } else if (fd == supervisor->watch) {
         handle_data_change(supervisor);
+    } else if (fd == supervisor->owner) {
+        handle_owner_end(supervisor);
     } else if (fd == supervisor->run_record.fd) {
         return; /* The end of the turn reads it. */
     } else if (child == NULL) {

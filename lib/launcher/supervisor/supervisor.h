@@ -14,33 +14,36 @@
  * After a kill -9 of the supervisor its nodes go on running; the next one adopts those whose pid,
  * kernel start time and incarnation match, and ends those that are not in the table.
  *
- * SIGTERM and SIGINT stop the cluster like `down`; SIGHUP is ignored. The run directory may be
- * removed while the cluster runs (running.h). When cluster.json is removed, no command can find the
- * cluster any more: the supervisor stops the nodes and ends.
+ * SIGTERM, SIGINT and the end of the run's owner stop the cluster like `down`; SIGHUP is ignored.
+ * The run directory may be removed while the cluster runs (running.h). When cluster.json is
+ * removed, no command can find the cluster any more: the supervisor stops the nodes and ends.
  */
 #ifndef RAFT_SUPERVISOR_H
 #define RAFT_SUPERVISOR_H
 
 #include "spec/paths.h"
+#include "supervisor/owner.h"
 
 struct raft_supervisor_options {
     const struct raft_paths *paths;
     const char *raftnode; /* path of the node program */
     /* Gets one line at the start: "ok\n", "busy text\n" or "error text\n". -1 = none. */
     int ready_fd;
-    uint32_t sockets_count; /* so many descriptors after RAFT_SPAWN_READY_FD are nodes' sockets */
-    bool start_all;         /* desired = up for every node (the verb `up`); else only adopt */
-    bool frozen;            /* freeze the cluster before the first node starts */
+    uint32_t sockets_count;  /* so many descriptors after RAFT_SPAWN_READY_FD are nodes' sockets */
+    bool start_all;          /* desired = up for every node (the verb `up`); else only adopt */
+    bool frozen;             /* freeze the cluster before the first node starts */
+    struct raft_owner owner; /* of a new run; one that goes on keeps its owner */
 };
 
-/* Runs until `down`, SIGTERM, SIGINT or the loss of cluster.json, and stops the nodes. Returns
- * raftctl's exit code. */
+/* Runs until `down`, SIGTERM, SIGINT, the end of the owner or the loss of cluster.json, and stops
+ * the nodes. Returns raftctl's exit code. */
 int raft_supervisor_run(const struct raft_supervisor_options *options);
 
 /* How a supervisor is started. */
 struct raft_supervisor_start {
     bool start_all;
     bool frozen;
+    struct raft_owner owner;
     const int *sockets; /* bound to the nodes' endpoints; it gets duplicates */
     uint32_t sockets_count;
 };

@@ -17,7 +17,8 @@
 /* Numbers of the notes FOUND that follow those of the verdicts. */
 enum {
     RAFT_VIEW_PASSED_NOTE = RAFT_LIVE_COUNT, /* see raft_view_checks_keep() */
-    RAFT_VIEW_SITUATIONS_NOTE                /* the planned situations of the last `chaos` */
+    RAFT_VIEW_SITUATIONS_NOTE,               /* the planned situations of the last `chaos` */
+    RAFT_VIEW_OWNER_NOTE                     /* see supervisor/owner.h */
 };
 
 struct raft_view_checks {
