@@ -11,9 +11,10 @@
 #   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
 #   cluster_down [--strict]   stops the test's commands and clusters and removes its home; fails if a process,
 #                             a socket or a lock is left. After a failed test it shows the status and the last
-#                             events, and keeps the logs and a report. It also reports crashed nodes, and
-#                             warnings that the test may not have tested anything. --strict fails the test on
-#                             both, and --fail-on-crash only on a crash
+#                             events, and keeps the logs and a report. It also reports violated invariants,
+#                             crashed nodes, and warnings that the test may not have tested anything. --strict
+#                             fails the test on all three, and --fail-on-crash only on a crash. Commands that
+#                             raftctl has rejected are listed too, but do not fail the test
 #   cluster_proxy NAME        starts `raftctl proxy NAME` until cluster_down, and prints its addresses
 #   leader, followers         print the name of the leader, or the names of the followers
 #   node_pid NODE             the pid of a node
@@ -175,37 +176,62 @@ _raftctl_has_failed() {
   [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || ${bats_exec_file_status:-0} != 0 ]]
 }
 
-# Prints each recorded warning once.
-_raftctl_list_warnings() {
-  [[ ! -e $CLUSTER_HOME/.test-warnings ]] || awk '!seen[$0]++' "$CLUSTER_HOME/.test-warnings"
+# _raftctl_list SUFFIX: prints each line of a file that raftctl has recorded for this test, but only once.
+_raftctl_list() {
+  [[ ! -e $CLUSTER_HOME/.test-warnings$1 ]] || awk '!seen[$0]++' "$CLUSTER_HOME/.test-warnings$1"
 }
 
-# _raftctl_review [OPTION..]: reports crashes and warnings, and fails if the options of cluster_down forbid them.
+_raftctl_list_warnings() { _raftctl_list ''; }
+_raftctl_list_notes() { _raftctl_list .notes; }
+
+# Prints the violated invariants that the test has not expected. The expected ones become notes.
+_raftctl_list_violations() {
+  local error
+  error=$(RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review 2>&1) ||
+    echo "cluster_down: the invariants were not checked: $error" >> "$CLUSTER_HOME/.test-warnings.notes"
+  _raftctl_list .violations
+}
+
+# _raftctl_review [OPTION..]: reports what went wrong in the test, and fails if the options of cluster_down forbid it.
 _raftctl_review() {
-  local status=0 option crashes warnings notes=()
-  crashes=$(_raftctl_list_crashes) || true
+  local status=0 option violations crashes warnings notes text remarks=()
+  violations=$(_raftctl_list_violations) || true
+  crashes=$(RAFTCTL_TEST_WARNINGS='' _raftctl_list_crashes) || true
   warnings=$(_raftctl_list_warnings) || true
-  [[ -z $crashes ]] || notes+=("$crashes")
-  [[ -z $warnings ]] || notes+=("$warnings")
+  notes=$(_raftctl_list_notes) || true
+  for text in "$violations" "$crashes" "$warnings" "$notes"; do
+    [[ -z $text ]] || remarks+=("$text")
+  done
 
   for option; do
     case $option in
-    --strict) [[ -z $crashes$warnings ]] || status=1 ;;
+    --strict) [[ -z $violations$crashes$warnings ]] || status=1 ;;
     --fail-on-crash) [[ -z $crashes ]] || status=1 ;;
-    -*) notes+=("cluster_down: ignoring unknown option $option; expected --strict or --fail-on-crash") ;;
+    -*) remarks+=("cluster_down: ignoring unknown option $option; expected --strict or --fail-on-crash") ;;
     esac
   done
 
-  if ((${#notes[@]} > 0)); then
-    printf '%s\n' "${notes[@]}" | _raftctl_notice
+  if ((${#remarks[@]} > 0)); then
+    printf '%s\n' "${remarks[@]}" | _raftctl_notice
   fi
-  if [[ -n $crashes || $status != 0 ]] || _raftctl_has_failed; then
+  if [[ -n $violations$crashes || $status != 0 ]] || _raftctl_has_failed; then
     _raftctl_keep | _raftctl_notice
   fi
   if ((status != 0)); then
-    echo "cluster_down $*: the test fails because of the warnings or crashes above" >&2
+    echo "cluster_down $*: the test fails because of the problems above" >&2
   fi
   return $status
+}
+
+# bats uses only the status of a teardown's last command. This makes it report a failure whatever follows.
+_raftctl_fail_teardown() {
+  case " ${FUNCNAME[*]} " in
+  *' bats_teardown_trap '*) BATS_TEST_COMPLETED= ;;
+  *' bats_run_teardown_file '*) trap 'BATS_TEARDOWN_FILE_COMPLETED=; bats_file_exit_trap' EXIT ;;
+  *' bats_run_teardown_suite '*) trap 'BATS_TEARDOWN_SUITE_COMPLETED=; bats_suite_exit_trap' EXIT ;;
+  *) return 0 ;;
+  esac
+  trap - DEBUG # Otherwise bats would blame the last line of the teardown.
 }
 
 cluster_down() {
@@ -215,7 +241,7 @@ cluster_down() {
     echo "# cluster_down: bats 1.2.1 or later is required to show warnings and keep the logs of failed tests" >&3
   fi
   if _raftctl_has_failed; then
-    _raftctl_show >&2 || true
+    RAFTCTL_TEST_WARNINGS='' _raftctl_show >&2 || true
   fi
 
   # A background command may record a warning when it exits.
@@ -246,7 +272,11 @@ cluster_down() {
     status=1
   }
   rm -rf "$CLUSTER_HOME"
-  unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS
+  unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS RAFTCTL_OWNER
+
+  if ((status != 0)) && [[ " $* " == *' --strict '* || " $* " == *' --fail-on-crash '* ]]; then
+    _raftctl_fail_teardown
+  fi
   return $status
 }
 

@@ -11,9 +11,12 @@
 Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it
 ends. A failed test shows the status and the last events, and keeps the logs and a report.
 
-pytest's summary lists crashed nodes and raftctl's warnings. With `cluster.strict = True`, a crash
-is an error, and so is a warning that the test may not have tested anything, such as for a fault
-without effect. With `cluster.fail_on_crash = True`, only a crash is an error.
+pytest's summary lists violated invariants, crashed nodes, raftctl's warnings and the commands that
+it has rejected. With `cluster.strict = True`, a violation or a crash is an error, and so is a
+warning that the test may not have tested anything, such as for a fault without effect. With
+`cluster.fail_on_crash = True`, only a crash is an error.
+
+The fixture `session_cluster` is the same, but all tests share its home.
 
     RAFTCTL_BIN               the program; the default is the raftctl of PATH
     RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
@@ -152,12 +155,27 @@ class Cluster:
                     found.append(f"{event['node']} of cluster {name} crashed: {event['text']}")
         return found
 
-    def recorded_warnings(self) -> list[str]:
-        """Returns the warnings that the test may not have tested anything, each only once."""
-        if not self._warnings_file.exists():
+    def _read_recorded(self, suffix: str) -> list[str]:
+        """Returns the lines of a file that raftctl has recorded for this test, each only once."""
+        path = Path(f"{self._warnings_file}{suffix}")
+        if not path.exists():
             return []
-        lines = self._warnings_file.read_text("utf-8", "surrogateescape").splitlines()
-        return list(dict.fromkeys(lines))
+        return list(dict.fromkeys(path.read_text("utf-8", "surrogateescape").splitlines()))
+
+    def recorded_warnings(self) -> list[str]:
+        """Returns the warnings that the test may not have tested anything."""
+        return self._read_recorded("")
+
+    def recorded_notes(self) -> list[str]:
+        """Returns the remarks that never fail a test, such as the commands that were rejected."""
+        return self._read_recorded(".notes")
+
+    def violations(self) -> list[str]:
+        """Describes each violated invariant that the test's check or chaos has not reported."""
+        result = self.run("review")
+        if result.returncode != 0:
+            _warn(f"The invariants were not checked: {result.stderr}", stacklevel=1)
+        return self._read_recorded(".violations")
 
     def keep(self, folder: Path) -> None:
         """Saves the logs and a report of each cluster, but neither its data nor its key."""
@@ -196,7 +214,7 @@ def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> str:
     events = made.run("events", "--type", "command,process,fault,role,cause,program")
     print(made.run("status").stdout, *events.stdout.splitlines()[-15:], sep="\n")
     parent = made.env.get("RAFTCTL_TEST_ARTIFACTS") or "raftctl-failures"
-    title = re.sub(r"[^A-Za-z0-9_]+", "-", request.node.name)[:80]
+    title = re.sub(r"[^A-Za-z0-9_]+", "-", request.node.name or "session")[:80]
     folder = request.config.invocation_params.dir / parent / f"{title}.{secrets.token_hex(3)}"
     try:
         made.keep(folder)
@@ -206,27 +224,26 @@ def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> str:
 
 
 def _review(made: Cluster, request: pytest.FixtureRequest, has_failed: bool) -> None:
-    """Reports crashes and warnings, and fails the test if its settings forbid them."""
-    crashes = made.crashes()
+    """Reports what went wrong in the test, and fails it if its settings forbid that."""
+    violations = made.violations()
     recorded = made.recorded_warnings()
-    for line in recorded:
+    for line in recorded + made.recorded_notes():
         if line not in made.shown_warnings:
             _warn(line, stacklevel=1)
 
-    problems = crashes + recorded if made.strict else crashes
+    crashes = made.crashes()
+    problems = violations + crashes + (recorded if made.strict else [])
     if has_failed:
-        print(*crashes, _report_failure(made, request), sep="\n")
+        print(*violations, *crashes, _report_failure(made, request), sep="\n")
     elif problems:
         message = "\n".join([*problems, _report_failure(made, request)])
-        if made.strict or made.fail_on_crash:
+        if made.strict or (made.fail_on_crash and crashes):
             pytest.fail(message, pytrace=False)
         _warn(message, stacklevel=1)
 
 
-@pytest.fixture
-def cluster(request: pytest.FixtureRequest,
-            tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """A home without a cluster in it."""
+def _provide_home(request: pytest.FixtureRequest,
+                  tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     base = tmp_path_factory.getbasetemp()
     shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
     made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports")
@@ -243,3 +260,17 @@ def cluster(request: pytest.FixtureRequest,
     missed = made.recorded_warnings()[reviewed:]
     if missed and made.strict and request.session.testsfailed == failures_before:
         pytest.fail("\n".join(missed), pytrace=False)
+
+
+@pytest.fixture
+def cluster(request: pytest.FixtureRequest,
+            tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """A home without a cluster in it."""
+    yield from _provide_home(request, tmp_path_factory)
+
+
+@pytest.fixture(scope="session")
+def session_cluster(request: pytest.FixtureRequest,
+                    tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """A home that all tests share. It is reviewed and deleted after the last one."""
+    yield from _provide_home(request, tmp_path_factory)

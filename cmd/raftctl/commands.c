@@ -24,6 +24,7 @@ const struct command *const commands[] = {
     &command_lab,       &command_completion, &command_version,     &command_help,
     &command_supervise, &command_names,      &command_chaos_guard, &command_port,
     &command_exec,      &command_proxy,      &command_failover,    &command_discard,
+    &command_review,
 };
 
 const uint32_t commands_count = sizeof commands / sizeof commands[0];

@@ -26,6 +26,8 @@ source "$CHECKOUT/clusters/testing/raftctl.bash"
 _raftctl_end_commands() { :; } # A command that is left fails our tests.
 _raftctl_list_crashes() { :; } # Many of our tests let a node crash.
 _raftctl_list_warnings() { :; } # Many also provoke a warning.
+_raftctl_list_notes() { :; } # Or a usage error.
+_raftctl_list_violations() { :; } # Or run a Raft with a planted bug.
 
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.

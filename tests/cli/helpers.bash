@@ -8,6 +8,9 @@ setup() {
 }
 teardown() { cluster_down; }
 
+# write_unsafe_node: unsafe.py is a Raft node that counts its own vote as a majority.
+write_unsafe_node() { sed -E 's/(self\.majority =) .*/\1 1/' "$CHECKOUT/clusters/own/raft.py" > unsafe.py; }
+
 # as_user [NAME=VALUE..] COMMAND..: runs it without the variables of our own tests.
 as_user() {
   env -u RAFTCTL_SHOW_LOGS -u RAFTCTL_TEST_ARTIFACTS -u RAFTCTL_HOME -u BATS_TEST_NAME \

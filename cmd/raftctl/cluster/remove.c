@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "common/test_review.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -190,6 +191,8 @@ int remove_cluster(const struct call *call)
     if (error != RAFT_OK && error != RAFT_NOT_FOUND) {
         return complain(call, exit_of(error), "%s", message);
     }
+
+    test_review_finished_runs(call);
 
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);

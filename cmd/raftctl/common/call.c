@@ -44,6 +44,7 @@ int complain(const struct call *call, int code, const char *format, ...)
     /* A parent such as the dashboard or `raftctl run` gets the reason apart from the output. */
     if (code != EXIT_DONE) {
         raft_spawn_result_fail(call->command != NULL ? call->command->name : NULL, text);
+        ending_note_complaint(code, text);
     }
     return code;
 }

@@ -120,6 +120,9 @@ void command_describe_unknown(const char *word, char *text, size_t bytes);
 /* Keeps the call and the words of the command line for end_program(). */
 void ending_prepare(const struct call *call, int argc, char *const *argv);
 
+/* Keeps the latest error message, which end_program() may record for a test. */
+void ending_note_complaint(int code, const char *text);
+
 /* Writes the rest of the output and exits. Memory need not be freed before. */
 _Noreturn void end_program(int code);
 
@@ -302,6 +305,6 @@ extern const struct command command_put, command_get, command_del, command_cas, 
     command_queue, command_load, command_bench, command_failover;
 extern const struct command command_wait, command_assert, command_check, command_trace, command_run,
     command_sim, command_lab, command_completion, command_version, command_help, command_supervise,
-    command_names, command_chaos_guard;
+    command_names, command_chaos_guard, command_review;
 
 #endif

@@ -6,7 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/quote.h"
 #include "common/command.h"
+#include "common/test_review.h"
+#include "common/test_warnings.h"
 
 /* The running command and its arguments, from ending_prepare(). */
 static struct {
@@ -14,6 +17,12 @@ static struct {
     int argc;
     char *const *argv;
 } program;
+
+/* The latest error, from ending_note_complaint(). */
+static struct {
+    int code;
+    char text[1024];
+} complaint;
 
 /* Text that was copied from a web page may have these characters in place of ASCII ones. They are
  * valid in keys and values, so they are reported only after a command has failed. */
@@ -77,6 +86,29 @@ void ending_prepare(const struct call *call, int argc, char *const *argv)
     program.argv = argv;
 }
 
+void ending_note_complaint(int code, const char *text)
+{
+    complaint.code = code;
+    raft_text_format(complaint.text, sizeof complaint.text, "%s", text);
+}
+
+/* A test does not notice a mistyped command that runs in the background, or that should fail. */
+static void record_mistake(int code)
+{
+    /* `exec` returns the exit code of its command. A script and the dashboard show their errors. */
+    if (complaint.code != code || getenv("RAFTCTL_IN_RUN") != NULL ||
+        getenv("RAFTCTL_IN_TOP") != NULL) {
+        return;
+    }
+
+    char line[256] = "raftctl";
+    for (int i = 0; i < program.argc; i++) {
+        append(line, sizeof line, " %s", raft_quote_word(program.argv[i]).text);
+    }
+    raft_text_mark_cut(line, sizeof line);
+    test_record(TEST_NOTES, "%s: rejected with exit code %d: %s", line, code, complaint.text);
+}
+
 /* Is the reader of stdout gone, as after `| head`? */
 static bool has_lost_reader(void)
 {
@@ -88,6 +120,10 @@ void end_program(int code)
 {
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {
         explain_lookalike(program.argc, program.argv);
+        record_mistake(code);
+    }
+    if (code == EXIT_VIOLATED && program.call != NULL) {
+        test_review_expect(program.call);
     }
     if (code == EXIT_USAGE && program.call != NULL) {
         explain_client_fault(program.call->command, program.argc, program.argv);

@@ -12,24 +12,55 @@
 
 enum { WARNING_BYTES = 1024 };
 
-static void record_warning(const struct call *call, const char *text)
+/* Writes the path of the warnings with this suffix. Returns false outside a test. */
+static bool find_path(const char *suffix, char path[PATH_MAX])
 {
-    const char *path = getenv("RAFTCTL_TEST_WARNINGS");
-    if (path == NULL || path[0] == '\0') {
+    const char *warnings = getenv("RAFTCTL_TEST_WARNINGS");
+    if (warnings == NULL || warnings[0] == '\0') {
+        return false;
+    }
+
+    raft_text_format(path, PATH_MAX, "%s%s%s", warnings, suffix[0] != '\0' ? "." : "", suffix);
+    return true;
+}
+
+bool test_is_running(void)
+{
+    char path[PATH_MAX];
+    return find_path("", path);
+}
+
+void test_record(enum test_file file, const char *format, ...)
+{
+    static const char *const suffixes[] = {
+        [TEST_WARNINGS] = "", [TEST_VIOLATIONS] = "violations", [TEST_NOTES] = "notes"};
+    char path[PATH_MAX];
+    if (!find_path(suffixes[file], path)) {
         return;
     }
 
-    /* The stream buffers the line, so concurrent commands do not interleave their warnings. */
-    FILE *file = fopen(path, "ae");
-    if (file != NULL) {
-        fprintf(file, "raftctl: %s: warning: ", call->command->name);
-        raft_text_print(file, text);
-        fputc('\n', file);
+    char text[2 * WARNING_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(text, sizeof text, format, arguments);
+    va_end(arguments);
+
+    /* The stream buffers the line, so concurrent commands do not interleave their lines. */
+    FILE *stream = fopen(path, "ae");
+    if (stream != NULL) {
+        raft_text_print(stream, text);
+        fputc('\n', stream);
     }
 
-    if (file == NULL || fclose(file) != 0) {
-        call_warn(call, "cannot record a warning in %s: %s", path, strerror(errno));
+    /* A note changes no result, so its loss is not worth changing the output of a command. */
+    if ((stream == NULL || fclose(stream) != 0) && file != TEST_NOTES) {
+        fprintf(stderr, "raftctl: cannot record a warning in %s: %s\n", path, strerror(errno));
     }
+}
+
+static void record_warning(const struct call *call, const char *text)
+{
+    test_record(TEST_WARNINGS, "raftctl: %s: warning: %s", call->command->name, text);
 }
 
 void test_warn(const struct call *call, const char *format, ...)
@@ -60,12 +91,12 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...)
 
 bool test_repeats(const char *step)
 {
-    const char *warnings = getenv("RAFTCTL_TEST_WARNINGS");
-    if (warnings == NULL || warnings[0] == '\0') {
-        return false;
-    }
-
     char marker[PATH_MAX];
-    raft_text_format(marker, sizeof marker, "%s.%s", warnings, step);
-    return mknod(marker, S_IFREG | 0600, 0) != 0 && errno == EEXIST;
+    return find_path(step, marker) && mknod(marker, S_IFREG | 0600, 0) != 0 && errno == EEXIST;
+}
+
+bool test_has_taken(const char *step)
+{
+    char marker[PATH_MAX];
+    return find_path(step, marker) && access(marker, F_OK) == 0;
 }

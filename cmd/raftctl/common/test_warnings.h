@@ -6,11 +6,26 @@
  * named by RAFTCTL_TEST_WARNINGS, one per line and even with --quiet. The libraries in
  * clusters/testing set that variable and report the file when the test ends. In strict mode any
  * line fails the test, so use call_warn() for anything that a correct test can cause.
+ *
+ * Two more files have the same path with a suffix. The libraries print both after the test.
  */
 #ifndef RAFTCTL_TEST_WARNINGS_H
 #define RAFTCTL_TEST_WARNINGS_H
 
 #include "common/command.h"
+
+enum test_file {
+    TEST_WARNINGS,
+    TEST_VIOLATIONS, /* .violations: violated invariants, which fail a strict test */
+    TEST_NOTES       /* .notes: likely mistakes that a correct test may make on purpose */
+};
+
+/* Returns whether this command is part of a test. */
+bool test_is_running(void);
+
+/* Appends a line to one of the test's files. Outside a test it does nothing. */
+void test_record(enum test_file file, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* Prints a warning like call_warn(), and records it. */
 void test_warn(const struct call *call, const char *format, ...)
@@ -24,5 +39,8 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...)
 /* Notes that the test has taken this step, in a file beside its warnings, and returns whether it
  * had done so before. Outside a test it returns false. */
 bool test_repeats(const char *step);
+
+/* Returns whether test_repeats() has noted this step. */
+bool test_has_taken(const char *step);
 
 #endif

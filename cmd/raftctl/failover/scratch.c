@@ -10,6 +10,7 @@
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "common/exit_watcher.h"
+#include "common/test_review.h"
 #include "inject/undo.h"
 #include "spec/variant.h"
 
@@ -88,6 +89,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
         return EXIT_DONE;
     }
 
+    test_review_expect(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
     call_close(&scratch->call);
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */

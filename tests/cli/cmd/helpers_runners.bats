@@ -99,3 +99,48 @@ END
   assert_output --partial 'UserWarning: raftctl: assert: warning: --hold 10 means'
   assert_output --partial 'ERROR at teardown of test_hold[True-20]'
 }
+
+@test "the fixture for pytest fails a strict test on an unexpected violation, and shows a rejected command" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  write_unsafe_node
+  cat > test_app.py << 'END'
+import pytest
+
+@pytest.mark.parametrize("expects", [False, True])
+def test_unsafe(cluster, expects):
+    cluster.strict = True
+    cluster.up(3, "--", "python3", "unsafe.py")
+    while "UNSAFE" not in cluster.run("status").stdout:
+        cluster.run("put", "colour", "blue")
+    assert not expects or cluster.run("check").returncode == 10
+
+def test_typo(cluster):
+    cluster.strict = True
+    cluster.start("load", "--rte", 50).wait()
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --regexp '3 passed, [0-9]+ warnings, 1 error'
+  assert_line --regexp '^ERROR .*test_unsafe.False'
+  assert_output --partial 'UserWarning: cluster default is UNSAFE, as the test has found'
+  assert_output --partial 'UserWarning: raftctl load --rte 50: rejected'
+}
+
+@test "the clusters of pytest's fixtures stop when it is killed" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import os, pathlib, signal
+
+def test_start(session_cluster):
+    session_cluster.up(1)
+
+def test_killed(session_cluster, cluster):
+    cluster.up(1)
+    pathlib.Path("pids").write_text(" ".join(one("status", "n1", "-o", "pid") for one in (session_cluster, cluster)))
+    os.kill(os.getpid(), signal.SIGKILL)
+END
+  run -137 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+  read -ra pids <<< "$(< pids)"
+  assert_equal "${#pids[@]}" 2
+  for pid in "${pids[@]}"; do await_exit "$pid"; done
+  while compgen -G 'homes/*/data/default/running' > /dev/null; do poll_pause; done
+}
