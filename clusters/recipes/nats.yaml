@@ -4,10 +4,11 @@
 # voters matches only the leader's response, in which the replicas exclude the leader.
 # It finds the word "unknown" for a voter whose name NATS does not know yet.
 # GOMAXPROCS avoids a race at the start of NATS 2.10, after which a node sends no Raft messages.
+# Without --no_advertise, clients learn the servers' own addresses and reconnect past raftctl proxy.
 # Each request has its own reply subject: NATS sends a reply to all clients that subscribe to it.
 # get also uses its key as a queue name, so that raftctl rejects the wildcards * and >.
 # With no_responders, a put is rejected immediately while the stream has no leader.
-run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --routes {all}
+run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --no_advertise --routes {all}
 package: apt-get install nats-server
 env: {GOMAXPROCS: '1'}
 notice: 'the roles shown are those of the stream kv, which holds the data on at most five nodes'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # nats [STARTS]
-#     the nats-server in PATH: starts three nodes repeatedly (50) and seven once, then compares outages with a client
+#     the nats-server in PATH: starts three nodes repeatedly (50) and seven once, then checks what clients see
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -26,4 +26,7 @@ start_and_write 7
 "$raftctl" -q down --wipe --yes >/dev/null
 
 start_and_write 3
+address=$("$raftctl" port n1 --format '{host}/{port2}')
+read -r greeting < "/dev/tcp/$address"
+[[ $greeting == INFO* && $greeting != *connect_urls* ]] || fail "nats: a client could bypass the proxy: $greeting"
 python3 "$root/tests/programs/servers/nats_outages.py" "$raftctl" || fail "nats: an outage differs from the client's"

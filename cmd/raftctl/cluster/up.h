@@ -42,6 +42,10 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
  */
 bool up_omits_stored_flags(const struct up *up, const struct raft_spec *stored);
 
+/* For --like: if the stored cluster is older than a flag in the recipe's command, removes that flag
+ * from the wanted command, so that the two still match. */
+void up_drop_later_flags(struct up *up, const struct raft_spec *stored);
+
 /* Makes up->recipe of the options that stand for fields of a recipe. Call it after the program and
  * the file are read. */
 void up_read_recipe(struct up *up);

@@ -610,6 +610,7 @@ void up_prepare_data(struct up *up)
 
     struct raft_spec spec;
     read_spec(call, &spec);
+    up_drop_later_flags(up, &spec);
 
     /* This is decided first, because a changed recipe updates spec.file. */
     bool is_file_new = up->file != NULL && up->file->digest != spec.file &&

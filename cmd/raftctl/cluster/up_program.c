@@ -32,6 +32,46 @@ bool up_omits_stored_flags(const struct up *up, const struct raft_spec *stored)
            strcmp(whole + head + flags_bytes, run + head) == 0;
 }
 
+/* The flags that clusters of earlier versions lack. The word that follows such a flag in the recipe
+ * tells it from the same flag after --. */
+static const struct later_flag {
+    const char *flag;
+    const char *next;
+} later_flags[] = {{" --no_advertise", " --routes "}};
+
+static char *find_later_flag(const char *command, const struct later_flag *later)
+{
+    char words[64];
+    raft_text_format(words, sizeof words, "%s%s", later->flag, later->next);
+    return strstr(command, words);
+}
+
+static void drop_later_flag(char *command, const struct later_flag *later)
+{
+    char *at = find_later_flag(command, later);
+    if (at != NULL) {
+        const char *rest = at + strlen(later->flag);
+        memmove(at, rest, strlen(rest) + 1);
+    }
+}
+
+void up_drop_later_flags(struct up *up, const struct raft_spec *stored)
+{
+    static struct raft_spec_file earlier; /* `up` keeps a pointer to it */
+    if (up->file == NULL || !options_given(&up->call->options, "like")) {
+        return;
+    }
+
+    earlier = *up->file;
+    up->file = &earlier;
+    for (size_t i = 0; i < sizeof later_flags / sizeof later_flags[0]; i++) {
+        if (find_later_flag(stored->program, &later_flags[i]) == NULL) {
+            drop_later_flag(earlier.spec.program, &later_flags[i]);
+            drop_later_flag(up->program, &later_flags[i]);
+        }
+    }
+}
+
 /* `up --like etcd -- --flag`: adds flags to the command of the recipe. */
 static void add_flags(struct up *up, char *const *flags, size_t count)
 {

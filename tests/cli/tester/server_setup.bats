@@ -122,6 +122,17 @@ END
       raftctl down --wipe --yes
     done
   done
+
+  # Only a new cluster keeps NATS from announcing its addresses. A user may have added that flag to an old one.
+  run -1 raftctl up 1 -d --like nats
+  grep -e --no_advertise started
+  sed '/^run:/s/$/ --no_advertise/' "$CHECKOUT/tests/compat/recipes-0.7/nats.yaml" > old.yaml
+  raftctl down --wipe --yes
+  run -1 raftctl up 1 -d -c default -f old.yaml
+  raftctl down
+  rm "$(raftctl path)/unstarted"
+  run -1 raftctl up -d --like nats -- --no_advertise
+  assert_output --partial 'keeps the recipe that it was created with'
 }
 
 @test "sync_at_up keeps the files of the first start in a power cut" {

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+/* Each figure begins as the measured value. Each blind spot then raises its upper bound. */
+#include "timeline/run_meter.h"
+
+#include <sys/param.h>
+
+#include "base/units.h"
+
+/* A leader reports a wait once it has lasted a second (publish/stall.h). */
+enum { UNREPORTED_WAIT_US_MAX = US_PER_S - 1 };
+
+void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive_item *item)
+{
+    struct raft_timeline *timeline = &meter->timeline;
+    raft_timeline_item(timeline, item);
+    if (item->kind != RAFT_ARCHIVE_EVENT || item->is_in_gap) {
+        return;
+    }
+
+    if (item->event.seq <= meter->after) {
+        meter->from = (struct raft_instant){item->event.time, timeline->end};
+        meter->first_failover = timeline->failovers.count;
+    }
+
+    if (meter->first_elected == 0 && timeline->outages.leader.id != 0) {
+        meter->first_elected = item->event.time;
+    }
+    if (meter->first_served == 0 && timeline->outages.has_served) {
+        meter->first_served = item->event.time;
+    }
+}
+
+/* Returns how much of a period lies after the event from which the figures count. */
+static uint64_t clip_us(const struct raft_run_meter *meter, raft_time begin, raft_time end)
+{
+    begin = MAX(begin, meter->from.cluster_us);
+    return end > begin ? end - begin : 0;
+}
+
+uint64_t raft_run_meter_outage_us(const struct raft_run_meter *meter,
+                                  const struct raft_outage *outage)
+{
+    return clip_us(meter, outage->begin.cluster_us, outage->end.cluster_us);
+}
+
+bool raft_run_meter_counts(const struct raft_run_meter *meter, const struct raft_failover *failover)
+{
+    /* Without its events, a change of the leader may have been a handover. */
+    if (failover->cause == RAFT_FAILOVER_TRANSFER || failover->timing == RAFT_FAILOVER_UNTIMED) {
+        return false;
+    }
+    return (size_t)(failover - meter->timeline.failovers.list) >= meter->first_failover;
+}
+
+static void allow_for(struct raft_run_figure *figure, enum raft_blind_spot spot, uint64_t most)
+{
+    if (most > figure->most) {
+        figure->most = most;
+        figure->blind_spot = spot;
+    }
+}
+
+static bool lacks_events(const struct raft_run_meter *meter, const struct raft_view *view)
+{
+    const struct raft_timeline *timeline = &meter->timeline;
+    const struct raft_failovers *failovers = &timeline->failovers;
+
+    /* Without a supervisor, nothing reports that a node has exited. */
+    if (!view->supervised && !timeline->outages.is_going_down) {
+        return true;
+    }
+
+    if (timeline->outages.gap_end_ns > meter->from.ns) {
+        return true;
+    }
+
+    /* The timeline of a very long run forgets its beginning. */
+    if (raft_timeline_known(timeline) > MAX(timeline->begin, meter->from.ns)) {
+        return true;
+    }
+
+    /* An interruption that began in an earlier gap is not listed as an outage. */
+    for (size_t i = meter->first_failover; i < failovers->count; i++) {
+        if (failovers->list[i].timing == RAFT_FAILOVER_UNTIMED) {
+            return true;
+        }
+    }
+    return failovers->succession.is_out &&
+           failovers->succession.interruption.timing == RAFT_FAILOVER_UNTIMED;
+}
+
+/* Returns a reason why neither figure has an upper bound. */
+static enum raft_blind_spot find_blindness(const struct raft_run_meter *meter,
+                                           const struct raft_view *view)
+{
+    if (raft_view_is_connected(view)) {
+        return RAFT_BLIND_CONNECTED;
+    }
+    if (lacks_events(meter, view)) {
+        return RAFT_BLIND_MISSING_EVENTS;
+    }
+    return meter->first_elected == 0 ? RAFT_BLIND_NO_LEADER : RAFT_BLIND_NONE;
+}
+
+/* Writes wait during a handover, although the timeline lists no outage for one that is in time. */
+static void allow_for_handovers(const struct raft_run_meter *meter, const struct raft_view *view,
+                                struct raft_run_figure *figure)
+{
+    const struct raft_failovers *failovers = &meter->timeline.failovers;
+    for (size_t i = meter->first_failover; i < failovers->count; i++) {
+        const struct raft_failover *one = &failovers->list[i];
+        if (one->cause == RAFT_FAILOVER_TRANSFER || one->cause == RAFT_FAILOVER_DISK) {
+            allow_for(figure, RAFT_BLIND_HANDOVER,
+                      clip_us(meter, one->begin.cluster_us, one->end.cluster_us));
+        }
+    }
+
+    const struct raft_succession *succession = &failovers->succession;
+    if (succession->is_out && succession->is_transferring) {
+        allow_for(figure, RAFT_BLIND_HANDOVER,
+                  clip_us(meter, succession->interruption.begin.cluster_us, view->now));
+    }
+}
+
+static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
+                                             const struct raft_view *view,
+                                             const struct raft_outage_list *list)
+{
+    uint64_t longest_us = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        longest_us = MAX(longest_us, raft_run_meter_outage_us(meter, raft_outage_at(list, i)));
+    }
+
+    struct raft_run_figure figure = {longest_us, longest_us, RAFT_BLIND_NONE};
+    allow_for(&figure, RAFT_BLIND_SHORT_WAITS, UNREPORTED_WAIT_US_MAX);
+    allow_for_handovers(meter, view, &figure);
+
+    /* The first leader may be lost, or stall, before its first commit. */
+    if (meter->first_elected != 0) {
+        raft_time served = meter->first_served != 0 ? meter->first_served : view->now;
+        allow_for(&figure, RAFT_BLIND_START, clip_us(meter, meter->first_elected, served));
+    }
+
+    if (meter->timeline.outages.has_unseen_waits) {
+        allow_for(&figure, RAFT_BLIND_UNSEEN_WAITS, UINT64_MAX);
+    }
+    return figure;
+}
+
+static struct raft_run_figure count_failovers(const struct raft_run_meter *meter)
+{
+    const struct raft_failovers *failovers = &meter->timeline.failovers;
+    uint64_t count = 0;
+    for (size_t i = 0; i < failovers->count; i++) {
+        if (raft_run_meter_counts(meter, &failovers->list[i])) {
+            count++;
+        }
+    }
+    return (struct raft_run_figure){count, count, RAFT_BLIND_NONE};
+}
+
+struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
+                                            const struct raft_view *view)
+{
+    const struct raft_succession *succession = &meter->timeline.failovers.succession;
+    const struct raft_outage_list list = raft_timeline_outages(&meter->timeline, view);
+    struct raft_run_figures figures = {
+        .outage = measure_outage(meter, view, &list),
+        .failovers = count_failovers(meter),
+        .awaits_successor = succession->is_out && !succession->is_transferring &&
+                            succession->interruption.cause != RAFT_FAILOVER_UNKNOWN,
+        .is_growing = succession->is_out || meter->first_served == 0 ||
+                      raft_outage_find_present(&list) != NULL};
+
+    enum raft_blind_spot blindness = find_blindness(meter, view);
+    if (blindness != RAFT_BLIND_NONE) {
+        allow_for(&figures.outage, blindness, UINT64_MAX);
+        allow_for(&figures.failovers, blindness, UINT64_MAX);
+    }
+    return figures;
+}

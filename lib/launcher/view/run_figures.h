@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The figures behind the conditions `outage` and `failovers`; timeline/run_meter.h measures them.
+ *
+ * raftctl does not see every interruption, so a figure is a range: from what was measured up to
+ * what may have gone unseen. A comparison is known only if the whole range gives the same result.
+ */
+#ifndef RAFT_VIEW_RUN_FIGURES_H
+#define RAFT_VIEW_RUN_FIGURES_H
+
+#include "raft/types.h"
+
+/* Why the true value may be higher than the measured one. */
+enum raft_blind_spot {
+    RAFT_BLIND_NONE,
+    RAFT_BLIND_SHORT_WAITS,  /* a wait of less than a second is not reported */
+    RAFT_BLIND_HANDOVER,     /* one that takes less than an election timeout is no outage */
+    RAFT_BLIND_START,        /* no outage begins before the first leader accepts writes */
+    RAFT_BLIND_UNSEEN_WAITS, /* a leader did not report whether writes wait */
+    RAFT_BLIND_NO_LEADER,    /* no leader was seen, or the roles are unknown */
+    RAFT_BLIND_MISSING_EVENTS,
+    RAFT_BLIND_CONNECTED
+};
+
+struct raft_run_figure {
+    uint64_t least;                  /* as measured */
+    uint64_t most;                   /* UINT64_MAX = there is no bound */
+    enum raft_blind_spot blind_spot; /* the one that has determined `most` */
+};
+
+struct raft_run_figures {
+    struct raft_run_figure outage; /* the longest one, in microseconds of cluster time */
+    struct raft_run_figure failovers;
+    bool awaits_successor; /* the leader is lost, so the next election will be a failover */
+    bool is_growing;       /* `outage` may change without an event */
+};
+
+#endif
