@@ -38,7 +38,7 @@ const struct command command_proxy = {
                "addresses bypasses the proxy. See `raftctl help testing`.\n"
                "\n"
                "The addresses survive node restarts. While a node is down, connections to it are\n"
-               "reset. Only the cluster's owner and root may connect.\n"
+               "reset. Connections from users other than you and root are refused.\n"
                "\n"
                "Examples:\n"
                "  read -r servers < <(raftctl proxy app)  # returns when the proxy is ready\n"
@@ -84,17 +84,17 @@ static bool uses_port(const char *format, uint32_t index)
 }
 
 /* Opens an entrance for each port in the format, and gives the node the entrances' addresses. */
-static void forward_node(const struct call *call, struct raft_relay *relay, const char *format,
+static void forward_node(const struct call *call, struct raft_relay *relay, const struct addresses *addresses,
                          struct raft_spec_node *node)
 {
     struct raft_spec_server *server = &node->server;
     for (uint32_t i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
-        if (!uses_port(format, i)) {
+        if (!uses_port(addresses->format, i)) {
             continue;
         }
 
         const struct raft_relay_destination to = {node->id, node->slot, server->host,
-                                                  server->ports[i]};
+                                                  server->ports[i], raft_spec_has_servers(&addresses->spec)};
         server->ports[i] = raft_relay_open_entrance(relay, &to);
         if (server->ports[i] == 0) {
             fatal(call, EXIT_FALSE, "cannot open a port for n%u: %s", node->id, strerror(errno));
@@ -139,7 +139,7 @@ static int run_proxy(struct call *call)
     for (uint32_t i = 0; i < addresses.nodes.count; i++) {
         struct raft_spec *spec = &addresses.spec;
         ptrdiff_t index = raft_spec_find(spec, addresses.nodes.ids[i]) - spec->nodes;
-        forward_node(call, relay, addresses.format, &spec->nodes[index]);
+        forward_node(call, relay, &addresses, &spec->nodes[index]);
     }
 
     if (!raft_spec_has_servers(&addresses.spec)) {

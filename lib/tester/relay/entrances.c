@@ -4,7 +4,8 @@
  * node. dial.c and streams.c then treat the connection like one that was intercepted.
  *
  * The node sees the relay's user instead of the client's, so its own access check would let anyone
- * in. The entrance therefore makes that check, before it reads a byte.
+ * in. The entrance therefore makes that check, before it reads a byte. A client that has sent its
+ * data and closed its socket has no user any more. It gets in only if the node has no such check.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -25,6 +26,7 @@ struct raft_relay_entrance {
     struct raft_relay_entrance *next;
     struct raft_relay_target target;
     bool has_shared_user; /* our user id may stand for other users too */
+    bool accepts_any_user;
     bool is_ready;        /* a connection may be waiting */
 };
 
@@ -81,6 +83,7 @@ uint16_t raft_relay_open_entrance(struct raft_relay *relay, const struct raft_re
     *entrance = (struct raft_relay_entrance){.listener = {note_ready, fd},
                                              .next = relay->entrances,
                                              .target = target,
+.accepts_any_user = to->accepts_any_user,
                                              .has_shared_user = raft_account_is_shared(geteuid())};
     raft_relay_watch(relay, &entrance->listener, EPOLLIN | EPOLLET);
     relay->entrances = entrance;
@@ -91,7 +94,12 @@ static bool is_permitted(struct raft_relay *relay, const struct raft_relay_entra
                          int fd)
 {
     uid_t user;
-    if (!raft_account_find(relay->accounts, fd, &user)) {
+    bool is_known = raft_account_find(relay->accounts, fd, &user);
+    if (!is_known && entrance->accepts_any_user) {
+        return true;
+    }
+
+    if (!is_known) {
         raft_relay_report(relay, RAFT_RELAY_UNKNOWN_USER,
                           "refused a connection to n%u whose user is unknown; the client may have "
                           "closed it already",

@@ -103,10 +103,11 @@ struct raft_relay_destination {
     uint32_t slot;
     const char *host; /* on which the node listens: a name, an address, 0.0.0.0 or :: */
     uint16_t port;
+    bool accepts_any_user; /* the node would also serve another user who connected directly */
 };
 
-/* For a client without drops_packets: opens an entrance on 127.0.0.1, which only this user and root
- * may use. Returns its port, or 0 with errno set. */
+/* For a client without drops_packets: opens an entrance on 127.0.0.1, which refuses users other
+ * than this one and root. Returns its port, or 0 with errno set. */
 uint16_t raft_relay_open_entrance(struct raft_relay *relay,
                                   const struct raft_relay_destination *to);
 

@@ -96,6 +96,35 @@ print(client.recv(8).decode())' "${addresses[0]}"
   run -1 raftctl get k
 }
 
+# send_and_close TEXT: the proxy is stopped meanwhile, so it finds a socket that is already closed.
+send_and_close() {
+  kill -STOP "$proxy"
+  until [[ $(ps -o state= -p "$proxy") == T ]]; do poll_pause; done
+  printf '%b' "$1" > "/dev/tcp/127.0.0.1/${addresses[0]##*:}"
+  kill -CONT "$proxy"
+}
+
+@test "a client that sends and closes reaches a socket server, but not a built-in node" {
+  cat > server.py << 'END'
+import socket, sys
+listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+while True:
+    with listener.accept()[0] as client, open(sys.argv[2], "ab") as file:
+        file.write(client.makefile("rb").read())
+END
+  cluster_up 1 -c server -- python3 server.py '{port}' "$PWD/received"
+  start_proxy -c server app
+  send_and_close 'hello\n'
+  until grep -qs hello received || grep refused said; do poll_pause; done
+  assert_equal "$(< received)" hello
+
+  cluster_up 1
+  start_proxy app
+  send_and_close 'PUT /kv/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nv'
+  until grep -q 'whose user is unknown' said; do poll_pause; done
+  run -1 raftctl get k
+}
+
 @test "kill -9 of the proxy leaves nothing behind, and SIGTERM is a normal exit" {
   cluster_up 1
   before=$(cluster_processes && find "$RAFTCTL_HOME/run")
