@@ -84,8 +84,8 @@ static bool uses_port(const char *format, uint32_t index)
 }
 
 /* Opens an entrance for each port in the format, and gives the node the entrances' addresses. */
-static void forward_node(const struct call *call, struct raft_relay *relay, const struct addresses *addresses,
-                         struct raft_spec_node *node)
+static void forward_node(const struct call *call, struct raft_relay *relay,
+                         const struct addresses *addresses, struct raft_spec_node *node)
 {
     struct raft_spec_server *server = &node->server;
     for (uint32_t i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
@@ -94,7 +94,8 @@ static void forward_node(const struct call *call, struct raft_relay *relay, cons
         }
 
         const struct raft_relay_destination to = {node->id, node->slot, server->host,
-                                                  server->ports[i], raft_spec_has_servers(&addresses->spec)};
+                                                  server->ports[i],
+                                                  raft_spec_has_servers(&addresses->spec)};
         server->ports[i] = raft_relay_open_entrance(relay, &to);
         if (server->ports[i] == 0) {
             fatal(call, EXIT_FALSE, "cannot open a port for n%u: %s", node->id, strerror(errno));

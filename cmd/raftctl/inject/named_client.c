@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "base/assert.h"
+#include "common/test_warnings.h"
 
 enum { TIMEOUT_MS = 30000 };
 
@@ -16,6 +17,11 @@ static void report_missed(uint32_t kind, const char *text)
 {
     (void)kind;
     call_warn(running, "%s: %s", running->argv[0], text);
+
+    /* A test does not show the output of its proxy. */
+    if (running->command == &command_proxy) {
+        test_record(TEST_NOTES, "raftctl: proxy: warning: %s: %s", running->argv[0], text);
+    }
 }
 
 static void check_name(const struct call *call)

@@ -8,10 +8,12 @@
  * data and closed its socket has no user any more. It gets in only if the node has no such check.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -27,7 +29,7 @@ struct raft_relay_entrance {
     struct raft_relay_target target;
     bool has_shared_user; /* our user id may stand for other users too */
     bool accepts_any_user;
-    bool is_ready;        /* a connection may be waiting */
+    bool is_ready; /* a connection may be waiting */
 };
 
 static void note_ready(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
@@ -83,7 +85,7 @@ uint16_t raft_relay_open_entrance(struct raft_relay *relay, const struct raft_re
     *entrance = (struct raft_relay_entrance){.listener = {note_ready, fd},
                                              .next = relay->entrances,
                                              .target = target,
-.accepts_any_user = to->accepts_any_user,
+                                             .accepts_any_user = to->accepts_any_user,
                                              .has_shared_user = raft_account_is_shared(geteuid())};
     raft_relay_watch(relay, &entrance->listener, EPOLLIN | EPOLLET);
     relay->entrances = entrance;
@@ -152,6 +154,21 @@ static void accept_clients(struct raft_relay *relay, struct raft_relay_entrance 
     }
 
     raft_relay_wake_in(relay, 0);
+}
+
+/* A node writes the head of a response at once, so the status line begins a piece of the stream. */
+void raft_relay_look_for_redirect(const struct raft_relay_connection *connection,
+                                  struct raft_span response)
+{
+    char line[sizeof "HTTP/1.1 307"] = "";
+    memcpy(line, response.data, MIN(response.bytes, sizeof line - 1));
+
+    if (fnmatch("HTTP/1.[01] 30[78]", line, 0) == 0) {
+        raft_relay_report(connection->relay, RAFT_RELAY_REDIRECT,
+                          "n%u has redirected the client. If the client follows, it bypasses the "
+                          "proxy and its faults; run it under raftctl exec instead",
+                          connection->peer.node);
+    }
 }
 
 void raft_relay_run_entrances(struct raft_relay *relay)

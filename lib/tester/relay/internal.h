@@ -39,7 +39,8 @@ enum raft_relay_report {
     RAFT_RELAY_TOO_MANY,
     RAFT_RELAY_FAILED,
     RAFT_RELAY_OTHER_USER,
-    RAFT_RELAY_UNKNOWN_USER
+    RAFT_RELAY_UNKNOWN_USER,
+    RAFT_RELAY_REDIRECT
 };
 
 /* A descriptor in the epoll set; the first member of what it belongs to. */

@@ -152,6 +152,10 @@ static void deliver_piece(struct raft_gate_input *input)
         connection->relay->options.decoder->received(connection->decoding, bytes);
     }
 
+    if (connection->has_entered) {
+        raft_relay_look_for_redirect(connection, bytes);
+    }
+
     connection->local.must_end = bytes.bytes == 0;
     write_socket(&connection->local, bytes);
 

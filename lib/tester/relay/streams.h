@@ -95,4 +95,8 @@ static inline bool raft_relay_has_loss(struct raft_relay_loss loss)
 int raft_relay_begin_attempt(struct raft_relay *relay, int fd, bool is_ipv4,
                              const struct raft_relay_dialling *dialling);
 
+/* Reports a response that sends the client of an entrance to a node's own address (entrances.c). */
+void raft_relay_look_for_redirect(const struct raft_relay_connection *connection,
+                                  struct raft_span response);
+
 #endif

@@ -86,6 +86,15 @@ print(client.recv(8).decode())' "${addresses[0]}"
   run -3 raftctl proxy app
 }
 
+@test "a redirect through the proxy causes a warning, which a test shows without failing" {
+  calm_up 2
+  start_proxy app followers
+  until [[ $(curl -s -o /dev/null -w '%{http_code}' -X PUT -d v "http://${addresses[0]}/kv/k") == 307 ]]; do poll_pause; done
+  assert grep -q 'warning: app: n. has redirected the client' said
+  assert grep -q redirected "$RAFTCTL_TEST_WARNINGS.notes"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+}
+
 @test "the proxy refuses another user" {
   require_root
   cluster_up 1
