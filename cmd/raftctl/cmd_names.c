@@ -237,7 +237,7 @@ static const struct {
     {"conditions", print_nodes,
      "leader\nno-"
      "leader\nquorum\nconverged\nstable\nhealthy\nhealed\nup\ndown\npaused\nfrozen\nbreak\n"
-     "new-leader\nstate\nsubstate\nlast\nevent\nnot\nterm>=\ncommit>=\n"},
+     "new-leader\nstate\nsubstate\nlast\nevent\nnot\nterm>=\ncommit>=\noutage<\nfailovers=\n"},
     {"nodes", print_nodes, ""},
     {"faults", print_faults, ""},
     {"faults-and-targets", print_faults_and_targets, ""},

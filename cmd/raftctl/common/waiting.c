@@ -15,6 +15,7 @@
 #include "base/process.h"
 #include "common/exit_watcher.h"
 #include "common/explain.h"
+#include "common/metering.h"
 #include "shm/event_fields.h"
 #include "view/condition_term.h"
 
@@ -27,6 +28,7 @@ struct wait_run {
     struct waiting *waiting;
     struct raft_archive *record; /* NULL = the rings have all events that matter */
     struct raft_shm_cursor cursor;
+    struct metering metering;
     uint64_t end;                  /* monotonic ns */
     uint64_t true_since;           /* monotonic ns, 0 = not true now */
     uint64_t died_slots;           /* mask of the nodes that died unexpectedly */
@@ -62,6 +64,8 @@ int waiting_run(struct call *call, struct waiting *waiting)
         uint32_t bell = raft_shm_bell(call->shm);
         follow_events(&run);
         call_refresh(call);
+        metering_update(&run.metering, call, waiting->condition);
+        metering_update(&run.metering, call, waiting->or_fail);
         exit_watcher_update(exit_watcher, call->view);
         note_unsupervised_deaths(&run);
         code = decide(&run);
@@ -77,6 +81,7 @@ int waiting_run(struct call *call, struct waiting *waiting)
     }
     exit_watcher_stop(&exit_watcher);
     raft_archive_close(&run.record);
+    metering_finish(&run.metering);
     return code;
 }
 
@@ -114,6 +119,7 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
     enum raft_error error =
         raft_condition_parse(argc, argv, after, condition, message, sizeof message);
     if (error == RAFT_OK && call->view != NULL) {
+        (*condition)->gets_figures = true;
         error = raft_condition_check(*condition, call->view, message, sizeof message);
     }
 
@@ -202,8 +208,8 @@ static bool test_condition(struct raft_condition *condition, const struct raft_v
     return mark_unknown(condition, cursor) ? holds && raft_condition_is_holding(condition) : holds;
 }
 
-bool waiting_test(struct call *call, struct raft_condition *condition,
-                  struct raft_shm_cursor *cursor)
+static bool test_metered(struct call *call, struct raft_condition *condition,
+                         struct raft_shm_cursor *cursor, struct metering *metering)
 {
     struct raft_shm_event event;
     struct raft_archive *record = cursor->next <= 1 ? open_record(call, condition, NULL) : NULL;
@@ -213,7 +219,17 @@ bool waiting_test(struct call *call, struct raft_condition *condition,
 
     raft_archive_close(&record);
     call_refresh(call);
+    metering_update(metering, call, condition);
     return test_condition(condition, call->view, cursor);
+}
+
+bool waiting_test(struct call *call, struct raft_condition *condition,
+                  struct raft_shm_cursor *cursor)
+{
+    struct metering metering = {.record = NULL};
+    bool holds = test_metered(call, condition, cursor, &metering);
+    metering_finish(&metering);
+    return holds;
 }
 
 /* Sleeps until the bell rings, time alone may change the condition, or the clock shows `end`. */
@@ -237,6 +253,7 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
 {
     uint64_t end = raft_clock_ns() + duration_ms * 1000000;
     struct exit_watcher *exit_watcher = duration_ms > 0 ? exit_watcher_start(&call->paths) : NULL;
+    struct metering metering = {.record = NULL};
     int code = EXIT_DONE;
 
     for (;;) {
@@ -245,7 +262,7 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
         bool is_last = raft_clock_ns() >= end;
 
         /* A condition that is unknown may still become false, which says more. */
-        if (!waiting_test(call, condition, cursor)) {
+        if (!test_metered(call, condition, cursor, &metering)) {
             code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
         }
         if (code == EXIT_FALSE || is_last) {
@@ -264,6 +281,7 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
     if (exit_watcher != NULL) {
         exit_watcher_stop(&exit_watcher);
     }
+    metering_finish(&metering);
     return code;
 }
 
@@ -355,6 +373,17 @@ static int explain(struct wait_run *run, int code, const char *what)
         fprintf(stderr, "some events were overwritten before they were read\n");
     }
     explain_cause(run->call);
+    return code;
+}
+
+/* Also prints the terms of --or-fail if they are about the run, because no other output has their
+ * figures. */
+static int explain_or_fail(struct wait_run *run, int code, const char *what)
+{
+    (void)explain(run, code, what); /* It returns the code. */
+    if (raft_condition_asks_about_run(run->waiting->or_fail)) {
+        raft_condition_explain(run->waiting->or_fail, run->call->view, stderr);
+    }
     return code;
 }
 
@@ -456,7 +485,7 @@ static int check_or_fail(struct wait_run *run)
     }
 
     if (test_condition(or_fail, run->call->view, &run->cursor)) {
-        return explain(run, EXIT_FALSE, "the --or-fail condition became true");
+        return explain_or_fail(run, EXIT_FALSE, "the --or-fail condition became true");
     }
 
     if (mark_unknown(or_fail, &run->cursor) && raft_condition_may_hold(or_fail)) {
@@ -465,6 +494,26 @@ static int check_or_fail(struct wait_run *run)
     }
 
     return KEEP_WAITING;
+}
+
+/* A limit on the run also covers its last moment, and must not pass if it could not be seen. */
+static int conclude(struct wait_run *run)
+{
+    struct raft_condition *or_fail = run->waiting->or_fail;
+    if (or_fail == NULL || !raft_condition_asks_about_run(or_fail)) {
+        return EXIT_DONE;
+    }
+
+    int code = check_or_fail(run);
+    if (code != KEEP_WAITING) {
+        return code;
+    }
+
+    if (raft_condition_may_hold(or_fail)) {
+        return explain_or_fail(run, EXIT_INCONCLUSIVE,
+                               "the --or-fail condition may have become true");
+    }
+    return EXIT_DONE;
 }
 
 /* Ends the wait if the cluster cannot reach the condition any more. `holds`: it is true now, but
@@ -540,10 +589,10 @@ static int check_time(struct wait_run *run)
 
 static int decide(struct wait_run *run)
 {
-    /* Success wins over each reason to fail that has come at the same time. */
+    /* Success wins over a reason to fail that has come at the same time. */
     bool holds = test_goal(run);
     if (holds && has_held_long_enough(run)) {
-        return EXIT_DONE;
+        return conclude(run);
     }
 
     int code = check_or_fail(run);

@@ -171,7 +171,8 @@ static void add_row(struct table *table, const struct raft_incident *incident)
               cells.cause);
 }
 
-static void print_rows(const struct call *call, const struct raft_incidents *incidents)
+void incident_table_print_rows(const struct call *call, const struct raft_incidents *incidents,
+                               FILE *file)
 {
     struct table table;
     table_begin(&table, (const char *const[]){"AT", "OLD LEADER", "NEW", "TERM", "FAILOVER",
@@ -200,10 +201,10 @@ static void print_rows(const struct call *call, const struct raft_incidents *inc
         add_row(&table, &incidents->list[i]);
     }
 
-    table_print(&table, stdout, call->colour);
+    table_print(&table, file, call->colour && file == stdout);
     if (first > 0) {
-        printf("these are %sthe last %d of %zu; -v lists all\n", earlier, TERMINAL_ROWS,
-               incidents->count);
+        fprintf(file, "these are %sthe last %d of %zu; -v lists all\n", earlier, TERMINAL_ROWS,
+                incidents->count);
     }
 }
 
@@ -225,7 +226,7 @@ void incident_table_print(const struct call *call, const struct raft_timeline *t
         printf("\n");
     }
     if (incidents.count > 0) {
-        print_rows(call, &incidents);
+        incident_table_print_rows(call, &incidents, stdout);
     }
     printf("%s", summary);
 

@@ -12,6 +12,10 @@
 /* Prints the table, if it has any rows, and its summary lines. */
 void incident_table_print(const struct call *call, const struct raft_timeline *timeline);
 
+/* Prints only the table. There must be at least one incident. */
+void incident_table_print_rows(const struct call *call, const struct raft_incidents *incidents,
+                               FILE *file);
+
 /* Adds "incidents" and "leaderless" to the data of a report. `view` is as for
  * raft_timeline_outages(). */
 void incident_table_add_json(const struct raft_timeline *timeline, const struct raft_view *view,

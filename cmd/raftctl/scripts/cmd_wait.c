@@ -9,6 +9,7 @@
 
 #include "common/test_warnings.h"
 #include "common/waiting.h"
+#include "scripts/offending_rows.h"
 #include "view/condition_term.h"
 
 static int run_wait(struct call *call);
@@ -17,7 +18,7 @@ static int run_assert(struct call *call);
 #define AFTER_OPTION                                                                               \
     {                                                                                              \
         .kind = OPTION_COUNT, .name = "after", .metavar = "SEQ",                                   \
-        .help = "match event and substate only after this seq"                                     \
+        .help = "count events, substates, outages and failovers only after this seq"               \
     }
 
 static const struct option_row wait_options[] = {
@@ -37,33 +38,21 @@ const struct command command_wait = {
     .summary = "wait for a condition",
     .usage = "COND...",
     .details = "Waits until all of the conditions are true. You can combine conditions with `&`,\n"
-               "`|` and `not`. For their exact definitions, see \"Conditions\" in\n"
-               "`raftctl help raftctl`.\n"
-               "  leader, no-leader      There is a leader, or there is none.\n"
-               "  leader=n3, leader!=n3  n3 is the leader, or a different node is.\n"
-               "  new-leader             The leader that was last killed, stopped, paused or cut\n"
-               "                         off has a successor.\n"
-               "  stable                 The leader has not changed for `--hold`, counted from\n"
-               "                         the latest fault.\n"
-               "  quorum                 A majority of the voters is up.\n"
-               "  converged              All running voters have the same log and data.\n"
-               "  healthy, healed        The cluster is healthy, or no fault is active.\n"
-               "  term>=7, commit>=N     The term or commit index has reached this value.\n"
-               "  commit+N               N more entries have been committed.\n"
-               "  last NODE>=N           The node's log has reached this index.\n"
-               "  up NODE, down NODE     The node is in this state. `paused NODE` and\n"
-               "                         `frozen NODE` work too.\n"
-               "  state NODE=ROLE        The node has this role.\n"
-               "  substate NODE=NAME     The node has this substate.\n"
-               "  frozen                 The whole cluster is frozen.\n"
-               "  break, break=b1        A breakpoint was hit since time last resumed.\n"
-               "  event REGEX            An event after `--after` matches.\n"
+               "`|` and `not`. \"Conditions\" in `raftctl help raftctl` defines each of them,\n"
+               "and `raftctl help conditions` prints only that section.\n"
+               "  Elections  `leader`, `no-leader`, `leader=n3`, `leader!=n3`, `new-leader`,\n"
+               "             `stable`, `term>=7`\n"
+               "  Logs       `converged`, `commit>=N`, `commit+N`, `last NODE>=N`\n"
+               "  Nodes      `up NODE`, `down NODE`, `paused NODE`, `frozen NODE`,\n"
+               "             `state NODE=ROLE`, `substate NODE=NAME`\n"
+               "  Cluster    `healthy`, `quorum`, `healed`, `frozen`, `break`, `break=b1`\n"
+               "  History    `outage<2s`, `failovers=0`, `event REGEX`\n"
                "\n"
                "Give `--hold` a unit, as in `--hold 5s`, because a bare number means\n"
                "milliseconds.\n"
                "\n"
                "Exit codes:\n"
-               "  11   The event for `--or-fail` may have been missed.\n"
+               "  11   The `--or-fail` condition may have become true unseen.\n"
                "  20   A node died unexpectedly, and you were not waiting for a failure.\n"
                "  124  The timeout expired. `wait` prints the last value of each condition.\n"
                "\n"
@@ -93,8 +82,8 @@ const struct command command_assert = {
     .summary = "test a condition now",
     .usage = "COND...",
     .details = "Tests the conditions of `wait` once. The exit code is 0 if they are true, 1 if\n"
-               "they are false, and 11 if the result is unknown. `event` and `substate` search\n"
-               "all recorded events unless you pass `--after`.\n"
+               "they are false, and 11 if the result is unknown. `event`, `substate`, `outage`\n"
+               "and `failovers` cover the whole run unless you pass `--after`.\n"
                "\n"
                "With `--hold 5s`, `assert` watches for 5 s and exits with 1 as soon as the\n"
                "condition is false. The exception is `stable`, which looks back at the last 5 s\n"
@@ -102,6 +91,7 @@ const struct command command_assert = {
                "\n"
                "Examples:\n"
                "  raftctl assert quorum\n"
+               "  raftctl assert 'outage<2s' failovers=0\n"
                "  raftctl assert up n1 --hold 500ms",
     .options = assert_options,
     .completes = "conditions",
@@ -131,6 +121,9 @@ static void parse_condition(const struct call *call, int argc, const char *const
 {
     waiting_parse(call, argc, argv, after, "", condition);
     raft_condition_set_hold(*condition, options_number(&call->options, "hold", 0) * 1000);
+
+    /* Also for `wait`, a limit on the run applies to all of it by default. */
+    (*condition)->figures_after = options_number(&call->options, "after", 0);
 }
 
 /* Checks the syntax of the condition before the cluster is opened. Names of nodes are checked
@@ -162,13 +155,15 @@ static bool depends_on(const struct raft_condition *condition, uint32_t kinds)
     return !raft_condition_is_holding(&copy);
 }
 
-/* `leader` stays true for an election timeout after the leader has lost its majority, and `quorum`
- * only counts processes. A test that checks either right after a fault passes without testing. */
+/* `leader` and `converged` stay true for an election timeout after the leader has lost its
+ * majority, and `quorum` only counts processes. A test that checks one of them right after a fault
+ * passes without testing. */
 static void warn_of_lost_majority(const struct call *call, const struct raft_condition *condition)
 {
     const uint32_t leader = 1U << RAFT_CONDITION_LEADER;
     const uint32_t new_leader = 1U << RAFT_CONDITION_NEW_LEADER;
     const uint32_t quorum = 1U << RAFT_CONDITION_QUORUM;
+    const uint32_t converged = 1U << RAFT_CONDITION_CONVERGED;
     const struct raft_view *view = call->view;
     if (!raft_view_knows_voters(view)) {
         return;
@@ -181,17 +176,45 @@ static void warn_of_lost_majority(const struct call *call, const struct raft_con
     }
 
     bool can_elect = raft_reach_can_elect(&reach);
-    if (can_elect && depends_on(condition, leader)) {
+    if (can_elect && depends_on(condition, leader | converged)) {
         test_warn_on_terminal(call,
-                              "\"leader\" is still true, but n%u is cut off from the majority%s; "
+                              "\"%s\" is still true, but n%u is cut off from the majority%s; "
                               "use \"new-leader\" to wait for its successor",
-                              view->leader, raft_view_premise(view));
-    } else if (!can_elect && depends_on(condition, leader | new_leader | quorum)) {
+                              depends_on(condition, leader) ? "leader" : "converged", view->leader,
+                              raft_view_premise(view));
+    } else if (!can_elect && depends_on(condition, leader | new_leader | quorum | converged)) {
         test_warn_on_terminal(
             call,
             "the condition is true, but no node can reach a running majority%s; use "
             "\"healthy\" to wait for recovery, or \"no-leader\" for the outage",
             raft_view_premise(view));
+    }
+}
+
+/* A failover is counted at its election, so a limit still holds right after the leader is lost. */
+static void warn_of_pending_failover(const struct call *call,
+                                     const struct raft_condition *condition)
+{
+    static struct raft_condition later; /* static because it is large */
+    if (!condition->figures.awaits_successor || !raft_view_knows_voters(call->view)) {
+        return;
+    }
+
+    later = *condition;
+    for (uint32_t i = 0; i < later.terms_count; i++) {
+        struct raft_condition_term *term = &later.terms[i];
+        if (term->kind == RAFT_CONDITION_FAILOVERS && term->holds) {
+            uint64_t count = condition->figures.failovers.least + 1;
+            term->holds = raft_compare(count, term->test, term->number) != term->negated;
+        }
+    }
+
+    struct raft_reach reach;
+    raft_view_reach(call->view, &reach);
+    if (!raft_condition_is_holding(&later) && raft_reach_can_elect(&reach) &&
+        !depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER)) {
+        test_warn_on_terminal(call, "\"failovers\" does not count the failover that is under way; "
+                                    "wait for \"new-leader\" or \"healthy\" first");
     }
 }
 
@@ -249,6 +272,7 @@ static void print_result(const struct call *call, const struct raft_condition *c
 
     if (code == EXIT_DONE) {
         warn_of_lost_majority(call, condition);
+        warn_of_pending_failover(call, condition);
         warn_of_frozen_health(call, condition);
     }
 
@@ -302,6 +326,10 @@ static int run_wait(struct call *call)
     int code = waiting_run(call, &waiting);
     if (code == EXIT_DONE) {
         warn_of_earlier_failover(call, waiting.condition);
+    } else if (code == EXIT_FALSE && waiting.or_fail != NULL) {
+        offending_rows_print(call, waiting.or_fail, true);
+    } else if (code == EXIT_TIMEOUT) {
+        offending_rows_print(call, waiting.condition, false);
     }
 
     if (code == EXIT_DONE && call->verbose && !call->json) {
@@ -350,6 +378,7 @@ static void explain_failure(const struct call *call, const struct raft_condition
         fprintf(stderr, "old events have been overwritten; use --after SEQ to ignore them\n");
     }
     raft_condition_explain(condition, call->view, stderr);
+    offending_rows_print(call, condition, false);
 }
 
 static int run_assert(struct call *call)

@@ -30,6 +30,7 @@ uint64_t raft_run_meter_outage_us(const struct raft_run_meter *meter,
                                   const struct raft_outage *outage);
 
 /* Returns whether a failover of the timeline counts. A planned handover does not. */
-bool raft_run_meter_counts(const struct raft_run_meter *meter, const struct raft_failover *failover);
+bool raft_run_meter_counts(const struct raft_run_meter *meter,
+                           const struct raft_failover *failover);
 
 #endif

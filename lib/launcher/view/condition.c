@@ -15,15 +15,19 @@
 #include "view/condition.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "shm/event_text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
 #include "view/traffic.h"
 
+enum { OUTAGE_RECHECK_US = 20000 };
+
 static bool evaluate(struct raft_condition *condition, struct raft_condition_term *term,
                      const struct raft_view *view);
-static bool is_known(const struct raft_condition_term *term, const struct raft_view *view);
+static bool is_known(const struct raft_condition *condition, const struct raft_condition_term *term,
+                     const struct raft_view *view);
 
 static bool has_seen(const struct raft_condition_term *term, raft_id id)
 {
@@ -116,6 +120,25 @@ bool raft_condition_is_only_stable(const struct raft_condition *condition)
            !condition->terms[0].negated;
 }
 
+const struct raft_run_figure *raft_condition_find_figure(const struct raft_condition *condition,
+                                                         const struct raft_condition_term *term)
+{
+    if (term->kind == RAFT_CONDITION_OUTAGE) {
+        return &condition->figures.outage;
+    }
+    return term->kind == RAFT_CONDITION_FAILOVERS ? &condition->figures.failovers : NULL;
+}
+
+bool raft_condition_asks_about_run(const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        if (raft_condition_find_figure(condition, &condition->terms[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool raft_condition_expects_death(const struct raft_condition *condition)
 {
     for (uint32_t i = 0; i < condition->terms_count; i++) {
@@ -129,12 +152,21 @@ bool raft_condition_expects_death(const struct raft_condition *condition)
               term->kind == RAFT_CONDITION_QUORUM))) {
             return true;
         }
+
+        /* So can a figure that has to rise from 0. */
+        if (raft_condition_find_figure(condition, term) != NULL &&
+            raft_compare(0, term->test, term->number) == term->negated) {
+            return true;
+        }
     }
     return false;
 }
 
 raft_time raft_condition_deadline(const struct raft_condition *condition)
 {
+    if (condition->figures.is_growing) {
+        return MIN(condition->deadline, condition->looked_at + OUTAGE_RECHECK_US);
+    }
     return condition->deadline;
 }
 
@@ -200,10 +232,11 @@ bool raft_condition_holds(struct raft_condition *condition, const struct raft_vi
 {
     raft_stability_view(&condition->stability, view);
     condition->deadline = UINT64_MAX;
+    condition->looked_at = view->now;
 
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
-        term->is_unknown = !is_known(term, view);
+        term->is_unknown = !is_known(condition, term, view);
         bool value = !term->is_unknown && evaluate(condition, term, view);
         term->is_unknown |= term->kind == RAFT_CONDITION_STABLE && is_stable_unknown(condition);
         term->holds = !term->is_unknown && value != term->negated;
@@ -230,6 +263,11 @@ enum raft_error raft_condition_check(const struct raft_condition *condition,
                                      const struct raft_view *view, char *message,
                                      size_t message_bytes)
 {
+    if (!condition->gets_figures && raft_condition_asks_about_run(condition)) {
+        snprintf(message, message_bytes, "outage and failovers apply only to real clusters");
+        return RAFT_INVALID;
+    }
+
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const char *target = condition->terms[i].target;
         if (target[0] != 0 && !raft_target_is_well_formed(target, view)) {
@@ -254,72 +292,93 @@ static bool is_leader_wanted(const struct raft_condition_term *term, const struc
 
 /* Probes show less than messages. The node must follow the leader, and have its term and commit
  * index as far as they are known. */
-static bool agrees_by_probe(const struct raft_view_node *node, const struct raft_view_node *leader)
+static enum raft_lag compare_probe(const struct raft_view_node *node,
+                                   const struct raft_view_node *leader)
 {
     const struct raft_shm_node *record = &node->node;
-    bool leader_fits = record->leader == leader->id || !raft_view_knows(node, RAFT_KNOWN_LEADER);
-    bool term_fits = record->term == leader->node.term ||
-                     ((record->unknown | leader->node.unknown) & RAFT_KNOWN_TERM) != 0;
+    if (node == leader) {
+        return RAFT_LAG_NONE;
+    }
+
+    if (!raft_view_has_role(node, RAFT_ROLE_FOLLOWER)) {
+        return RAFT_LAG_ROLE;
+    }
+
+    bool knows_terms = ((record->unknown | leader->node.unknown) & RAFT_KNOWN_TERM) == 0;
+    if (knows_terms && record->term != leader->node.term) {
+        return RAFT_LAG_TERM;
+    }
+
+    if (raft_view_knows(node, RAFT_KNOWN_LEADER) && record->leader != leader->id) {
+        return RAFT_LAG_LEADER;
+    }
+
     bool commit_fits =
         !raft_view_knows(leader, RAFT_KNOWN_COMMIT) ||
         (raft_view_knows(node, RAFT_KNOWN_COMMIT) && record->commit == leader->node.commit);
-    return node == leader || (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && leader_fits &&
-                              term_fits && commit_fits);
+    return commit_fits ? RAFT_LAG_NONE : RAFT_LAG_COMMIT;
 }
 
-/* Has the node the leader's term and commit index, and where they are known its data? The node may
- * be the leader itself. */
-static bool agrees_by_record(const struct raft_view *view, const struct raft_view_node *node,
-                             const struct raft_view_node *leader)
+/* The node must have the leader's term and commit index, and where they are known its data. */
+static enum raft_lag compare_record(const struct raft_view *view, const struct raft_view_node *node,
+                                    const struct raft_view_node *leader)
 {
     const struct raft_shm_node *record = &node->node;
     if (!raft_view_is_current(node)) {
-        return false;
+        return RAFT_LAG_STARTING;
     }
 
-    if (record->term != leader->node.term || record->commit != leader->node.commit) {
-        return false;
+    if (record->term != leader->node.term) {
+        return RAFT_LAG_TERM;
     }
 
     if (node != leader && record->leader != leader->id) {
-        return false;
+        return RAFT_LAG_LEADER;
+    }
+
+    if (record->commit != leader->node.commit) {
+        return RAFT_LAG_COMMIT;
     }
 
     /* Unless a user has put it there, an entry of this term is from the leader, whose record may
      * not show it yet. */
     if (!view->edited && record->last > leader->node.last && record->last_term == record->term) {
-        return false;
+        return RAFT_LAG_LAST;
     }
 
     if (!raft_view_knows(node, RAFT_KNOWN_APPLIED) ||
         !raft_view_knows(leader, RAFT_KNOWN_APPLIED)) {
-        return true;
+        return RAFT_LAG_NONE;
     }
 
-    return record->applied == record->commit && record->digest == leader->node.digest;
+    if (record->applied != record->commit) {
+        return RAFT_LAG_APPLIED;
+    }
+
+    return record->digest != leader->node.digest ? RAFT_LAG_DIGEST : RAFT_LAG_NONE;
 }
 
-/* Does this node keep the cluster from being converged? */
-static bool lags(const struct raft_view *view, const struct raft_view_node *node,
-                 const struct raft_view_node *leader)
+enum raft_lag raft_condition_find_lag(const struct raft_view *view,
+                                      const struct raft_view_node *node,
+                                      const struct raft_view_node *leader)
 {
     if (raft_condition_awaits_vote(view, node)) {
-        return true;
+        return RAFT_LAG_VOTE;
     }
 
     if (!raft_view_is_voter(node)) {
-        return false;
+        return RAFT_LAG_NONE;
     }
 
     /* A voter that is down or paused does not count, but one that starts soon will. */
     if (!raft_view_is_up(node)) {
-        return node->process == RAFT_SHM_PROCESS_STARTING;
+        return node->process == RAFT_SHM_PROCESS_STARTING ? RAFT_LAG_STARTING : RAFT_LAG_NONE;
     }
 
     if (raft_view_hides_log(view, leader)) {
-        return !agrees_by_probe(node, leader);
+        return compare_probe(node, leader);
     }
-    return !agrees_by_record(view, node, leader);
+    return compare_record(view, node, leader);
 }
 
 /* Do all running voters have the same term, leader and commit index, and where they are known the
@@ -332,7 +391,7 @@ static bool is_converged(const struct raft_view *view)
     }
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (lags(view, &view->nodes[i], leader)) {
+        if (raft_condition_find_lag(view, &view->nodes[i], leader) != RAFT_LAG_NONE) {
             return false;
         }
     }
@@ -484,7 +543,7 @@ static const char *find_needed_target(const struct raft_condition_term *term,
 static uint32_t find_needed_fields(const struct raft_condition_term *term,
                                    const struct raft_view *view)
 {
-    /* agrees_by_probe() needs a commit index only if the leader shows one. */
+    /* compare_probe() needs a commit index only if the leader shows one. */
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     if (term->kind == RAFT_CONDITION_CONVERGED && leader != NULL &&
         raft_view_hides_log(view, leader)) {
@@ -538,9 +597,26 @@ static bool is_cluster_known(const struct raft_condition_term *term, const struc
     return true;
 }
 
-/* Does the view have all that this term needs? If not, neither the term nor its negation holds. */
-static bool is_known(const struct raft_condition_term *term, const struct raft_view *view)
+/* Does every value that the figure may have give the same result? */
+static bool is_figure_known(const struct raft_run_figure *figure,
+                            const struct raft_condition_term *term)
 {
+    /* The result can change only at the compared number, so three values stand for all. */
+    uint64_t nearest = MIN(MAX(term->number, figure->least), figure->most);
+    bool result = raft_compare(figure->least, term->test, term->number);
+    return raft_compare(nearest, term->test, term->number) == result &&
+           raft_compare(figure->most, term->test, term->number) == result;
+}
+
+/* Is everything known that this term needs? If not, neither the term nor its negation holds. */
+static bool is_known(const struct raft_condition *condition, const struct raft_condition_term *term,
+                     const struct raft_view *view)
+{
+    const struct raft_run_figure *figure = raft_condition_find_figure(condition, term);
+    if (figure != NULL) {
+        return is_figure_known(figure, term);
+    }
+
     struct raft_target target = {.count = 0};
     char message[160];
     const char *text = find_needed_target(term, view);
@@ -581,6 +657,10 @@ static bool evaluate(struct raft_condition *condition, struct raft_condition_ter
             term->base = view->commit;
         }
         return raft_compare(view->commit, term->test, find_compared_number(term));
+    case RAFT_CONDITION_OUTAGE:
+        return raft_compare(condition->figures.outage.least, term->test, term->number);
+    case RAFT_CONDITION_FAILOVERS:
+        return raft_compare(condition->figures.failovers.least, term->test, term->number);
     case RAFT_CONDITION_CONVERGED:
         return is_converged(view);
     case RAFT_CONDITION_STABLE:

@@ -4,7 +4,7 @@
  *
  *   leader  leader=n3  leader!=n3  no-leader  new-leader  quorum  term>=7  commit>=N  commit+N
  *   converged  stable  healthy  healed  up|down|paused|frozen NODE  frozen  break  break=b1
- *   state NODE=follower  substate NODE=NAME  last NODE>=N  event REGEX
+ *   state NODE=follower  substate NODE=NAME  last NODE>=N  event REGEX  outage<2s  failovers=0
  *
  * They are joined by & | not (also as separate words); several arguments are joined by &. NODE is
  * any target; all its nodes must meet the condition. commit+N counts from the commit index at the
@@ -27,8 +27,8 @@ enum raft_error raft_condition_parse(int argc, const char *const *argv, uint64_t
                                      struct raft_condition **condition, char *message,
                                      size_t message_bytes) RAFT_MUST_USE;
 
-/* Checks that each word which may be a node's name is one. RAFT_INVALID: message names the one that
- * is not. */
+/* Checks that each word which may be a node's name is one, and that the caller can evaluate each
+ * term. RAFT_INVALID: message names the offending word. */
 enum raft_error raft_condition_check(const struct raft_condition *condition,
                                      const struct raft_view *view, char *message,
                                      size_t message_bytes) RAFT_MUST_USE;
@@ -48,11 +48,14 @@ bool raft_condition_is_only_stable(const struct raft_condition *condition);
 /* Is each of its terms `stable` or `not stable`, which look back for their hold time? */
 bool raft_condition_only_looks_back(const struct raft_condition *condition);
 
+/* Has it a term `outage` or `failovers`? These need the figures of view/run_figures.h. */
+bool raft_condition_asks_about_run(const struct raft_condition *condition);
+
 /* Does it expect a node that is down, so that an exit is no error? */
 bool raft_condition_expects_death(const struct raft_condition *condition);
 
-/* Returns the cluster time at which `stable` becomes true if nothing changes; UINT64_MAX = never.
- */
+/* Returns the cluster time at which to look again even if nothing happens, for `stable` or an open
+ * outage; UINT64_MAX = never. */
 raft_time raft_condition_deadline(const struct raft_condition *condition);
 
 /* Is it true now? The first call sets the base of commit+N. */

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "base/duration.h"
 #include "base/text.h"
 #include "view/condition_term.h"
 #include "view/fields.h"
@@ -98,31 +99,49 @@ static void print_uncommitted(const struct raft_view *view, const struct raft_vi
     }
 }
 
+/* Prints how a node differs from the leader. */
+static void print_lag(const struct raft_view *view, const struct raft_view_node *node,
+                      const struct raft_view_node *leader, enum raft_lag lag, FILE *file)
+{
+    static const struct {
+        const char *of_node;
+        const char *of_leader;
+    } formats[] = {[RAFT_LAG_VOTE] = {"has no vote yet", ""},
+                   [RAFT_LAG_STARTING] = {"is still starting", ""},
+                   [RAFT_LAG_ROLE] = {"has the role {state}", " instead of follower"},
+                   [RAFT_LAG_TERM] = {"is in term {term}", " instead of {term}"},
+                   [RAFT_LAG_LEADER] = {"has the leader {leader}", " instead of {id}"},
+                   [RAFT_LAG_COMMIT] = {"has commit index {commit}", " instead of {commit}"},
+                   [RAFT_LAG_LAST] = {"has a longer log than the leader", ""},
+                   [RAFT_LAG_APPLIED] = {"has applied {applied} of {commit} committed entries", ""},
+                   [RAFT_LAG_DIGEST] = {"has digest {digest}", " instead of {digest}"}};
+    char text[RAFT_FIELD_TEXT_BYTES];
+
+    fprintf(file, "; n%u %s", node->id, raft_fields_format(formats[lag].of_node, view, node, text));
+    fputs(raft_fields_format(formats[lag].of_leader, view, leader, text), file);
+}
+
 static void print_converged(const struct raft_condition_term *term, const struct raft_view *view,
                             FILE *file)
 {
-    print_leader(view, file);
-
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        char text[RAFT_FIELD_TEXT_BYTES];
-        fprintf(file, "; n%u %s%s", node->id, raft_view_process_name(node),
-                raft_condition_awaits_vote(view, node) ? " (no vote yet)" : "");
-        if (raft_view_is_up(node)) {
-            fputs(raft_fields_format(" term {term} leader {leader} commit {commit} applied "
-                                     "{applied} digest {digest}",
-                                     view, node, text),
-                  file);
-        }
-    }
-
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    fputs("leader ", file);
+    print_leader(view, file);
     if (leader == NULL) {
         return;
     }
 
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        enum raft_lag lag = raft_condition_find_lag(view, &view->nodes[i], leader);
+        if (lag != RAFT_LAG_NONE) {
+            print_lag(view, &view->nodes[i], leader, lag, file);
+        }
+    }
+
     if (term->is_unknown) {
         print_unknown_voter(view, leader, file);
+    } else if (term->holds != term->negated) {
+        fputs("; all running voters agree with it", file);
     }
     print_uncommitted(view, leader, file);
 }
@@ -298,6 +317,77 @@ static void print_quorum(const struct raft_view *view, FILE *file)
     }
 }
 
+static void print_outage_blind_spot(const struct raft_run_figure *figure, FILE *file)
+{
+    const struct raft_duration_text most = raft_duration_show(figure->most, RAFT_DURATION_OUTAGE);
+    if (figure->blind_spot == RAFT_BLIND_SHORT_WAITS) {
+        fputs("raftctl does not see writes that wait for less than a second; use 'outage<1s', or "
+              "failovers=0",
+              file);
+    } else if (figure->blind_spot == RAFT_BLIND_HANDOVER) {
+        fprintf(file, "a handover took %s, which is not counted as an outage; use a higher bound",
+                most.text);
+    } else {
+        fprintf(file,
+                "outages are not measured before the first commit, which took %s; wait for "
+                "converged before the first fault",
+                most.text);
+    }
+}
+
+/* Says what raftctl could not see, and which condition can be used instead. */
+static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
+{
+    switch (figure->blind_spot) {
+    case RAFT_BLIND_NONE:
+        break;
+    case RAFT_BLIND_SHORT_WAITS:
+    case RAFT_BLIND_HANDOVER:
+    case RAFT_BLIND_START:
+        print_outage_blind_spot(figure, file);
+        break;
+    case RAFT_BLIND_UNSEEN_WAITS:
+        fputs("these nodes do not show whether writes wait, so only time without a leader is "
+              "measured; use failovers=0, or limit a write with put --timeout",
+              file);
+        break;
+    case RAFT_BLIND_NO_LEADER:
+        fputs("no leader has been seen in this run; wait for leader first", file);
+        break;
+    case RAFT_BLIND_MISSING_EVENTS:
+        fputs("part of the run was not recorded; use --after SEQ to skip that part, or stable with "
+              "--hold",
+              file);
+        break;
+    case RAFT_BLIND_CONNECTED:
+        fputs("it is not measured in a connected cluster; use stable with --hold", file);
+        break;
+    }
+}
+
+static void print_figure(const struct raft_condition *condition,
+                         const struct raft_condition_term *term, FILE *file)
+{
+    const struct raft_run_figure *figure = raft_condition_find_figure(condition, term);
+    if (term->kind == RAFT_CONDITION_FAILOVERS) {
+        fprintf(file, "%" PRIu64 " seen", figure->least);
+    } else if (figure->least == 0) {
+        fputs("none seen", file);
+    } else {
+        fprintf(file, "%s at the longest",
+                raft_duration_show(figure->least, RAFT_DURATION_OUTAGE).text);
+    }
+
+    if (condition->figures_after != 0) {
+        fprintf(file, " after seq %" PRIu64, condition->figures_after);
+    }
+
+    if (term->is_unknown) {
+        fputs(", but ", file);
+        print_blind_spot(figure, file);
+    }
+}
+
 void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,
                                 const struct raft_view *view, FILE *file)
@@ -336,6 +426,10 @@ void raft_condition_print_value(const struct raft_condition *condition,
         break;
     case RAFT_CONDITION_CONVERGED:
         print_converged(term, view, file);
+        break;
+    case RAFT_CONDITION_OUTAGE:
+    case RAFT_CONDITION_FAILOVERS:
+        print_figure(condition, term, file);
         break;
     case RAFT_CONDITION_HEALTHY:
         print_health(view, file);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "view/condition_term.h"
 #include "view/target.h"
@@ -18,6 +19,7 @@ enum { WORD_BYTES = RAFT_CONDITION_TEXT - 16 }; /* The text of a term also has i
 enum follows {
     NOTHING,
     COMPARISON,
+    DURATION_COMPARISON,
     NODE_COMPARISON,
     NODE,
     NODE_OR_NOTHING,
@@ -191,6 +193,20 @@ static bool parse_number(struct parser *parser, struct raft_condition_term *term
            refuse(parser, is_huge ? "the number is too large:" : "invalid number in", term->text);
 }
 
+/* outage<2s: the rest of the word after the name. */
+static bool parse_duration(struct parser *parser, struct raft_condition_term *term,
+                           const char *rest)
+{
+    /* A shell takes an unquoted < or > for a redirection. */
+    size_t bytes = raft_compare_read(rest, &term->test);
+    if (bytes == 0) {
+        return refuse(parser, "expected a quoted comparison such as 'outage<2s' in", term->text);
+    }
+
+    return raft_duration_read(rest + bytes, 0, &term->number) ||
+           refuse(parser, "expected a duration with a unit, such as 2s or 1500ms, in", term->text);
+}
+
 /* leader, leader=n3, leader!=n3; also with a node's name. */
 static bool parse_leader(struct parser *parser, struct raft_condition_term *term, const char *rest)
 {
@@ -308,6 +324,12 @@ static bool is_node_next(const struct parser *parser)
         !read_word(&ahead, word, sizeof word)) {
         return false;
     }
+
+    /* Without a comparison, these two are names that a node may have. */
+    if (strcmp(word, "outage") == 0 || strcmp(word, "failovers") == 0) {
+        return true;
+    }
+
     return !find_kind(word, strcspn(word, "=!<>+"), &kind) ||
            (parser->extension == NULL && strcmp(word, "leader") == 0);
 }
@@ -385,6 +407,8 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
     switch (kinds[term->kind].follows) {
     case COMPARISON:
         return parse_number(parser, term, rest);
+    case DURATION_COMPARISON:
+        return parse_duration(parser, term, rest);
     case NODE_COMPARISON:
         return parse_leader(parser, term, rest);
     case NOTHING:

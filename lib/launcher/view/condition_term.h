@@ -14,6 +14,7 @@
 
 #include "faults/compare.h"
 #include "view/condition.h"
+#include "view/run_figures.h"
 #include "view/stability.h"
 #include "view/succession.h"
 
@@ -45,6 +46,8 @@ enum {
     X(SUBSTATE, "substate", NODE_VALUE)                                                            \
     X(LAST, "last", NODE_NUMBER)                                                                   \
     X(EVENT, "event", REGEX)                                                                       \
+    X(OUTAGE, "outage", DURATION_COMPARISON)                                                       \
+    X(FAILOVERS, "failovers", COMPARISON)                                                          \
     X(EXTENSION, " ", NOTHING) /* no word has this name */
 
 enum raft_condition_kind {
@@ -65,10 +68,10 @@ struct raft_condition_term {
     char text[RAFT_CONDITION_TEXT];   /* as written, for a person */
     char target[RAFT_CONDITION_TEXT]; /* NODE; leader=NAME */
     raft_id id;                       /* leader=n3; 0 = by its name */
-    uint64_t number;                  /* term, commit; the role of state, the substate; the id of
-                                         a breakpoint, 0 = any */
-    uint64_t base;                    /* commit+N: commit index when it was first known */
-    int first;                        /* EXTENSION: its arguments are [first, end) */
+    uint64_t number; /* term, commit, failovers; the microseconds of outage; the role
+                        of state, the substate; the id of a breakpoint, 0 = any */
+    uint64_t base;   /* commit+N: commit index when it was first known */
+    int first;       /* EXTENSION: its arguments are [first, end) */
     int end;
     bool holds;      /* at the last look, with its negation */
     bool is_unknown; /* at the last look */
@@ -84,10 +87,14 @@ struct raft_condition {
     uint64_t after;              /* events with a higher seq count */
     raft_time hold;              /* of stable; 0 = twice the election timeout */
     bool counts_from_fault;      /* for stable, the time before the latest fault does not count */
-    raft_time deadline;          /* see raft_condition_deadline */
+    raft_time deadline;          /* when `stable` becomes true; UINT64_MAX = never */
+    raft_time looked_at;         /* the time of the last look */
     struct raft_reading reading; /* for stable and new-leader */
     struct raft_stability stability;
     struct raft_succession succession;
+    bool gets_figures; /* the caller sets `figures` before each look; else no term may need them */
+    uint64_t figures_after; /* they count from this seq */
+    struct raft_run_figures figures;
     uint32_t terms_count;
     struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];
 };
@@ -113,6 +120,29 @@ static inline bool raft_condition_can_infer(uint64_t substate)
            substate == RAFT_SUBSTATE_PRE_VOTE || substate == RAFT_SUBSTATE_VOTING ||
            substate == RAFT_SUBSTATE_SENT_HEARTBEAT;
 }
+
+/* Returns the figure that a term compares; NULL = it is not about the whole run. */
+const struct raft_run_figure *raft_condition_find_figure(const struct raft_condition *condition,
+                                                         const struct raft_condition_term *term);
+
+/* The first reason why a node keeps the cluster from being converged. */
+enum raft_lag {
+    RAFT_LAG_NONE,
+    RAFT_LAG_VOTE, /* it waits for its vote */
+    RAFT_LAG_STARTING,
+    RAFT_LAG_ROLE, /* it is not seen to follow */
+    RAFT_LAG_TERM,
+    RAFT_LAG_LEADER,
+    RAFT_LAG_COMMIT,
+    RAFT_LAG_LAST, /* it has an entry of this term that the leader's record lacks */
+    RAFT_LAG_APPLIED,
+    RAFT_LAG_DIGEST
+};
+
+/* The node may be the leader itself. */
+enum raft_lag raft_condition_find_lag(const struct raft_view *view,
+                                      const struct raft_view_node *node,
+                                      const struct raft_view_node *leader);
 
 /* Prints the value of one term: "1 of 3 up, needs 2". */
 void raft_condition_print_value(const struct raft_condition *condition,

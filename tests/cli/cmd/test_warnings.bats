@@ -3,12 +3,13 @@
 # Which commands record a warning for the author of a test. helpers.bats tests how the libraries report it.
 # bats file_tags=cmd
 load ../cli.bash
+load ../calm.bash
 
 # In a frozen cluster, a leader without a majority does not step down.
 setup() {
   cluster_up 3
   keep_leader
-  raftctl freeze
+  freeze_converged
   old=$(leader)
 }
 teardown() { cluster_down; }
@@ -30,11 +31,12 @@ assert_recorded() {
 
   assert_recorded "$old is cut off from the majority; use \"new-leader\"" wait leader
   assert_recorded 'raftctl: assert: warning: "leader" is still true' -q assert "leader=$old"
+  assert_recorded '"converged" is still true' assert converged
   run -0 script -qec "'$RAFTCTL_BIN' wait leader" /dev/null < /dev/null
   assert_output --partial 'warning: "leader" is still true'
 }
 
-@test "leader and quorum record a warning if no node reaches a running majority" {
+@test "leader, quorum and converged record a warning if no node reaches a running majority" {
   mapfile -t others < <(followers)
   raftctl partition n1 n2 n3
   assert_recorded 'the condition is true, but no node can reach a running majority; use "healthy"' wait quorum
@@ -46,6 +48,16 @@ assert_recorded() {
   raftctl wait not quorum
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
   assert_recorded 'the condition is true, but no node can reach a running majority' wait leader
+  assert_recorded 'no node can reach a running majority' wait converged
+}
+
+@test "a limit on failovers records a warning while a failover is under way" {
+  raftctl assert 'failovers<100'
+  count=$(raftctl timeline --json | json '["failover_summary"]["count"]')
+  raftctl kill "$old"
+  raftctl assert 'failovers<100' "failovers=$count | down $old"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  assert_recorded 'the failover that is under way' assert "failovers=$count"
 }
 
 @test "healthy records a warning in a frozen cluster, unless the condition expects the freeze" {

@@ -43,3 +43,32 @@ teardown() { cluster_down; }
   run -2 raftctl assert "state n1=boss"
   run -4 raftctl -c nosuch assert leader
 }
+
+@test "outage and failovers cover the run, show the offending rows, and are unknown below a second" {
+  run -0 raftctl assert 'outage<10m' failovers=0
+  run -11 raftctl assert 'outage<999ms' --after "$(seq_of rate 1)"
+  assert_output --partial "use 'outage<1s'"
+  run -2 raftctl assert 'outage<2'
+  assert_output --partial 'with a unit'
+
+  # No event marks the moment at which the open outage passes the bound.
+  seq=$(seq_of kill n2)
+  raftctl wait 'outage>1100ms' --after "$seq"
+  run -1 raftctl assert 'outage<1s'
+  assert_line --regexp ' s  no majority: n2 was down; ongoing$'
+  run -1 raftctl wait healthy --or-fail 'outage>1s'
+  assert_line --partial 'outage>1s: '
+
+  raftctl start n2
+  until raftctl assert leader; do raftctl campaign n1 && poll_pause; done
+  wait_for converged
+  run -1 raftctl assert failovers=0
+  assert_line --regexp '^[0-9:.]+ +n2 down +n1 '
+  refute_output --partial 'handed over'
+  run -0 raftctl assert 'outage<1s' failovers=0 --after "$(seq_of rate 1)"
+}
+
+@test "a limit in --or-fail that could not be checked does not pass" {
+  run -11 raftctl wait leader --or-fail 'outage>900ms' --after "$(seq_of rate 1)"
+  run -0 raftctl wait leader --or-fail 'outage>10m | failovers>0'
+}

@@ -13,8 +13,11 @@
 
 #include "base/text.h"
 #include "timeline/incidents.h"
+#include "timeline/run_meter.h"
+#include "view/condition_term.h"
 
-static struct raft_timeline timeline;
+static struct raft_run_meter meter;
+static struct raft_timeline *const timeline = &meter.timeline;
 static struct raft_view view;
 static uint64_t frozen_ms; /* real time that is no cluster time */
 static bool reports_stalls;
@@ -22,9 +25,10 @@ static raft_term term;
 
 static void add(uint64_t ms, struct raft_shm_event event)
 {
-    event.seq = timeline.seq + 1;
+    event.seq = timeline->seq + 1;
     event.time = view.now = (ms - frozen_ms) * 1000;
-    raft_timeline_event(&timeline, &event, 1 + ms * 1000000);
+    raft_run_meter_item(&meter,
+                        &(struct raft_archive_item){.real = 1 + ms * 1000000, .event = event});
 }
 
 static void process(uint64_t ms, raft_id id, enum raft_shm_process state)
@@ -101,7 +105,7 @@ static void go_down(uint64_t ms)
 
 static void expect_list(const char *wanted)
 {
-    const struct raft_outage_list list = raft_timeline_outages(&timeline, &view);
+    const struct raft_outage_list list = raft_timeline_outages(timeline, &view);
     char all[512] = "";
     for (size_t i = 0; i < list.count; i++) {
         const struct raft_outage *outage = raft_outage_at(&list, i);
@@ -114,12 +118,13 @@ static void expect_list(const char *wanted)
 
 static void begin_run(bool is_reporting)
 {
-    raft_timeline_free(&timeline);
+    raft_timeline_free(timeline);
+    meter = (struct raft_run_meter){.after = 0};
     view.health = RAFT_HEALTH_HEALTHY;
     frozen_ms = 0;
     term = 0;
     reports_stalls = is_reporting;
-    timeline.reading.election_timeout = 500000;
+    timeline->reading.election_timeout = 500000;
 
     for (raft_id id = 1; id <= 3; id++) {
         process(0, id, RAFT_SHM_PROCESS_STARTING);
@@ -152,7 +157,7 @@ static void leaders_that_commit_nothing_do_not_split_an_outage(void **state)
 
     commit(2030, 3, RAFT_SHM_CHANGE_READY);
     expect_list("[1930 ms: n1 was killed; n3 commits]");
-    assert_int_equal(timeline.failovers.count, 2);
+    assert_int_equal(timeline->failovers.count, 2);
 }
 
 static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void **state)
@@ -167,8 +172,8 @@ static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void *
     expect_list("[5030 ms: writes waited: slow disks on n2 and n3]"
                 "[999 ms: writes were refused: full disks on n2 and n3; ongoing]");
 
-    const struct raft_outage_list list = raft_timeline_outages(&timeline, &view);
-    struct raft_json *json = raft_outage_json(raft_outage_at(&list, 0), timeline.begin);
+    const struct raft_outage_list list = raft_timeline_outages(timeline, &view);
+    struct raft_json *json = raft_outage_json(raft_outage_at(&list, 0), timeline->begin);
     char *text = raft_json_text(json);
     assert_string_equal(text, "{\"cause\":\"disks_hang\",\"nodes\":[\"n2\",\"n3\"],"
                               "\"old_leader\":\"n1\",\"new_leader\":\"n1\",\"begin_ms\":100.0,"
@@ -287,7 +292,7 @@ static void the_end_of_a_run_is_no_outage_but_ends_one(void **state)
 static void the_start_of_a_run_ends_with_its_first_commit(void **state)
 {
     (void)state;
-    raft_timeline_free(&timeline);
+    raft_timeline_free(timeline);
     for (raft_id id = 1; id <= 3; id++) {
         process(0, id, RAFT_SHM_PROCESS_UP);
     }
@@ -303,14 +308,14 @@ static void the_start_of_a_run_ends_with_its_first_commit(void **state)
 static void without_reports_an_outage_ends_at_the_election(void **state)
 {
     (void)state;
-    assert_false(timeline.outages.has_unseen_waits);
+    assert_false(timeline->outages.has_unseen_waits);
 
     begin_run(false);
     process(100, 1, RAFT_SHM_PROCESS_PAUSED);
     elect(600, 2);
     stall(5000, 2, RAFT_SHM_STALL_UNSTORED);
     expect_list("[500 ms: n1 was paused; n2 leads]");
-    assert_true(timeline.outages.has_unseen_waits);
+    assert_true(timeline->outages.has_unseen_waits);
 }
 
 static void a_role_that_a_probe_has_missed_is_no_outage(void **state)
@@ -333,7 +338,7 @@ static void an_outage_ends_where_events_are_missing(void **state)
 {
     (void)state;
     stall(1100, 1, RAFT_SHM_STALL_UNSTORED);
-    raft_timeline_gap(&timeline, timeline.end);
+    raft_timeline_gap(timeline, timeline->end);
     view.now += 9000000;
     expect_list(
         "[1000 ms: writes waited: no acknowledgement from n2 and n3; its end was not recorded]");
@@ -357,7 +362,7 @@ static void each_failover_and_each_outage_is_in_one_incident(void **state)
 
     char all[512] = "";
     struct raft_incidents incidents;
-    raft_incidents_init(&incidents, &timeline, &view);
+    raft_incidents_init(&incidents, timeline, &view);
     for (size_t i = 0; i < incidents.count; i++) {
         const struct raft_incident *one = &incidents.list[i];
         const struct raft_outage *outage = raft_incident_own_outage(one);
@@ -376,7 +381,7 @@ static void each_failover_and_each_outage_is_in_one_incident(void **state)
 static void expect_coverage(enum raft_incidents_coverage wanted)
 {
     struct raft_incidents incidents;
-    raft_incidents_init(&incidents, &timeline, &view);
+    raft_incidents_init(&incidents, timeline, &view);
     assert_int_equal(incidents.coverage, wanted);
     raft_incidents_finish(&incidents);
 }
@@ -386,10 +391,10 @@ static void the_list_is_complete_only_if_the_whole_run_was_measured(void **state
     (void)state;
     view.supervised = true;
     expect_coverage(RAFT_INCIDENTS_COMPLETE);
-    raft_timeline_gap(&timeline, timeline.end);
+    raft_timeline_gap(timeline, timeline->end);
     expect_coverage(RAFT_INCIDENTS_MISSING_EVENTS);
 
-    raft_timeline_free(&timeline);
+    raft_timeline_free(timeline);
     process(0, 1, RAFT_SHM_PROCESS_UP);
     expect_coverage(RAFT_INCIDENTS_NEVER_READY);
 
@@ -401,6 +406,100 @@ static void the_list_is_complete_only_if_the_whole_run_was_measured(void **state
     expect_coverage(RAFT_INCIDENTS_MISSING_EVENTS);
     go_down(1000);
     expect_coverage(RAFT_INCIDENTS_COMPLETE);
+}
+
+/* `answers` has a letter for each of the conditions: y, n, or ? for unknown. */
+static void expect_answers(uint64_t ms, const char *conditions, const char *answers)
+{
+    char got[16] = "";
+    char message[160];
+    struct raft_condition *condition = NULL;
+    assert_int_equal(raft_condition_parse(1, &conditions, 0, &condition, message, sizeof message),
+                     RAFT_OK);
+
+    view.supervised = true;
+    view.now = ms * 1000;
+    condition->figures = raft_run_meter_read(&meter, &view);
+    (void)raft_condition_holds(condition, &view);
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        got[i] = condition->terms[i].holds ? 'y' : 'n';
+        if (condition->terms[i].is_unknown) {
+            got[i] = '?';
+        }
+    }
+
+    raft_condition_free(&condition);
+    assert_string_equal(got, answers);
+}
+
+static void a_bound_below_a_second_is_known_only_if_an_outage_exceeds_it(void **state)
+{
+    (void)state;
+    expect_answers(50, "outage<1s outage<999ms outage=0s outage>0s outage>=1s not outage<5ms",
+                   "y???n?");
+
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(690, 2);
+    commit(700, 2, RAFT_SHM_CHANGE_READY);
+    expect_answers(9000, "outage<600ms outage<=600ms outage>=600ms outage<1s outage=800ms",
+                   "n?yy?");
+    expect_answers(9000, "failovers=0 failovers=1 failovers!=1 failovers<2", "nyny");
+}
+
+static void an_open_outage_counts_up_to_now_and_from_the_given_event(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    expect_answers(2099, "outage<2s failovers=0", "yy");
+    expect_answers(2100, "outage<2s outage=2s", "ny");
+
+    meter.after = timeline->seq + 1;
+    command(5000, RAFT_SHM_CHANGE_NONE);
+    elect(6490, 2);
+    commit(6500, 2, RAFT_SHM_CHANGE_READY);
+    expect_answers(9000, "outage=1500ms failovers=1", "yy");
+
+    meter.after = timeline->seq + 1;
+    command(9000, RAFT_SHM_CHANGE_NONE);
+    expect_answers(9000, "outage<1s failovers=0", "yy");
+}
+
+static void a_handover_is_no_failover_but_may_exceed_a_bound(void **state)
+{
+    (void)state;
+    timeline->reading.election_timeout = 5000000;
+    trace(100, 1, RAFT_TRACE_TRANSFER_STARTED, 2);
+    expect_answers(2600, "outage<2s outage<3s", "?y");
+
+    elect(3100, 2);
+    commit(3100, 2, RAFT_SHM_CHANGE_READY);
+    expect_answers(9000, "outage<3s outage<4s failovers=0", "?yy");
+}
+
+static void no_bound_passes_on_what_was_not_seen(void **state)
+{
+    (void)state;
+    begin_run(false);
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(2100, 2);
+    expect_answers(9000, "outage<1h outage<2s failovers=1", "?ny");
+
+    begin_run(true);
+    raft_timeline_gap(timeline, timeline->end);
+    expect_answers(9000, "outage<1h failovers=0", "??");
+
+    /* The first leader is lost before its first commit. */
+    raft_timeline_free(timeline);
+    meter = (struct raft_run_meter){.after = 0};
+    for (raft_id id = 1; id <= 3; id++) {
+        process(0, id, RAFT_SHM_PROCESS_UP);
+    }
+    expect_answers(5, "outage<1h failovers=0", "??");
+    elect(10, 1);
+    process(20, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(3000, 2);
+    commit(3010, 2, RAFT_SHM_CHANGE_READY);
+    expect_answers(9000, "outage<3s outage<4s failovers=1", "?yy");
 }
 
 int main(void)
@@ -422,6 +521,10 @@ int main(void)
         TEST(an_outage_ends_where_events_are_missing),
         TEST(each_failover_and_each_outage_is_in_one_incident),
         TEST(the_list_is_complete_only_if_the_whole_run_was_measured),
+        TEST(a_bound_below_a_second_is_known_only_if_an_outage_exceeds_it),
+        TEST(an_open_outage_counts_up_to_now_and_from_the_given_event),
+        TEST(a_handover_is_no_failover_but_may_exceed_a_bound),
+        TEST(no_bound_passes_on_what_was_not_seen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -233,6 +233,12 @@ static void converged_compares_each_field(void **state)
     expect_explanation("converged", "have converged, because n3 has not shown its commit index\n");
     view.nodes[2].node.unknown = RAFT_KNOWN_LOG;
     expect_explanation("converged", "have converged, because n3 has not shown its last entry\n");
+    begin(3)[2].node.commit = 4;
+    view.nodes[1].node.term = 2;
+    assert_int_equal(judge()->leader, 1);
+    expect_explanation(
+        "converged",
+        "(term 3); n2 is in term 2 instead of 3; n3 has commit index 4 instead of 10\n");
     begin(3)[2].node.commit = 4; /* A learner does not count. */
     view.nodes[0].node.config = (struct raft_config){
         3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_LEARNER}}};

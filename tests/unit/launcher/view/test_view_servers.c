@@ -351,9 +351,7 @@ static void a_condition_is_unknown_if_a_probe_leaves_it_open(void **state)
     expect_condition(LOCAL, "? F3 F3", "term>=4", "? term>=4: 3");
     expect_condition(LOCAL, "? F3 F3", "term<3", "n term<3: 3");
     expect_condition(LOCAL, "C3 F3 F3", "converged",
-                     "? converged: none (term 3, 3 of 3 up, n11 candidate); n11 up term 3 leader - "
-                     "commit - applied - digest -; n12 up term 3 leader - commit - applied - "
-                     "digest -; n13 up term 3 leader - commit - applied - digest -");
+                     "? converged: leader none (term 3, 3 of 3 up, n11 candidate)");
     expect_condition(LOCAL, "L3 ? F3", "state n12=follower", "? state n12=follower: n12 up -");
     expect_condition(LOCAL, "L3 ? F3", "last n11>0", "? last n11>0: n11 up, last entry -");
     expect_condition(LOCAL, "? ? ?", "up followers",
