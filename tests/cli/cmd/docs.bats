@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Runs each page of the manual from top to bottom. hosts.bats and `bin/soak fresh` do so for hosts and for installing.
-# bats file_tags=cmd,needs:go,needs:etcd,needs:pytest,needs:ip
+# bats file_tags=cmd,needs:go,needs:nodejs,needs:etcd,needs:pytest,needs:ip
 load ../cli.bash
 load ../docs.bash
 
@@ -214,6 +214,20 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   read_program raftctl-testing.7 pytest 2 > test_app.py
   read_program raftctl-testing.7 "A client inside the test process" >> test_app.py
   pytest-3 test_app.py
+}
+
+@test "the tests of a whole run in raftctl-testing(7) pass in bats, Go and Node.js" {
+  local section="Go, Node.js and other languages"
+  { sed '/^@test/,$d' "$ROOT/clusters/testing/example.bats" && read_program raftctl-testing.7 "Assert on the whole run"; } > rolling.bats
+  read_program raftctl-testing.7 "$section" 1 > failover_test.go
+  read_program raftctl-testing.7 "$section" 2 > failover.test.mjs
+
+  # On a busy machine, a stalled process causes real outages and failovers.
+  is_whole || sed -i "s/'outage<2s' failovers=0/'outage<5m' 'failovers<9'/" rolling.bats
+  export RAFTCTL_TIMING=wan RAFTCTL_TEST_TIMING=wan
+  env -u RAFTCTL_HOME -u BATS_TEST_NAME "$BATS_ROOT/bin/bats" rolling.bats 3>&-
+  go test failover_test.go
+  node --test failover.test.mjs
 }
 
 @test "page: raftctl-troubleshooting(7)" {
