@@ -42,7 +42,8 @@ start_progress() {
 
 stop_progress() {
   [[ -n $progress ]] || return 0
-  (echo >&"$to_progress") 2>/dev/null || true # it ends by itself if its output is closed
+  # `read -t` loses a line that arrives just as it times out, so there are two.
+  (printf '\n\n' >&"$to_progress") 2>/dev/null || true # it ends by itself if its output is closed
   wait "$progress" || true
   progress=
   [[ ! -t 1 ]] || printf '\r\033[K'
