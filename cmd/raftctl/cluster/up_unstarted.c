@@ -35,7 +35,7 @@ static uint64_t find_change_ns(const char *path)
     return stat(path, &about) == 0 ? change_ns(&about) : 0;
 }
 
-/* What cannot be read counts as changed. */
+/* Empty directories do not count. What cannot be read does. */
 static bool has_changed_after(char *folder, uint64_t ns)
 {
     if (access(folder, F_OK) != 0) {
@@ -47,12 +47,16 @@ static bool has_changed_after(char *folder, uint64_t ns)
         return true;
     }
 
+    /* Moving a directory changes its own time, but not that of its files. */
     bool has_changed = false;
-    for (const FTSENT *entry; !has_changed && (entry = fts_read(walk)) != NULL;) {
-        has_changed = entry->fts_errno != 0 || change_ns(entry->fts_statp) > ns;
+    bool has_file = false;
+    for (const FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
+        has_changed |= entry->fts_errno != 0 || change_ns(entry->fts_statp) > ns;
+        has_file |= entry->fts_info != FTS_D && entry->fts_info != FTS_DP;
     }
+
     fts_close(walk);
-    return has_changed;
+    return has_changed && has_file;
 }
 
 static bool has_started(const struct call *call, raft_id id)
