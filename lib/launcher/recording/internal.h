@@ -178,8 +178,8 @@ struct raft_recording {
     bool has_other_voters;           /* a server has shown other voters, at an inexact time */
     bool infers_logs;                /* the nodes lack RAFT_CAN_SHOW_LOG */
     bool is_of_servers;              /* the nodes are servers; messages are those of etcd */
-    bool lacks_beginning; /* the beginning was left out */
-    bool lacks_nodes;     /* the scene had no room for a node */
+    bool lacks_beginning;            /* the beginning was left out */
+    bool lacks_nodes;                /* the scene had no room for a node */
     uint64_t begin;
     uint64_t now;
     raft_index config_index;      /* index of the members of the present scene */

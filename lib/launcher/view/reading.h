@@ -56,9 +56,9 @@ struct raft_reading_node {
 };
 
 struct raft_reading {
-    bool is_complete; /* no event is missing, so a node that starts is a follower */
-    bool is_inferred; /* the nodes are programs or servers; set it before the first event */
-    bool is_connected;          /* the nodes run elsewhere, and may be of different clusters */
+    bool is_complete;  /* no event is missing, so a node that starts is a follower */
+    bool is_inferred;  /* the nodes are programs or servers; set it before the first event */
+    bool is_connected; /* the nodes run elsewhere, and may be of different clusters */
     raft_time election_timeout; /* 0 = not known */
     raft_term term;             /* of the newest leader */
     struct raft_config members; /* as the supervisor has shown them; count 0 = it has not */
