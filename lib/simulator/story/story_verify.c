@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "check/check.h"
 #include "story/story.h"
 
@@ -16,10 +17,10 @@ enum {
     VERIFY_TIMEOUTS = 40, /* the time limit of verify, in election timeouts or slower exchanges */
     QUICK_READS = 20,     /* after so many tries, verify pauses longer between them */
     READS_AT_ONCE = 32,   /* of keys that were written once */
-    READS_US = 60 * 1000 * 1000, /* the time limit for all of them */
+    READS_US = 60 * US_PER_S, /* the time limit for all of them */
     /* The least time limit for socket servers. Libraries such as gRPC wait longer and longer before
      * they connect again, whatever the election timeout is. */
-    RECONNECT_US = 30 * 1000 * 1000
+    RECONNECT_US = 30 * US_PER_S
 };
 
 static bool has_sockets(const struct raft_story *story)

@@ -19,10 +19,11 @@
 #define RAFT_CARRIER_CARRIER_H
 
 #include "base/span.h"
+#include "base/units.h"
 #include "raft/types.h"
 #include "virtual/frame.h"
 
-enum { RAFT_CARRIER_RETRY_US = 200 * 1000 };
+enum { RAFT_CARRIER_RETRY_US = 200 * US_PER_MS };
 
 /* The segments `first` to `last` that one end of a connection has sent. */
 struct raft_carrier_packet {

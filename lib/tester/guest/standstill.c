@@ -63,7 +63,8 @@ static raft_time measure_silence(const struct raft_guest_node *node)
 {
     /* A single node has no peer to send to. */
     const struct raft_sim *sim = node->guest->sim;
-    if (node->process->node == NULL || raft_sim_nodes(sim) <= 1) {
+    if (node->process->node == NULL || raft_sim_process_is_stopped(node->process) ||
+        raft_sim_nodes(sim) <= 1) {
         return 0;
     }
 
@@ -214,7 +215,8 @@ static void describe_node(const struct raft_guest_node *node, char *text, size_t
 
     struct raft_node_status status;
     raft_node_status(&node->adapter.base, &status);
-    raft_text_append(text, bytes, "n%u runs", node->adapter.id);
+    raft_text_append(text, bytes, "n%u %s", node->adapter.id,
+                     node->process->is_frozen ? "is frozen" : "runs");
     if (status.core.term != 0) {
         raft_text_append(text, bytes, ", last seen as %s in term %" PRIu64,
                          raft_role_name(status.core.role), status.core.term);

@@ -77,7 +77,7 @@ fails_until_fixed() {
 
 @test "sim: a leader blocks on the socket of a follower that does not read" {
   story 'elect n1' 'verify all' 'freeze n3' 'ask n1 write count=100' 'run for 3s' 'verify'
-  fails_until_fixed tcp-python:blocks 12 '^NOT LIVE: '
+  fails_until_fixed tcp-python:blocks 12 '^  stack: +n1 flush'
 }
 
 @test "sim: a search without a recipe shrinks a finding, and names what it has not checked" {

@@ -381,7 +381,7 @@ void raft_guest_calls_expire(struct raft_guest_node *node)
         } else if (call->deadline <= node->adapter.now) {
             char why[64];
             raft_text_format(why, sizeof why, "no response within %.3g s",
-                             call->question.timeout_ms / 1000.0);
+                             (double)call->question.timeout_ms / MS_PER_S);
             close_and_finish(node, call, why);
         }
     }

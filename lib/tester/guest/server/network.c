@@ -10,12 +10,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/units.h"
 #include "guest/server/internal.h"
 
 enum { LABEL_BYTES = 24 };
-enum {
-    BACKLOG_US = 1000 * 1000
-}; /* for the messages that a fault has held up, and their replies */
+/* The time for the messages that a fault has held up, and for their replies. */
+enum { BACKLOG_US = US_PER_S };
 
 struct packet_head {
     char label[LABEL_BYTES];

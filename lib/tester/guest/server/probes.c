@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/units.h"
 #include "etcd/etcd.h"
 #include "guest/server/internal.h"
 #include "raft/known.h"
@@ -13,7 +14,7 @@
 
 /* The pause between two requests of a probe: without a leader, with one, and before the second
  * answer that must confirm a new leader. */
-enum { QUICK_US = 50 * 1000, CALM_US = 250 * 1000, AGAIN_US = 1000 };
+enum { QUICK_US = 50 * US_PER_MS, CALM_US = 250 * US_PER_MS, AGAIN_US = US_PER_MS };
 
 static bool reads_log(const struct raft_guest_server *server, uint32_t index)
 {

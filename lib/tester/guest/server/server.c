@@ -103,7 +103,7 @@ static void make_environment(const struct raft_recipe_words *words, struct node_
     add_default(made, "TERM", "dumb"); /* Its terminal is only a log. */
     for (size_t i = 0; i < count; i++) {
         if (!raft_recipe_drops_variable(words->recipe, environ[i]) &&
-            strncmp(environ[i], "TERM=", strlen("TERM=")) != 0) {
+            !raft_text_starts_with(environ[i], "TERM=")) {
             made->environment[made->variables++] = raft_strdup(environ[i]);
         }
     }

@@ -8,9 +8,10 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "guest/server/internal.h"
 
-enum { PAUSE_US = 250 * 1000 }; /* between two tries */
+enum { PAUSE_US = 250 * US_PER_MS }; /* between two tries */
 
 static bool is_done(const struct raft_guest_sequence *sequence)
 {
