@@ -113,7 +113,10 @@ uint32_t source_host(const struct shim_socket *s, uint32_t destination)
     if (!is_wildcard(s->bound.host)) {
         return s->bound.host;
     }
-    return destination == RAFT_FRAME_IPV6 ? RAFT_FRAME_IPV6 : RAFT_FRAME_LOCALHOST;
+    if (destination == RAFT_FRAME_IPV6) {
+        return RAFT_FRAME_IPV6;
+    }
+    return channel->host != 0 ? channel->host : RAFT_FRAME_LOCALHOST;
 }
 
 long give_address(const struct shim_socket *s, struct raft_frame_address address, void *to,

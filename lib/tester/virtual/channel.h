@@ -41,6 +41,7 @@ struct raft_channel {
     uint32_t node;
     uint32_t life; /* of the node in this run, from 1; 0: the template */
     uint32_t buffer_bytes;
+    uint32_t host;
     uint8_t hides_rdrand; /* traps cpuid, so that the program does not find RDRAND */
     uint8_t is_go;
     uint8_t is_server;

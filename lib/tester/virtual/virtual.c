@@ -54,6 +54,7 @@ struct raft_virtual_node {
     bool is_blind;         /* the model of its disk, since the last cut */
     struct raft_disk disk; /* open if it has a folder */
     uint32_t lives;        /* in this run */
+    uint32_t host;         /* of its last life */
     bool swaps_templates;  /* in this run, those of its lives 1 and 2, 3 and 4, and so on */
     uint64_t start_time;   /* its clock at the start of the life */
     uint64_t last_turn;    /* the time that it was last given */
@@ -241,6 +242,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->date = (int64_t)life->now;
     channel->switch_odds = life->switch_odds;
     channel->life = node->lives;
+    channel->host = node->host = life->host;
     channel->buffer_bytes =
         life->buffer_bytes < BUFFER_BYTES_MAX ? life->buffer_bytes : BUFFER_BYTES_MAX;
     channel->turns_before = channel->turns;
@@ -309,13 +311,25 @@ static void hand_over_frames(struct raft_virtual_node *node)
     memmove(node->frames, node->frames + bytes, node->frames_bytes);
 }
 
+/* Other nodes may have the same port on all interfaces, so such a port is also noted with the
+ * node's own host, which comes first. False: the list is full. */
+static bool note_port(struct raft_virtual *cluster, uint32_t index, const struct raft_frame *frame)
+{
+    struct raft_frame own = *frame;
+    own.from.host = cluster->nodes[index].host;
+    bool has_own = own.from.host != 0 && raft_frame_host_matches(frame->from.host, own.from.host);
+
+    return raft_virtual_ports_note(&cluster->ports, index, frame) &&
+           (!has_own || raft_virtual_ports_note(&cluster->ports, index, &own));
+}
+
 /* Checks the frames of a turn before the caller reads any, and notes the ports that they open.
  * False: *end says what is wrong. */
 static bool check_frames(struct raft_virtual *cluster, uint32_t index, struct raft_virtual_end *end)
 {
     struct raft_output_reader ahead = cluster->nodes[index].output;
     while (raft_output_next_frame(&ahead)) {
-        if (!raft_virtual_ports_note(&cluster->ports, index, &ahead.frame)) {
+        if (!note_port(cluster, index, &ahead.frame)) {
             return raft_virtual_fail(end, RAFT_VIRTUAL_LIMIT, "the program has more than %d ports",
                                      RAFT_VIRTUAL_PORTS_MAX);
         }

@@ -130,6 +130,9 @@ struct raft_virtual_life {
     /* The size of a TCP socket's send buffer and of its receive buffer, unless the program sets
      * them. 0: as on Linux's loopback, where they hold 2.5 MB together. */
     uint32_t buffer_bytes;
+    /* The node's own IPv4 address, as in a frame. Its sockets for all interfaces send from there
+     * and are reached there, as in a container. 0: all nodes share 127.0.0.1. */
+    uint32_t host;
 };
 
 /* Begins a life of a node (below RAFT_VIRTUAL_NODES) that is down. It is due at once. False:

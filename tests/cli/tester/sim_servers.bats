@@ -104,6 +104,15 @@ fails_until_fixed() {
   play 0 --fields term=era
 }
 
+@test "sim: each node has its own host, and all listen on the same port of all interfaces" {
+  edit 's/udp.bind(.*/udp.bind(("", 5000))/; s/"%s:%d" % udp.getsockname()/sys.argv[1]/'
+  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+    'nodes: [{host: 127.0.0.1, port: 5000}, {host: 127.0.7.2, port: 5000}, {host: 127.0.7.3, port: 5000}]' > my.yaml
+  subject=(-f my.yaml)
+  story 'elect n2 voters=n1' 'expect n2 leader' 'elect n1 voters=n3' 'expect n1 leader'
+  play 0
+}
+
 @test "sim: setup runs before the first request, and its values are kept" {
   choose_subject tcp-python
   sed "s,tcp_raft.py,'$subjects_folder/tcp_raft.py',; s,{key},{setup.word}{key},g" "${subject[1]}" > my.yaml

@@ -82,17 +82,6 @@ static void find_source(const struct raft_recipe *recipe, struct raft_guest_abil
     }
 }
 
-static bool has_own_hosts(const struct raft_spec *spec)
-{
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        const char *host = spec->nodes[i].server.host;
-        if (host[0] != '\0' && strcmp(host, "127.0.0.1") != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_recipe *recipe,
                                struct raft_guest_abilities *abilities)
 {
@@ -108,10 +97,6 @@ void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_r
         raft_text_format(abilities->no_start, sizeof abilities->no_start,
                          "the recipe uses {shared_folder}, but in virtual time each node can write "
                          "only to its own directory");
-    } else if (has_own_hosts(spec)) {
-        raft_text_format(abilities->no_start, sizeof abilities->no_start,
-                         "the recipe gives a node its own host, but in virtual time all nodes are "
-                         "on 127.0.0.1");
     }
 }
 

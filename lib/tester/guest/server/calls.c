@@ -45,8 +45,9 @@ struct raft_recipe_words raft_guest_words(const struct raft_guest_node *node)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Reads "HOST:PORT" or "PORT". False: it is no port on loopback. */
-static bool read_address(struct raft_span text, struct raft_frame_address *address)
+/* Reads "HOST:PORT", or "PORT" on the node's host. False: it is no port on loopback. */
+static bool read_address(struct raft_span text, const struct raft_spec_node *node,
+                         struct raft_frame_address *address)
 {
     char host[80];
     raft_text_format(host, sizeof host, "%.*s", (int)text.bytes, (const char *)text.data);
@@ -58,6 +59,7 @@ static bool read_address(struct raft_span text, struct raft_frame_address *addre
 
     *address = (struct raft_frame_address){.host = RAFT_FRAME_LOCALHOST, .port = (uint32_t)port};
     if (colon == NULL) {
+        address->host = ntohl(inet_addr(node->server.host));
         return true;
     }
 
@@ -143,7 +145,7 @@ static bool write_request(const struct raft_recipe_words *words,
     if (request->data_bytes > 0) {
         raft_http_text_add(bytes, request->data, request->data_bytes);
     }
-    return read_address(host, address);
+    return read_address(host, words->node, address);
 }
 
 static void send_frame(struct raft_guest_node *node, const struct raft_guest_call *call,

@@ -24,6 +24,7 @@
 struct raft_guest_cluster {
     struct raft_spec spec;
     uint32_t commands[RAFT_NODES_MAX]; /* by id - 1, for raft_virtual_life */
+    uint32_t hosts[RAFT_NODES_MAX];    /* the same */
 };
 
 struct raft_guest_server {

@@ -166,6 +166,7 @@ static enum raft_error start(struct raft_node *base, raft_time now)
 
     start_reading(node);
     life.command = servers->cluster->commands[node->adapter.id - 1];
+    life.host = servers->cluster->hosts[node->adapter.id - 1];
     life.buffer_bytes = BUFFER_BYTES;
     raft_guest_start_life(node, &life);
 

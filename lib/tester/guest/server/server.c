@@ -5,6 +5,7 @@
  */
 #include "guest/server/server.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -63,7 +64,9 @@ static void make_spec(const struct raft_guest_server *server, uint32_t nodes,
             raft_spec_node_init(node, i + 1, i);
         }
         node->id = i + 1;
-        raft_text_format(node->server.host, sizeof node->server.host, "127.0.0.1");
+        if (node->server.host[0] == '\0') {
+            raft_text_format(node->server.host, sizeof node->server.host, "127.0.0.1");
+        }
 
         for (uint32_t kind = 0; kind == 0 || kind < kinds; kind++) {
             if (node->server.ports[kind] == 0) {
@@ -186,8 +189,12 @@ const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_serve
 
     struct raft_guest_cluster *cluster = raft_malloc(sizeof *cluster);
     make_spec(server, nodes, &cluster->spec);
+    bool has_own_hosts = raft_recipe_has_own_hosts(&cluster->spec);
 
     for (uint32_t i = 0; i < nodes; i++) {
+        const char *host = cluster->spec.nodes[i].server.host;
+        cluster->hosts[i] = has_own_hosts ? ntohl(inet_addr(host)) : 0;
+
         struct node_command made;
         bool is_added = make_command(server, &cluster->spec, i, &made, end) &&
                         add_command(server, &made.command, &cluster->commands[i], end);
