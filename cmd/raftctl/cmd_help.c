@@ -144,8 +144,10 @@ static const char overview[] =
 static bool is_in_overview(const struct command *command)
 {
     char line[32];
+    char clause[32];
     snprintf(line, sizeof line, "\n  %s ", command->name);
-    return strstr(overview, line) != NULL;
+    snprintf(clause, sizeof clause, "; %s ", command->name);
+    return strstr(overview, line) != NULL || strstr(overview, clause) != NULL;
 }
 
 static void print_overview(void)

@@ -16,17 +16,16 @@ const struct command command_clock = {
     .group = GROUP_FAULTS,
     .summary = "give nodes a fast, slow or shifted clock",
     .usage = "TARGET... [rate=FACTOR] [offset=TIME]",
-    .details =
-        "Injects a clock fault, which lasts until you run `heal`. The machine's clock is not\n"
-        "changed. See \"Clocks\" in `raftctl help raftctl-faults`.\n"
-        "  rate=4      all clocks run at this speed, from 0.1 to 20\n"
-        "  offset=+1h  the date is this far ahead, or with - behind\n"
-        "\n"
-        "Built-in and embedded nodes support only `rate`. To change the speed of the whole\n"
-        "cluster, use the `rate` command.\n"
-        "\n"
-        "Examples:\n"
-        "  raftctl clock leader rate=0.5 --for 10s",
+    .details = "Injects a clock fault, which lasts until you run `heal`. The machine's clock is\n"
+               "not changed. See \"Clocks\" in `raftctl help raftctl-faults`.\n"
+               "  rate=4      all clocks run at this speed, from 0.1 to 20\n"
+               "  offset=+1h  the date is this far ahead, or with - behind\n"
+               "\n"
+               "Built-in and embedded nodes support only `rate`. To change the speed of the\n"
+               "whole cluster, use the `rate` command.\n"
+               "\n"
+               "Examples:\n"
+               "  raftctl clock leader rate=0.5 --for 10s",
     .options = clock_options,
     .completes = "targets",
     .completes_rest = "rate=4|rate=0.5|offset=+1h|offset=-1h",
