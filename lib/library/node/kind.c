@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/native.h"
+#include "raft/known.h"
 
 /* Calls a function of the kind of `node`, a variable of the caller. If the kind lacks it, evaluates
  * `missing` instead. */
@@ -199,6 +200,17 @@ uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_ind
                         struct raft_entry *entries, uint32_t entries_max)
 {
     return CALL_OR(tail, 0, node, first, last, entries, entries_max);
+}
+
+raft_term raft_node_term_at(const struct raft_node *node, raft_index index)
+{
+    if (node->kind->term_at != NULL) {
+        return node->kind->term_at(node, index);
+    }
+
+    struct raft_entry entry;
+    bool is_known = raft_node_tail(node, index, index, &entry, 1) == 1 && entry.term != RAFT_UNREAD;
+    return is_known ? entry.term : 0;
 }
 
 void raft_node_timers(const struct raft_node *node, struct raft_timers *timers)

@@ -57,6 +57,7 @@ struct raft_node_kind {
     uint32_t (*peers)(const struct raft_node *node, struct raft_peer_status *peers);
     uint32_t (*tail)(const struct raft_node *node, raft_index first, raft_index last,
                      struct raft_entry *entries, uint32_t entries_max);
+    raft_term (*term_at)(const struct raft_node *node, raft_index index); /* default: from tail */
     void (*timers)(const struct raft_node *node, struct raft_timers *timers);
     const char *(*timer_name)(const struct raft_node *node, raft_time due);
     uint32_t (*places)(const struct raft_node *node, struct raft_member_place *places);
@@ -126,6 +127,9 @@ bool raft_node_pass(struct raft_node *node);
 /* Divides the election timeout, the heartbeat interval and the lease of a started node by this
  * rate, as a wrong clock would. Do not call it from a callback of the node. */
 void raft_node_set_clock_rate(struct raft_node *node, uint32_t permille);
+
+/* Returns the term of an entry if the node has it in memory, else 0. */
+raft_term raft_node_term_at(const struct raft_node *node, raft_index index);
 
 /* As raft_node_command(), for an entry of this node. */
 struct raft_span raft_node_payload(const struct raft_node *node, const struct raft_entry *entry);

@@ -228,6 +228,11 @@ static uint32_t copy_tail(const struct raft_node *base, raft_index first, raft_i
     return count;
 }
 
+static raft_term find_term(const struct raft_node *base, raft_index index)
+{
+    return raft_term_at(raft_native_of(base)->core, index);
+}
+
 static uint32_t copy_endpoints(const struct raft_node *base, struct raft_member_place *places)
 {
     return raft_metadata_read_endpoints(
@@ -309,6 +314,7 @@ const struct raft_node_kind raft_native_kind = {
     .deadline = find_deadline,
     .peers = copy_peers,
     .tail = copy_tail,
+    .term_at = find_term,
     .timers = copy_timers,
     .timer_name = name_timer,
     .places = copy_endpoints,

@@ -2,8 +2,9 @@
  *
  * Handles the requests on a node's control socket.
  *
- * Some of them are answered later: `log` when the log's thread has read the entries, `transfer`
- * when the leadership has moved or stays, `step` and the like when the input's writes are on disk.
+ * Some of them are answered later: `log` and `terms` when the log's thread has read the entries,
+ * `transfer` when the leadership has moved or stays, `step` and the like when the input's writes
+ * are on disk.
  */
 #include "control/control.h"
 
@@ -18,6 +19,7 @@
 #include "control/server.h"
 #include "faults/disks.h"
 #include "server/internal.h"
+#include "server/run_search.h"
 #include "shm/event_text.h"
 
 enum { LOG_ENTRIES_DEFAULT = 20, LOG_ENTRIES_MAX = 1000, LOG_READ_BYTES = RAFT_RECORD_BYTES_MAX };
@@ -25,8 +27,11 @@ enum { RETRY_MS = 1000 };
 
 /* The unanswered request of one client. Each group of fields is headed by its verbs. */
 struct pending {
+    /* log, terms */
+    uint64_t token; /* of the read that it waits for; 0 = none */
+    /* terms */
+    struct raft_run_search *search; /* owned; NULL = none */
     /* log */
-    uint64_t token;            /* of the read that it waits for; 0 = none */
     raft_index next;           /* the next entry to add to the answer */
     raft_index last;           /* the last one that was requested */
     struct raft_json *answer;  /* so far */
@@ -110,6 +115,7 @@ void raft_server_control_free(struct raft_server_control **control)
 
     raft_control_server_free(&ended->clients, 0);
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
+        free(ended->pending[i].search);
         raft_json_free(&ended->pending[i].answer);
         raft_json_free(&ended->pending[i].step_answer);
     }
@@ -259,6 +265,34 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     return collect_entries(server->control, pending);
 }
 
+/* Returns the answer once the search is complete, else NULL. */
+static struct raft_json *search_runs(struct raft_server_control *control, struct pending *pending)
+{
+    struct raft_server *server = control->server;
+    raft_index wanted = raft_run_search_continue(pending->search, server->node);
+    if (wanted != 0) {
+        pending->token = ++control->last_token;
+        raft_server_log_read(server->log_thread, pending->token, wanted, wanted, LOG_READ_BYTES);
+        return NULL;
+    }
+
+    struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
+    raft_run_search_render(pending->search, answer);
+    free(pending->search);
+    pending->search = NULL;
+    pending->token = 0;
+    return answer;
+}
+
+static struct raft_json *start_terms(struct raft_server *server, const struct raft_json *request,
+                                     struct pending *pending)
+{
+    (void)request;
+    pending->search = raft_calloc(1, sizeof *pending->search);
+    raft_run_search_begin(pending->search, server->node);
+    return search_runs(server->control, pending);
+}
+
 /* A verb has either answer() or start(). start() returns NULL if the answer comes later. */
 static const struct node_verb {
     const char *name;
@@ -271,6 +305,7 @@ static const struct node_verb {
     {"ping", .answer = answer_ping},
     {"inspect", .answer = raft_server_answer_inspect},
     {"log", .start = start_log},
+    {"terms", .start = start_terms},
     {"campaign", .answer = raft_server_answer_campaign, .is_step = true},
     {"transfer", .start = start_transfer, .needs_running = true},
     {"snapshot", .answer = raft_server_answer_snapshot, .needs_running = true},
@@ -390,6 +425,11 @@ static struct raft_json *finish_read(struct raft_server_control *control, struct
                                      enum raft_error error, const struct raft_entry *entries,
                                      uint32_t count)
 {
+    if (pending->search != NULL) {
+        raft_run_search_take(pending->search, count > 0 ? entries[0].term : 0);
+        return search_runs(control, pending);
+    }
+
     /* RAFT_NOT_FOUND is no failure: the entries were removed after the request had come. */
     if (count == 0 && error != RAFT_NOT_FOUND) {
         raft_json_free(&pending->answer);
