@@ -2,6 +2,7 @@
 /* Turns the status of a node into its record, and a trace into an event. */
 #include "publish/publish.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "shm/event_fields.h"
@@ -94,6 +95,14 @@ struct raft_shm_event raft_publish_substate(enum raft_substate substate, enum ra
                                    .substate = {.state = substate, .role = role, .term = term}};
 }
 
+/* The core reports the end of a candidacy like that of a leader, but a candidate has not led. */
+static void describe_withdrawal(enum raft_step_down_reason reason, struct raft_shm_event *event)
+{
+    const char *why = reason == RAFT_STEP_DOWN_LEADER ? "heard from the leader"
+                                                      : raft_step_down_reason_text(reason);
+    (void)snprintf(event->text, sizeof event->text, "stopped campaigning: %s", why);
+}
+
 struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
                                          const struct raft_node *node)
 {
@@ -125,6 +134,10 @@ struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
         raft_shm_set_members(&event, &status.core.config);
     }
 
-    raft_node_trace_text(code, trace->peer, first, second, event.text, sizeof event.text);
+    if (code == RAFT_TRACE_STEPPED_DOWN && trace->is_candidate) {
+        describe_withdrawal((enum raft_step_down_reason)first, &event);
+    } else {
+        raft_node_trace_text(code, trace->peer, first, second, event.text, sizeof event.text);
+    }
     return event;
 }

@@ -34,6 +34,7 @@ struct raft_publish_trace {
     uint64_t second;
     raft_time now;     /* by the node's clock */
     bool has_led;      /* the last leader that the node knew was itself */
+    bool is_candidate; /* its role before the trace */
     bool is_commanded; /* a timeout comes from `campaign` */
 };
 

@@ -236,6 +236,8 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                                              .second = b,
                                              .now = raft_shm_now(publisher->shm),
                                              .has_led = publisher->has_led,
+                                             .is_candidate =
+                                                 publisher->record.role == RAFT_ROLE_CANDIDATE,
                                              .is_commanded = publisher->is_commanded};
     struct raft_shm_event event = raft_publish_trace(&trace, publisher->node);
 

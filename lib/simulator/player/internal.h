@@ -46,6 +46,7 @@ struct raft_player_node {
     raft_time own_contact; /* the same by its own clock */
     bool is_up;
     bool is_paused;
+    bool is_candidate;
     bool has_led; /* the last leader that it knew was itself */
     struct raft_stall stall;
     struct raft_node_observer observer;

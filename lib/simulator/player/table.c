@@ -286,10 +286,11 @@ static void write_stalls(struct raft_player *player)
 
 static void note_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
-    const struct raft_player_node *shown = context;
+    struct raft_player_node *shown = context;
     bool knows_term = term != 0 || to != RAFT_ROLE_LEADER; /* A lone program shows no term. */
     struct raft_shm_event event = raft_publish_role(from, to, term, knows_term);
     event.data.reports_stalls = to == RAFT_ROLE_LEADER;
+    shown->is_candidate = to == RAFT_ROLE_CANDIDATE;
     add_node_event(shown, event);
 
     if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
@@ -349,6 +350,7 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
                                              .second = b,
                                              .now = now,
                                              .has_led = shown->has_led,
+                                             .is_candidate = shown->is_candidate,
                                              .is_commanded = shown->timer > now};
 
     struct raft_shm_event event = raft_publish_trace(&trace, process->node);
