@@ -27,7 +27,7 @@ const struct command command_log = {
     .usage = "[NODE [A..B]]",
     .details = "Prints the Raft log of a node, by default its last 100 entries. A negative index\n"
                "counts from the end. Without NODE, it compares the terms of the last 20 entries\n"
-               "on all nodes.\n"
+               "on all nodes, and names the entries that conflict with the leader's log.\n"
                "\n"
                "`--diff` exits with 0 if one log is a prefix of the other, 1 if the logs\n"
                "conflict, and 11 if they cannot be compared.\n"

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "common/node_program.h"
+#include "control/control.h"
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };
 
@@ -65,6 +66,20 @@ struct raft_last log_fetch_end(const struct call *call, raft_id id)
               id);
     }
     return (struct raft_last){.index = (raft_index)last, .term = (raft_term)term};
+}
+
+bool log_try_terms(struct call *call, raft_id id)
+{
+    char path[PATH_MAX];
+    char message[256];
+    struct raft_json *request = request_new(call, "terms");
+
+    raft_paths_node_socket(&call->paths, id, path, sizeof path);
+    raft_json_free(&call->answer);
+    enum raft_error error =
+        raft_control_request(path, request, TIMEOUT_MS, &call->answer, message, sizeof message);
+    raft_json_free(&request);
+    return error == RAFT_OK && raft_json_bool(call->answer, "ok", false);
 }
 
 /* Adds an entry in the form of --json. */

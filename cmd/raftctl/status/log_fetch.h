@@ -30,6 +30,10 @@ struct raft_json *log_fetch_to_compare(struct call *call, raft_id id);
  * snapshot, or index 0 if it is empty. An error ends the program with EXIT_INCONCLUSIVE. */
 struct raft_last log_fetch_end(const struct call *call, raft_id id);
 
+/* Requests the runs of equal terms from a node that is up, into call->answer. Returns false, and
+ * prints nothing, if the node does not provide them. */
+bool log_try_terms(struct call *call, raft_id id);
+
 /* log_terms.c: prints the logs of all nodes side by side. The cluster must be open; it may be
  * stopped. */
 int log_terms(struct call *call);

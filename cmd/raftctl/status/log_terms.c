@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The logs of all nodes side by side, as the Raft paper draws them: one line per node, with the
- * terms of its last entries.
+ * terms of its last entries, and where they conflict with the log of the leader.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,6 +10,7 @@
 #include "common/print.h"
 #include "status/log_fetch.h"
 #include "view/fields.h"
+#include "view/runs.h"
 
 enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 }; /* 20 digits and a blank for each */
 
@@ -18,8 +19,9 @@ struct logs {
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX];
     struct raft_json *entries[RAFT_NODES_MAX]; /* NULL: the log was not read */
-    int64_t first;                             /* index of the first column */
-    int width;                                 /* of a term */
+    struct raft_conflict conflicts[RAFT_NODES_MAX];
+    int64_t first; /* index of the first column */
+    int width;     /* of a term */
 };
 
 /* A node that is up answers itself. The files of a node that is down are read if it is one of
@@ -60,6 +62,71 @@ static int fetch_logs(struct call *call, struct logs *logs)
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;
     logs->width = snprintf(NULL, 0, "%" PRId64, highest_term);
     return result;
+}
+
+static void list_runs(const struct raft_json *entries, struct raft_runs *runs)
+{
+    *runs = (struct raft_runs){.count = 0};
+    for (size_t i = 0; i < raft_json_count(entries); i++) {
+        const struct raft_json *entry = raft_json_at(entries, i);
+        raft_runs_append(runs, (raft_index)raft_json_integer(entry, "index", 0),
+                         (raft_term)raft_json_integer(entry, "term", 0));
+    }
+}
+
+/* Replaces the runs of the last entries with those of the whole log, if the node answers. */
+static void complete_runs(struct call *call, const struct raft_view_node *node,
+                          struct raft_runs *runs)
+{
+    if (runs->list[0].first != 1 && raft_view_is_up(node) && log_try_terms(call, node->id)) {
+        raft_runs_read(runs, call->answer);
+    }
+}
+
+/* Compares each log with that of the leader. Logs that end in the same term cannot conflict, so a
+ * healthy cluster gets no further request. */
+static void find_conflicts(struct call *call, struct logs *logs)
+{
+    const struct raft_view *view = call->view;
+    const struct raft_view_node *leader = view != NULL ? raft_view_find(view, view->leader) : NULL;
+    if (leader == NULL) {
+        return;
+    }
+
+    struct raft_runs leader_runs;
+    bool has_asked_leader = false;
+    list_runs(logs->entries[leader - view->nodes], &leader_runs);
+
+    for (uint32_t i = 0; i < logs->count && leader_runs.count > 0; i++) {
+        struct raft_runs runs;
+        list_runs(logs->entries[i], &runs);
+        if (runs.count == 0 || raft_runs_term(&runs, runs.last) >= leader->node.term) {
+            continue;
+        }
+
+        if (!has_asked_leader) {
+            complete_runs(call, leader, &leader_runs);
+            has_asked_leader = true;
+        }
+        complete_runs(call, &view->nodes[i], &runs);
+        if (raft_runs_can_share(view)) {
+            (void)raft_runs_inherit(&runs, &leader_runs); /* Otherwise less is known. */
+        }
+
+        logs->conflicts[i] = raft_runs_compare(view, &runs, &leader_runs);
+    }
+}
+
+static void print_conflicts(const struct call *call, const struct logs *logs)
+{
+    for (uint32_t i = 0; i < logs->count; i++) {
+        if (logs->conflicts[i].first != 0) {
+            char text[RAFT_CONFLICT_TEXT];
+            raft_conflict_text(&logs->conflicts[i], text);
+            printf("entries of n%u, compared with the leader n%u: %s\n", logs->ids[i],
+                   call->view->leader, text);
+        }
+    }
 }
 
 /* Writes the terms of node i: "1 1 2". A dash is an entry in a snapshot, or one not read. */
@@ -109,7 +176,8 @@ static void explain_empty_line(const struct call *call, const struct raft_view_n
     }
 }
 
-static void print_json(const struct call *call, raft_id id, const struct raft_json *entries)
+static void print_json(const struct call *call, raft_id id, const struct raft_json *entries,
+                       const struct raft_conflict *conflict)
 {
     struct raft_json *json = new_object("raftctl.terms/1", call->paths.name);
     raft_json_add_id(json, "node", 'n', id);
@@ -123,6 +191,13 @@ static void print_json(const struct call *call, raft_id id, const struct raft_js
     }
     if (!is_known) { /* null replaces the empty list. */
         raft_json_add_null(json, "terms");
+    }
+
+    if (conflict->first != 0) {
+        struct raft_json *found = raft_json_add_object(json, "conflict");
+        raft_json_add_count(found, "first", conflict->first);
+        raft_json_add_count(found, "count", conflict->count);
+        raft_json_add_bool(found, "exact", conflict->is_exact);
     }
     print_object(json);
 }
@@ -179,12 +254,14 @@ int log_terms(struct call *call)
     struct logs logs = {.count = 0};
     list_nodes(call, &logs);
     int code = fetch_logs(call, &logs);
+    find_conflicts(call, &logs);
 
     for (uint32_t i = 0; call->json && i < logs.count; i++) {
-        print_json(call, logs.ids[i], logs.entries[i]);
+        print_json(call, logs.ids[i], logs.entries[i], &logs.conflicts[i]);
     }
     if (!call->json) {
         print_table(call, &logs);
+        print_conflicts(call, &logs);
     }
 
     for (uint32_t i = 0; i < logs.count; i++) {
