@@ -225,6 +225,7 @@ static const char time_help[] =
     "  raftctl freeze                  stop time\n"
     "  raftctl held                    list the pending inputs\n"
     "  raftctl step                    one node processes the oldest input\n"
+    "  raftctl step --change           the same, but skip timers that change nothing\n"
     "  raftctl step n2                 n2 processes its next input\n"
     "  raftctl step --until leader     step until a condition holds (help wait)\n"
     "  raftctl held deliver n2.7       deliver this message next; also drop, copy\n"

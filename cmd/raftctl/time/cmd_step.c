@@ -7,6 +7,7 @@
  */
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "common/waiting.h"
 #include "gate/gate.h"
@@ -19,6 +20,10 @@ static const struct option_row step_options[] = {
                  "process N inputs (default: 1, or at most 500 with --all or --until)"),
     FLAG_OPTION('a', "all", "process all pending inputs without firing a timer"),
     FLAG_OPTION('m', "message", "process pending client requests, then one more input"),
+    {.kind = OPTION_FLAG,
+     .name = "change",
+     .since = 9,
+     .help = "like --message, but pass over timers that change nothing"},
     ONCE_OPTION('u', "until", "COND", "conditions", "step until COND is true"),
     {.kind = OPTION_END},
 };
@@ -34,6 +39,9 @@ const struct command command_step = {
                "advances to the next timer.\n"
                "\n"
                "In the output, `0 after 8^4` means 0 entries following index 8, whose term is 4.\n"
+               "\n"
+               "`--change` skips the timers that change and send nothing, at most 500 of them,\n"
+               "and prints their number. It stops at a timer that hits a breakpoint.\n"
                "\n"
                "`--all` exits with 1 if inputs are still pending after `--count` steps.\n"
                "\n"
@@ -116,16 +124,18 @@ static void step_client_input(struct call *call, const struct next_step *choice,
     }
 }
 
-/* Advances to the next input that is not from a client. */
-static void step_message(struct call *call, const struct raft_target *nodes)
+/* Processes the inputs of clients, and finds the next other input. Returns false if that input must
+ * not be processed yet. */
+static bool pass_clients(struct call *call, const struct raft_target *nodes,
+                         struct next_step *choice)
 {
-    struct next_step choice = find_next(call, nodes);
     struct passed passed = {.count = 0};
+    *choice = find_next(call, nodes);
 
     while (passed.count < MANY_STEPS &&
-           (choice.is_client || (choice.next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
-        step_client_input(call, &choice, &passed);
-        choice = find_next(call, nodes);
+           (choice->is_client || (choice->next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
+        step_client_input(call, choice, &passed);
+        *choice = find_next(call, nodes);
     }
 
     if (passed.count > 0 && !call->json && !call->quiet) {
@@ -136,9 +146,70 @@ static void step_message(struct call *call, const struct raft_target *nodes)
     /* Clients retry in real time, so their requests must not hold back the timers. The exception is
      * an accepted request whose messages may be waiting at nodes that are not being stepped. */
     bool steps_all_nodes = call->view->frozen && call->argc == 0;
-    if (steps_all_nodes || !passed.has_changed || is_waiting_input(&choice)) {
+    return steps_all_nodes || !passed.has_changed || is_waiting_input(choice);
+}
+
+/* Advances to the next input that is not from a client. */
+static void step_message(struct call *call, const struct raft_target *nodes)
+{
+    struct next_step choice;
+    if (pass_clients(call, nodes, &choice)) {
         step_node(call, choice.id);
     }
+}
+
+/* Prints one line for the timer steps that were left out, and resets their count. */
+static void print_silent_steps(uint64_t *count)
+{
+    if (*count > 0) {
+        printf("time passed: %llu timer step%s without an effect\n", (unsigned long long)*count,
+               raft_plural(*count));
+    }
+    *count = 0;
+}
+
+static bool has_items(const struct raft_json *answer, const char *key)
+{
+    return raft_json_count(raft_json_get(answer, key)) > 0;
+}
+
+static bool has_effect(const struct raft_json *answer)
+{
+    return has_items(answer, "changes") || has_items(answer, "sent") || has_items(answer, "notes");
+}
+
+/* Returns whether a breakpoint was hit since the last call. */
+static bool has_new_hit(struct call *call)
+{
+    uint64_t before[RAFT_BREAKS_MAX];
+    memcpy(before, call->view->hits, sizeof before);
+    call_refresh(call);
+    return memcmp(before, call->view->hits, sizeof before) != 0;
+}
+
+/* Advances to the next input that is neither from a client nor a timer without an effect. */
+static void step_change(struct call *call, const struct raft_target *nodes)
+{
+    uint64_t silent = 0;
+    struct next_step choice;
+
+    for (int i = 0; i < MANY_STEPS && pass_clients(call, nodes, &choice); i++) {
+        struct raft_json *answer = parked_ask(call, choice.id, "step");
+        if (has_new_hit(call) || choice.next.kind != RAFT_GATE_TIMER || has_effect(answer)) {
+            print_silent_steps(&silent);
+            parked_print(call, choice.id, answer);
+            return;
+        }
+
+        /* People get one line for a series of silent steps. Scripts get each step. */
+        if (call->json || call->quiet) {
+            parked_print(call, choice.id, answer);
+        } else {
+            silent++;
+        }
+    }
+
+    print_silent_steps(&silent);
 }
 
 /* Steps until only timers are left. */
@@ -158,16 +229,6 @@ static int step_all(struct call *call, const struct raft_target *nodes)
     }
 }
 
-/* Prints one line for the timer steps that were left out, and resets their count. */
-static void print_silent_steps(uint64_t *count)
-{
-    if (*count > 0) {
-        printf("time passed: %llu timer step%s without an effect\n", (unsigned long long)*count,
-               raft_plural(*count));
-    }
-    *count = 0;
-}
-
 /* What `step --until` has done so far. A step is "silent" if a timer fires, and nothing is changed
  * or sent. Any other step that changes nothing is "idle", unless its input is from a client. */
 struct step_counts {
@@ -175,11 +236,6 @@ struct step_counts {
     uint64_t idle;   /* since the last change */
     uint64_t silent; /* that wait for print_silent_steps() */
 };
-
-static bool has_items(const struct raft_json *answer, const char *key)
-{
-    return raft_json_count(raft_json_get(answer, key)) > 0;
-}
 
 static void step_and_count(struct call *call, const struct raft_target *nodes,
                            struct step_counts *counts)
@@ -255,12 +311,16 @@ static int run_step(struct call *call)
     struct raft_target nodes;
     bool is_all = options_given(&call->options, "all");
     bool to_message = options_given(&call->options, "message");
+    bool to_change = options_given(&call->options, "change");
 
     if (until != NULL && is_all) {
         return complain(call, EXIT_USAGE, "--all and --until cannot be used together");
     }
     if (to_message && (until != NULL || is_all)) {
         return complain(call, EXIT_USAGE, "--message cannot be used with --all or --until");
+    }
+    if (to_change && (until != NULL || is_all)) {
+        return complain(call, EXIT_USAGE, "--change cannot be used with --all or --until");
     }
 
     must(call_open(call, false));
@@ -271,7 +331,9 @@ static int run_step(struct call *call)
     }
 
     for (uint64_t i = 0; i < options_number(&call->options, "count", 1); i++) {
-        if (to_message) {
+        if (to_change) {
+            step_change(call, &nodes);
+        } else if (to_message) {
             step_message(call, &nodes);
         } else {
             step_node(call, find_next(call, &nodes).id);

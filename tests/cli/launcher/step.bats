@@ -89,6 +89,33 @@ teardown() { cluster_down; }
   assert_output "raftctl: step: --message cannot be used with --all or --until"
 }
 
+# Two candidates have divided the votes. Their resend timers run many times until an election timer does.
+start_split_vote() {
+  cat >"$BATS_TEST_TMPDIR/split.yaml" <<'END'
+pre_vote: false
+nodes:
+  - start: {role: candidate, term: 1, voted_for: n1}
+  - start: {role: candidate, term: 1, voted_for: n2}
+END
+  raftctl up -f "$BATS_TEST_TMPDIR/split.yaml" --frozen -d
+  raftctl step --all
+}
+
+@test "step --change passes over timers without an effect, and counts them" {
+  start_split_vote
+  run -0 raftctl step --change --count 8
+  assert_line --regexp '^time passed: [0-9]+ timer steps'
+  assert_line --partial 'term 1 -> 2'
+  run -2 raftctl step --change --all
+}
+
+@test "step --change stops at a timer that hits a breakpoint" {
+  start_split_vote
+  raftctl break add timer --then mark
+  run -0 raftctl step --change --count 8
+  refute_output --partial 'time passed'
+}
+
 @test "step moves the clock to a message that a breakpoint has delayed" {
   raftctl up 3 --frozen -d
   raftctl break add before-send --then delay=1us
