@@ -59,7 +59,7 @@ static void describe_stall(const struct raft_outage_cause *cause, char text[RAFT
 
     /* When a stall is reported, nobody knows yet whether the disk write will ever finish. */
     if (cause->reason == RAFT_SHM_STALL_DISKS) {
-        raft_text_format(text, RAFT_OUTAGE_TEXT, "slow %s on %s", disks, names);
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "stalled %s on %s", disks, names);
     } else if (cause->reason == RAFT_SHM_STALL_FULL) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "full %s on %s", disks, names);
     } else {
@@ -98,7 +98,7 @@ static const char *describe_loss(const struct raft_outage_cause *cause)
                                          [RAFT_FAILOVER_FROZEN] = "was frozen",
                                          [RAFT_FAILOVER_CUT_OFF] = "was cut off",
                                          [RAFT_FAILOVER_NO_QUORUM] = "lost its quorum",
-                                         [RAFT_FAILOVER_DISK] = "had a slow disk",
+                                         [RAFT_FAILOVER_DISK] = "had a stalled disk",
                                          [RAFT_FAILOVER_TRANSFER] = "began a transfer"};
     if (cause->loss == RAFT_FAILOVER_DOWN && cause->was_killed) {
         return "was killed";

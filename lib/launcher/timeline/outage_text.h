@@ -27,7 +27,8 @@ const struct raft_outage *raft_outage_find_present(const struct raft_outage_list
 /* Did no node reach a majority for most of the outage? */
 bool raft_outage_lacked_majority(const struct raft_outage *outage);
 
-/* Writes "n2 was killed", "slow disks on n1 and n3" or "no majority: n1 and n2 were down". */
+/* Writes "n2 was killed", "stalled disks on n1 and n3" or "no majority: n1 and n2 were down".
+ */
 void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT_OUTAGE_TEXT]);
 
 /* Appends how the outage has ended: "; n4 commits" or "; ongoing". */

@@ -28,7 +28,7 @@
     X(FROZEN, "frozen", "frozen")                                                                  \
     X(CUT_OFF, "cut_off", "cut off")                                                               \
     X(NO_QUORUM, "no_quorum", "lost quorum")                                                       \
-    X(DISK, "disk", "slow disk")                                                                   \
+    X(DISK, "disk", "stalled disk")                                                                \
     X(TRANSFER, "transfer", "handed over")
 
 enum raft_failover_cause {

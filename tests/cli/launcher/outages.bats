@@ -41,9 +41,9 @@ disks_up() {
   raftctl rate 1
   holds 'o["cause"] == "disks_hang" and len(o["nodes"]) == 2 and o["ending"] == "lasts"'
   run -0 raftctl timeline
-  assert_line --regexp '^[0-9:.]+( +-){4} +[0-9.]+ s  slow disks on n. and n.; ongoing$'
+  assert_line --regexp '^[0-9:.]+( +-){4} +[0-9.]+ s  stalled disks on n. and n.; ongoing$'
   run -0 raftctl top -n 1
-  assert_output --regexp 'outage [0-9.]+ s.*longest outage [0-9.]+ s: slow disks on n. and n.'
+  assert_output --regexp 'outage [0-9.]+ s.*longest outage [0-9.]+ s: stalled disks on n. and n.'
 
   raftctl heal
   wait "$writer"

@@ -224,7 +224,7 @@ static void a_hung_disk_counts_from_the_handover_or_from_the_last_commit(void **
     hand_over_for_disk(7000, 2);
     turn(7005, 3, RAFT_ROLE_LEADER, 3);
 
-    expect_list("n1 slow disk n2 5;n2 slow disk n3 1505;");
+    expect_list("n1 stalled disk n2 5;n2 stalled disk n3 1505;");
     assert_int_equal(raft_failovers_summarize(&timeline.failovers, 0).count, 2);
 }
 

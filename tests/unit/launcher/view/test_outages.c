@@ -169,7 +169,7 @@ static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void *
 
     /* One commit lies between these two. */
     stall(66129, 1, RAFT_SHM_STALL_FULL);
-    expect_list("[5030 ms: writes waited: slow disks on n2 and n3]"
+    expect_list("[5030 ms: writes waited: stalled disks on n2 and n3]"
                 "[999 ms: writes were refused: full disks on n2 and n3; ongoing]");
 
     const struct raft_outage_list list = raft_timeline_outages(timeline, &view);
@@ -179,7 +179,7 @@ static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void *
                               "\"old_leader\":\"n1\",\"new_leader\":\"n1\",\"begin_ms\":100.0,"
                               "\"end_ms\":65130.0,\"duration_ms\":5030.0,\"approximate\":false,"
                               "\"ending\":\"commit\",\"text\":"
-                              "\"writes waited: slow disks on n2 and n3\"}");
+                              "\"writes waited: stalled disks on n2 and n3\"}");
     free(text);
     raft_json_free(&json);
 }
@@ -374,8 +374,9 @@ static void each_failover_and_each_outage_is_in_one_incident(void **state)
     }
     raft_incidents_finish(&incidents);
 
-    assert_string_equal(all, "[500 1930 n1 was killed][900 0 during the outage above]"
-                             "[10 0 leadership transfer][0 1000 slow disks on n2 and n3; ongoing]");
+    assert_string_equal(all,
+                        "[500 1930 n1 was killed][900 0 during the outage above]"
+                        "[10 0 leadership transfer][0 1000 stalled disks on n2 and n3; ongoing]");
 }
 
 static void expect_coverage(enum raft_incidents_coverage wanted)
