@@ -15,6 +15,7 @@
 #include "simulate/sim_open.h"
 #include "top/source.h"
 #include "top/top.h"
+#include "view/fields.h"
 
 /* STEPS_AT_ONCE limits the steps between two frames, at any speed of time. */
 enum { LINES_MAX = 16, STEPS_AT_ONCE = 20000, FLIGHTS_MAX = TOP_HELD_MAX + 1 };
@@ -37,7 +38,7 @@ struct sim_top {
 static void read_world(void *context, const struct top_needs *needs, struct top_model *model);
 static void show_as_frozen(bool is_frozen, struct raft_view *view);
 static void read_events(struct sim_top *top, const struct raft_shm *shm, struct top_model *model);
-static void read_logs(struct raft_sim *sim, const struct top_needs *needs, struct top_model *model);
+static void read_logs(struct raft_sim *sim, struct top_model *model);
 static void read_messages_in_flight(struct raft_sim *sim, struct top_details *details);
 static bool has_changed(void *context);
 static bool queue_line(void *context, const char *line, char *message, size_t message_bytes);
@@ -72,6 +73,7 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     uint64_t table_version;
     const struct raft_shm *shm = raft_player_table(top->line.player, &table_version);
     struct raft_sim *sim = raft_player_world(top->line.player);
+    (void)needs; /* All details are at hand. */
 
     /* The player has replaced its table, so the events are read again from the first one. */
     if (table_version != top->table_version) {
@@ -82,6 +84,7 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
 
     sim_view_read(top->line.player, &model->view);
     model->gone = false;
+    model->simulated_rate = (uint64_t)(top->line.rate * REAL_RATE_PPM + 0.5);
 
     const char *comment = raft_player_comment(top->line.player);
     (void)snprintf(model->caption, sizeof model->caption, "%s", comment != NULL ? comment : "");
@@ -94,7 +97,7 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     read_events(top, shm, model);
     if (sim != NULL) {
         show_as_frozen(!top->line.goes, &model->view);
-        read_logs(sim, needs, model);
+        read_logs(sim, model);
         read_messages_in_flight(sim, &model->details);
     }
 
@@ -126,13 +129,21 @@ static void read_events(struct sim_top *top, const struct raft_shm *shm, struct 
     model->is_in_gap = top->cursor.lost > 0;
 }
 
-static void read_logs(struct raft_sim *sim, const struct top_needs *needs, struct top_model *model)
+static void read_logs(struct raft_sim *sim, struct top_model *model)
 {
-    for (raft_id id = 1; id <= raft_sim_nodes(sim) && needs->entries > 0; id++) {
-        struct top_log *log = &model->details.logs[id - 1];
-        uint32_t most = needs->entries < TOP_LOG_ENTRIES ? needs->entries : TOP_LOG_ENTRIES;
-        *log = (struct top_log){.id = id, .first = top_log_first(&model->view, most)};
-        log->count = raft_sim_log_part(sim, id, log->first, log->terms, most);
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        const struct raft_view_node *node = &model->view.nodes[i];
+        struct top_log *log = &model->details.logs[node->slot];
+        *log = (struct top_log){.state = TOP_LOG_UNKNOWN};
+        if (!raft_field_knows(&model->view, node, RAFT_KNOWN_LOG)) {
+            continue;
+        }
+
+        raft_term term = 0;
+        log->state = TOP_LOG_CURRENT;
+        while (raft_sim_log_part(sim, node->id, log->runs.last + 1, &term, 1) == 1) {
+            raft_runs_append(&log->runs, log->runs.last + 1, term);
+        }
     }
 }
 

@@ -22,7 +22,7 @@ const struct command command_top = {
     .usage = "",
     .details = "Opens a live view of the cluster, from which you can also inject faults. Press\n"
                "`K` to kill the leader, `?` for help and `q` to quit. `help keys` lists all\n"
-               "keys. For a tour, see \"The dashboard\" in `raftctl help guide`.\n"
+               "keys. See `raftctl help dashboard`.\n"
                "\n"
                "Examples:\n"
                "  raftctl top --readonly  # watch without changing anything",

@@ -1,48 +1,31 @@
 /* SPDX-License-Identifier: MIT
  *
  * Details that are not in the status table: the terms of log entries, and the "held" messages,
- * which wait at frozen nodes. A source (source.h) gets them only while the screen shows them.
+ * which wait at frozen nodes. A source (source.h) gets the messages only while they are shown.
  */
 #ifndef RAFTCTL_TOP_DETAILS_H
 #define RAFTCTL_TOP_DETAILS_H
 
 #include "gate/gate.h"
+#include "view/runs.h"
 
-enum { TOP_LOG_ENTRIES = 128, TOP_HELD_MAX = 256 };
+enum { TOP_HELD_MAX = 256 };
 
 /* What the screen shows. */
 struct top_needs {
-    uint32_t entries; /* of each log; 0 = the logs are not shown */
-    bool held;        /* the held messages */
-    bool messages;    /* the newest messages of a running cluster, in the same list */
-    bool usage;       /* the uptime, CPU load and memory of the nodes */
+    bool held;     /* the held messages */
+    bool messages; /* the newest messages of a running cluster, in the same list */
+    bool usage;    /* the uptime, CPU load and memory of the nodes */
 };
 
-/* A part of a node's log, in ascending order. */
 struct top_log {
-    raft_id id; /* of the node; 0 = unknown */
-    raft_index first;
-    uint32_t count;
-    raft_term terms[TOP_LOG_ENTRIES]; /* 0 = unknown, or removed by a snapshot */
+    enum {
+        TOP_LOG_UNKNOWN,
+        TOP_LOG_CURRENT,
+        TOP_LOG_OUTDATED /* it is drawn until the node has answered, but not compared */
+    } state;
+    struct raft_runs runs;
 };
-
-struct raft_shm_node;
-struct raft_view;
-
-/* Returns the term of an entry; 0 = unknown. */
-raft_term top_log_term(const struct top_log *log, raft_index index);
-
-/* Returns the highest index of all logs; 0 = they are empty. */
-raft_index top_log_end(const struct raft_view *view);
-
-/* Returns the index of the first entry that is shown, if the screen has room for `entries`. */
-raft_index top_log_first(const struct raft_view *view, uint32_t entries);
-
-/* Fills `log` with at most `entries` terms, from index log->first on. They are derived from a part
- * that was fetched earlier (`known`) and from the node's present status. Returns false if some
- * terms are unknown or may be out of date. */
-bool top_log_find(const struct top_log *known, const struct raft_shm_node *node, uint32_t entries,
-                  struct top_log *log);
 
 struct top_held {
     raft_id node; /* at which it waits */
@@ -56,5 +39,16 @@ struct top_details {
     uint64_t held_others;               /* finished writes and requests that wait too */
     struct top_held held[TOP_HELD_MAX]; /* in the order of arrival */
 };
+
+/* Returns the highest index of all logs; 0 = they are empty or unknown. */
+raft_index top_details_end(const struct top_details *details, const struct raft_view *view);
+
+/* Compares the log of a node with that of the leader. The result is all 0 if either is unknown. */
+struct raft_conflict top_details_conflict(const struct top_details *details,
+                                          const struct raft_view *view,
+                                          const struct raft_view_node *node);
+
+/* Is any log known to conflict with that of the leader? */
+bool top_details_has_conflict(const struct top_details *details, const struct raft_view *view);
 
 #endif

@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Keeps the newest events for the dashboard, in one ring for notable events and one for routine
- * ones. */
+/* Keeps the events for the dashboard, with one ring for each kind, so that frequent events do not
+ * displace rare ones. */
 #include "top/eventlog.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
+#include "base/assert.h"
+#include "base/text.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "top/frame.h"
@@ -90,8 +95,10 @@ static bool is_repetition(struct top_eventlog *log, const struct raft_shm_event 
         (is_role && event->role.to != RAFT_ROLE_CANDIDATE)) {
         (void)update_set(log->waiting, event->node, false);
     }
-    if (is_role && event->role.to == RAFT_ROLE_LEADER) {
-        (void)update_set(log->leading, event->node, true);
+
+    bool has_ended = event->type == RAFT_SHM_EVENT_PROCESS && raft_shm_has_ended(event);
+    if (is_role || has_ended) {
+        (void)update_set(log->leading, event->node, is_role && event->role.to == RAFT_ROLE_LEADER);
     }
     return false;
 }
@@ -124,110 +131,285 @@ static uint8_t choose_style(const struct raft_shm_event *event)
     }
 }
 
-static struct top_event *add_to_ring(struct top_eventlog *log, struct top_event_ring *ring)
+/* -- the rings --------------------------------------------------------------------------------- */
+
+static uint64_t find_limit(enum top_event_kind kind)
 {
-    struct top_event *event = &ring->events[ring->count % TOP_EVENTS_KEPT];
-    ring->count++;
-    *event = (struct top_event){.order = ++log->order};
-    return event;
+    return kind == TOP_EVENT_PER_WRITE ? TOP_EVENTS_PER_WRITE_KEPT : TOP_EVENTS_KEPT;
 }
 
-void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
+/* Returns the event before the `back` newest ones; NULL if there is none. */
+static struct top_event *find_back(const struct top_eventlog *log, enum top_event_kind kind,
+                                   uint64_t back)
 {
-    /* is_repetition() comes first, because it must see every event to keep its sets up to date. */
-    bool routine = is_repetition(log, event) || top_event_is_routine(event);
-    struct top_event *kept = add_to_ring(log, routine ? &log->routine : &log->notable);
-    kept->real = event->real;
-    kept->style = choose_style(event);
+    const struct top_event_ring *ring = &log->rings[kind];
+    uint64_t limit = find_limit(kind);
+    return back < MIN(ring->count, limit) ? &ring->events[(ring->count - 1 - back) % limit] : NULL;
+}
 
-    if (event->type == RAFT_SHM_EVENT_COMMAND) {
-        snprintf(kept->who, sizeof kept->who, "you");
-    } else if (event->node) {
-        snprintf(kept->who, sizeof kept->who, "n%u", event->node % 1000000); /* so that it fits */
+static void free_event(struct top_event *event)
+{
+    free(event->text);
+    free(event->repeats);
+}
+
+void top_eventlog_finish(struct top_eventlog *log)
+{
+    for (enum top_event_kind kind = 0; kind < TOP_EVENT_KINDS; kind++) {
+        struct top_event *event = NULL;
+        for (uint64_t back = 0; (event = find_back(log, kind, back)) != NULL; back++) {
+            free_event(event);
+        }
+        free(log->rings[kind].events);
     }
 
-    raft_shm_event_text(event, kept->text, sizeof kept->text);
+    top_filter_finish(&log->filter);
+    memset(log, 0, sizeof *log);
 }
 
-void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
-                       const char *text)
+static void match_event(const struct top_eventlog *log, struct top_event *event)
 {
-    struct top_event *kept = add_to_ring(log, is_routine ? &log->routine : &log->notable);
-    kept->real = real;
-    kept->style = style;
-    snprintf(kept->who, sizeof kept->who, "you");
-    snprintf(kept->text, sizeof kept->text, "%s", text);
+    char line[sizeof event->who + TOP_EVENT_TEXT];
+    event->is_match = true;
+    if (log->filter.text[0] != '\0') {
+        snprintf(line, sizeof line, "%s%s%s", event->who, event->who[0] != '\0' ? " " : "",
+                 event->text);
+        event->is_match = top_filter_matches(&log->filter, line);
+    }
 }
 
-static bool matches_filter(const struct top_event *event, const char *filter)
+/* Stores a copy of the event and of its text. */
+static struct top_event *keep(struct top_eventlog *log, enum top_event_kind kind,
+                              const struct top_event *event, const char *text)
 {
-    return filter[0] == '\0' || strcmp(filter, ".") == 0 || strcasestr(event->text, filter) ||
-           strcasestr(event->who, filter);
+    struct top_event_ring *ring = &log->rings[kind];
+    uint64_t limit = find_limit(kind);
+    if (ring->count < limit) {
+        ring->events =
+            raft_array_reserve(ring->events, &ring->room, ring->count + 1, sizeof *ring->events);
+    } else {
+        free_event(&ring->events[ring->count % limit]);
+    }
+
+    struct top_event *kept = &ring->events[ring->count++ % limit];
+    *kept = *event;
+    kept->order = ++log->order;
+    kept->text = raft_strdup(text);
+    match_event(log, kept);
+    return kept;
 }
 
-/* Searches from new to old for an event that matches the filter. *back is the number of newer
- * events to skip, and grows to that of the result. Returns NULL if there is none. */
-static const struct top_event *find_next(const struct top_event_ring *ring, const char *filter,
-                                         uint64_t *back)
+/* -- adding ------------------------------------------------------------------------------------ */
+
+/* Several nodes report these with the same words, and a failing candidate causes them for ever. */
+static bool is_collapsed(const struct raft_shm_event *event)
 {
-    for (; *back < ring->count && *back < TOP_EVENTS_KEPT; (*back)++) {
-        const struct top_event *event = &ring->events[(ring->count - 1 - *back) % TOP_EVENTS_KEPT];
-        if (matches_filter(event, filter)) {
-            return event;
+    return event->type == RAFT_SHM_EVENT_TRACE && (event->trace.code == RAFT_TRACE_VOTE_REFUSED ||
+                                                   event->trace.code == RAFT_TRACE_TRUNCATED);
+}
+
+static void count_repeat(struct top_repeats *repeats, raft_id id)
+{
+    repeats->count++;
+    for (uint32_t i = 0; i < repeats->nodes_count; i++) {
+        if (repeats->nodes[i] == id) {
+            return;
+        }
+    }
+
+    if (repeats->nodes_count == RAFT_NODES_MAX) {
+        return;
+    }
+
+    uint32_t place = repeats->nodes_count++;
+    for (; place > 1 && repeats->nodes[place - 1] > id; place--) {
+        repeats->nodes[place] = repeats->nodes[place - 1];
+    }
+    repeats->nodes[place] = id;
+}
+
+/* Returns the line with this text, if only other collapsed lines have followed it; else NULL. */
+static struct top_event *find_first_occurrence(const struct top_eventlog *log, const char *text)
+{
+    for (uint64_t back = 0; back < RAFT_NODES_MAX * (uint64_t)RAFT_NODES_MAX; back++) {
+        struct top_event *line = find_back(log, TOP_EVENT_NOTABLE, back);
+        if (line == NULL || line->repeats == NULL) {
+            return NULL;
+        }
+        if (strcmp(line->text, text) == 0) {
+            return line;
         }
     }
     return NULL;
 }
 
-uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
-                           const struct top_event **events, uint32_t max)
+static void add_collapsed(struct top_eventlog *log, const struct top_event *line, const char *text,
+                          raft_id id)
 {
-    uint64_t notable_back = 0;
-    /* Without a filter, all routine events are skipped. The filter "." shows all. */
-    uint64_t routine_back = filter[0] ? 0 : TOP_EVENTS_KEPT;
+    struct top_event *first = find_first_occurrence(log, text);
+    if (first != NULL) {
+        (void)keep(log, TOP_EVENT_ROUTINE, line, text); /* for the filter */
+    } else {
+        first = keep(log, TOP_EVENT_NOTABLE, line, text);
+        first->repeats = raft_calloc(1, sizeof *first->repeats);
+    }
+    count_repeat(first->repeats, id);
+}
 
-    uint32_t count = 0;
-    while (count < max) {
-        const struct top_event *notable = find_next(&log->notable, filter, &notable_back);
-        const struct top_event *routine = find_next(&log->routine, filter, &routine_back);
-        if (!notable && !routine) {
-            break;
+void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
+{
+    struct top_event line = {.real = event->real, .style = choose_style(event)};
+    char text[TOP_EVENT_TEXT];
+    raft_shm_event_text(event, text, sizeof text);
+
+    if (event->type == RAFT_SHM_EVENT_COMMAND) {
+        snprintf(line.who, sizeof line.who, "you");
+    } else if (event->node) {
+        snprintf(line.who, sizeof line.who, "n%u", event->node % 1000000); /* so that it fits */
+    }
+
+    /* is_repetition() comes first, because it must see every event to keep its sets up to date. */
+    bool is_routine = is_repetition(log, event) || top_event_is_routine(event);
+    if (is_collapsed(event)) {
+        add_collapsed(log, &line, text, event->node);
+    } else if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
+               raft_shm_is_routine(event->substate.state)) {
+        (void)keep(log, TOP_EVENT_PER_WRITE, &line, text);
+    } else {
+        (void)keep(log, is_routine ? TOP_EVENT_ROUTINE : TOP_EVENT_NOTABLE, &line, text);
+    }
+}
+
+void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
+                       const char *text)
+{
+    const struct top_event line = {.real = real, .style = style, .who = "you"};
+    (void)keep(log, is_routine ? TOP_EVENT_ROUTINE : TOP_EVENT_NOTABLE, &line, text);
+}
+
+/* -- listing ----------------------------------------------------------------------------------- */
+
+void top_eventlog_filter(struct top_eventlog *log, const char *text)
+{
+    if (strcmp(log->filter.text, text) == 0) {
+        return;
+    }
+
+    top_filter_set(&log->filter, text);
+    log->shown_until = 0;
+    for (enum top_event_kind kind = 0; kind < TOP_EVENT_KINDS; kind++) {
+        struct top_event *event = NULL;
+        for (uint64_t back = 0; (event = find_back(log, kind, back)) != NULL; back++) {
+            match_event(log, event);
+        }
+    }
+}
+
+static bool lists_routine(const struct top_eventlog *log)
+{
+    return log->filter.text[0] != '\0' && !log->filter.is_inverted;
+}
+
+/* A position in the list: for each ring, the number of newer events. */
+struct cursor {
+    uint64_t back[TOP_EVENT_KINDS];
+};
+
+/* Returns the next older event of the list; NULL at its end. */
+static const struct top_event *find_older(const struct top_eventlog *log, struct cursor *cursor)
+{
+    enum top_event_kind kinds = lists_routine(log) ? TOP_EVENT_KINDS : TOP_EVENT_ROUTINE;
+    enum top_event_kind newest_kind = TOP_EVENT_NOTABLE;
+    const struct top_event *newest = NULL;
+
+    for (enum top_event_kind kind = 0; kind < kinds; kind++) {
+        const struct top_event *event = find_back(log, kind, cursor->back[kind]);
+        while (event != NULL && !event->is_match) {
+            event = find_back(log, kind, ++cursor->back[kind]);
         }
 
-        bool take_notable = notable && (!routine || notable->order > routine->order);
-        const struct top_event *event = take_notable ? notable : routine;
-        if (log->shown_until == 0 || event->order <= log->shown_until) {
-            events[count++] = event;
-        }
-
-        if (take_notable) {
-            notable_back++;
-        } else {
-            routine_back++;
+        if (event != NULL && (newest == NULL || event->order > newest->order)) {
+            newest = event;
+            newest_kind = kind;
         }
     }
 
+    cursor->back[newest_kind]++;
+    return newest;
+}
+
+uint32_t top_eventlog_list(const struct top_eventlog *log, const struct top_event **events,
+                           uint32_t max)
+{
+    struct cursor cursor = {{0}};
+    uint32_t count = 0;
+
+    for (const struct top_event *event; count < max && (event = find_older(log, &cursor));) {
+        if (log->shown_until == 0 || event->order <= log->shown_until) {
+            events[count++] = event;
+        }
+    }
     return count;
 }
 
-void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows, int pages)
+void top_eventlog_scroll(struct top_eventlog *log, int rows, int pages)
 {
-    const struct top_event *events[2 * TOP_EVENTS_KEPT];
-
-    /* The whole list is needed to find the present position in it. */
-    uint64_t until = log->shown_until;
-    log->shown_until = 0;
-    int count = (int)top_eventlog_list(log, filter, events, 2 * TOP_EVENTS_KEPT);
-
+    struct cursor cursor = {{0}};
+    int count = 0;
     int newer = 0;
-    while (until != 0 && newer < count && events[newer]->order > until) {
-        newer++;
+    for (const struct top_event *event; (event = find_older(log, &cursor)); count++) {
+        if (log->shown_until != 0 && event->order > log->shown_until) {
+            newer++;
+        }
     }
 
     /* The oldest page stays full. At the newest event shown_until stays 0, so new events appear
      * again. */
     newer = MIN(newer + rows * pages, count - rows);
-    if (newer > 0) {
-        log->shown_until = events[newer]->order;
+    cursor = (struct cursor){{0}};
+    log->shown_until = 0;
+    for (int i = 0; i <= newer && newer > 0; i++) {
+        const struct top_event *event = find_older(log, &cursor);
+        log->shown_until = event != NULL ? event->order : 0;
     }
+}
+
+void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event *event, char *text,
+                          size_t bytes)
+{
+    enum { NAMED_MAX = 5 };
+    const struct top_repeats *repeats = event->repeats;
+    text[0] = '\0';
+
+    /* A search lists each occurrence in a line of its own. */
+    if (repeats == NULL || repeats->count == 1 || lists_routine(log)) {
+        return;
+    }
+
+    if (repeats->nodes_count > NAMED_MAX) {
+        raft_text_append(text, bytes, "(also %u more nodes", repeats->nodes_count - 1);
+    } else {
+        for (uint32_t i = 1; i < repeats->nodes_count; i++) {
+            raft_text_append(text, bytes, "%s n%u", i == 1 ? "(also" : "", repeats->nodes[i]);
+        }
+    }
+
+    if (repeats->count > repeats->nodes_count) {
+        raft_text_append(text, bytes, "%s%" PRIu64 " times", text[0] != '\0' ? "; " : "(",
+                         repeats->count);
+    }
+    raft_text_append(text, bytes, ")");
+}
+
+uint64_t top_eventlog_since(const struct top_eventlog *log)
+{
+    enum top_event_kind last = lists_routine(log) ? TOP_EVENT_ROUTINE : TOP_EVENT_NOTABLE;
+    uint64_t since = 0;
+
+    for (enum top_event_kind kind = 0; kind <= last; kind++) {
+        if (log->rings[kind].count > TOP_EVENTS_KEPT) {
+            since = MAX(since, find_back(log, kind, TOP_EVENTS_KEPT - 1)->real);
+        }
+    }
+    return since;
 }

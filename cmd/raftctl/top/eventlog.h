@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The newest events, and a filter for them.
+ * The events of the run, and a filter for them.
  *
- * Routine events (substates, votes, commits, repeated timeouts of a cut-off node) are kept apart,
- * so that they do not displace the notable ones, and are shown only with a filter. The filter is a
- * text that a line contains, in upper or lower case; "." shows everything. The dashboard adds lines
- * of its own, such as failed commands.
+ * Without a filter, only the notable events are listed, and a repetition is counted in the line of
+ * its first occurrence. A filter also searches the routine events, such as granted votes. Of the
+ * substates that change with every write, only the newest are kept. The dashboard adds lines of its
+ * own, such as failed commands.
  */
 #ifndef RAFTCTL_TOP_EVENTLOG_H
 #define RAFTCTL_TOP_EVENTLOG_H
@@ -13,30 +13,47 @@
 #include <stdbool.h>
 
 #include "shm/shm.h"
+#include "top/filter.h"
 
-enum { TOP_EVENTS_KEPT = 512, TOP_EVENT_TEXT = 200 };
+enum { TOP_EVENTS_KEPT = 1 << 18, TOP_EVENTS_PER_WRITE_KEPT = 1 << 10, TOP_EVENT_TEXT = 200 };
+
+enum top_event_kind { TOP_EVENT_NOTABLE, TOP_EVENT_ROUTINE, TOP_EVENT_PER_WRITE, TOP_EVENT_KINDS };
+
+/* The occurrences of one refusal or truncation, including the first. */
+struct top_repeats {
+    uint64_t count;
+    uint32_t nodes_count;
+    raft_id nodes[RAFT_NODES_MAX]; /* that have reported it: the first, then the others by id */
+};
 
 struct top_event {
-    uint64_t order; /* of arrival */
-    uint64_t real;  /* raft_shm_wall() */
-    uint8_t style;  /* of the text (frame.h) */
-    char who[8];    /* "n3", "you"; "" = the whole cluster */
-    char text[TOP_EVENT_TEXT];
+    uint64_t order;              /* of arrival */
+    uint64_t real;               /* raft_shm_wall() */
+    char *text;                  /* owned */
+    struct top_repeats *repeats; /* owned; NULL = events of this kind are not collapsed */
+    uint8_t style;               /* of the text (frame.h) */
+    bool is_match;               /* of the present filter */
+    char who[8];                 /* "n3", "you"; "" = the whole cluster */
 };
 
+/* It grows up to the limit of its kind, and then replaces its oldest events. */
 struct top_event_ring {
     uint64_t count; /* ever added */
-    struct top_event events[TOP_EVENTS_KEPT];
+    size_t room;
+    struct top_event *events; /* owned */
 };
 
+/* It is all 0 at first. */
 struct top_eventlog {
     uint64_t order;                  /* of the newest event */
     uint64_t shown_until;            /* the order of the last event that is shown; 0 = the newest */
     raft_id waiting[RAFT_NODES_MAX]; /* nodes with no new role since their timeout; 0 = free */
-    raft_id leading[RAFT_NODES_MAX]; /* nodes that lead or led; 0 = free */
-    struct top_event_ring notable;
-    struct top_event_ring routine;
+    raft_id leading[RAFT_NODES_MAX]; /* nodes that lead; 0 = free */
+    struct top_filter filter;
+    struct top_event_ring rings[TOP_EVENT_KINDS];
 };
+
+void top_eventlog_finish(struct top_eventlog *log); /* leaves it all 0 */
 
 void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event);
 
@@ -44,15 +61,24 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
 void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
                        const char *text);
 
-/* Lists at most `max` events that match the filter, from `shown_until` back; returns their number.
- */
-uint32_t top_eventlog_list(const struct top_eventlog *log, const char *filter,
-                           const struct top_event **events, uint32_t max);
+/* Sets the filter (filter.h); "" = none. One that begins with "!" only hides notable events. */
+void top_eventlog_filter(struct top_eventlog *log, const char *text);
+
+/* Lists at most `max` events, from `shown_until` back; returns their number. */
+uint32_t top_eventlog_list(const struct top_eventlog *log, const struct top_event **events,
+                           uint32_t max);
 
 /* Moves `shown_until` back by some pages of so many rows, or forwards if `pages` is negative. */
-void top_eventlog_scroll(struct top_eventlog *log, const char *filter, int rows, int pages);
+void top_eventlog_scroll(struct top_eventlog *log, int rows, int pages);
 
-/* Is this one of the many events that are hidden by default? */
+/* Writes "(also n3 n5)" or "(12 times)" if the line stands for several events; else "". */
+void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event *event, char *text,
+                          size_t bytes);
+
+/* Returns the time from which on the list is complete; 0 = no event was dropped. */
+uint64_t top_eventlog_since(const struct top_eventlog *log);
+
+/* Is this one of the many events that a report hides by default? */
 bool top_event_is_routine(const struct raft_shm_event *event);
 
 #endif

@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "control/control.h"
+#include "view/fields.h"
 
 enum {
     ANSWER_BYTES_MAX = 1024 * 1024,
@@ -37,7 +38,8 @@ struct remote {
     size_t size;   /* of its buffer */
     uint64_t requested_ms[FETCH_COUNT];
     uint64_t requested_seq[FETCH_COUNT]; /* last event of the cluster at that time */
-    struct top_log log;                  /* newest answer */
+    raft_term requested_term;            /* of the last entry, when the runs were requested */
+    struct raft_runs runs;               /* newest answer */
     uint32_t held_count;
     uint32_t held_more;   /* messages that do not fit into `held` */
     uint64_t held_others; /* writes, and requests of clients */
@@ -50,7 +52,7 @@ struct top_fetcher {
 };
 
 static void fetch(struct top_fetcher *fetcher, struct remote *remote, const struct raft_view *view,
-                  enum fetch what, const struct top_needs *needs);
+                  enum fetch what);
 static void close_request(struct remote *remote);
 static void collect_held(const struct top_fetcher *fetcher, const struct raft_view *view,
                          struct top_details *details);
@@ -83,27 +85,49 @@ static void close_request(struct remote *remote)
 
 /* -- requests -----------------------------------------------------------------------------------*/
 
-/* Fills in the terms of a node's log, and requests them if they are unknown or were edited. */
-static void read_log(struct top_fetcher *fetcher, struct remote *remote,
-                     const struct top_needs *needs, const struct raft_view_node *node,
-                     struct top_model *model)
+/* Extends a log by what other nodes have answered. A node that is down cannot answer itself, and
+ * one that has installed a snapshot does not know the terms before it. */
+static bool borrow_runs(const struct top_fetcher *fetcher, const struct raft_view *view,
+                        struct raft_runs *runs)
 {
-    struct top_log *log = &model->details.logs[node->slot];
-    *log = (struct top_log){.first = top_log_first(&model->view, needs->entries)};
-    if (!node->has_record) {
+    bool has_borrowed = false;
+    for (uint32_t i = 0; i < view->nodes_count && runs->list[0].first > 1; i++) {
+        has_borrowed |= raft_runs_inherit(runs, &fetcher->remotes[view->nodes[i].slot].runs);
+    }
+    return has_borrowed;
+}
+
+/* Derives a log from its last entry and from earlier answers. Requests its runs if they do not
+ * follow from these, or if the log was edited. */
+static void read_log(struct top_fetcher *fetcher, const struct raft_view *view,
+                     const struct raft_view_node *node, struct top_log *log)
+{
+    struct remote *remote = &fetcher->remotes[node->slot];
+    *log = (struct top_log){.state = TOP_LOG_UNKNOWN};
+    if (!raft_field_knows(view, node, RAFT_KNOWN_LOG)) {
         return;
     }
 
-    bool is_known = top_log_find(&remote->log, &node->node, needs->entries, log);
-    bool is_edited = node->node.edited != 0 && remote->requested_seq[FETCH_LOG] != model->view.seq;
-
-    /* Keep the derived terms, so that the known part follows a growing log without a request. */
-    if (is_known && log->count > 0) {
-        remote->log = *log;
+    log->state = TOP_LOG_CURRENT;
+    raft_runs_append(&log->runs, node->node.last, node->node.last_term);
+    if (log->runs.count == 0) {
+        return;
     }
 
+    bool is_known = raft_runs_inherit(&log->runs, &remote->runs);
+    bool is_edited = node->node.edited != 0 && remote->requested_seq[FETCH_LOG] != view->seq;
     if (!is_known || is_edited) {
-        fetch(fetcher, remote, &model->view, FETCH_LOG, needs);
+        fetch(fetcher, remote, view, FETCH_LOG);
+    }
+    if (raft_runs_can_share(view)) {
+        is_known |= borrow_runs(fetcher, view, &log->runs);
+    }
+
+    /* The answer usually takes less than a frame, so the former log is not blanked meanwhile. */
+    bool is_awaited =
+        remote->fd >= 0 && raft_clock_ms() < remote->requested_ms[FETCH_LOG] + REPEAT_MS;
+    if (!is_known && is_awaited && remote->runs.count > 0) {
+        *log = (struct top_log){.state = TOP_LOG_OUTDATED, .runs = remote->runs};
     }
 }
 
@@ -127,11 +151,9 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
         }
 
         if (needs->held && node->frozen) {
-            fetch(fetcher, remote, view, FETCH_HELD, needs);
+            fetch(fetcher, remote, view, FETCH_HELD);
         }
-        if (needs->entries > 0) {
-            read_log(fetcher, remote, needs, node, model);
-        }
+        read_log(fetcher, view, node, &model->details.logs[node->slot]);
     }
 
     collect_held(fetcher, view, &model->details);
@@ -139,13 +161,14 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
 
 /* Sends a request if it is due. A node has one open request at most, and there is no timeout. */
 static void fetch(struct top_fetcher *fetcher, struct remote *remote, const struct raft_view *view,
-                  enum fetch what, const struct top_needs *needs)
+                  enum fetch what)
 {
     const struct raft_view_node *node = raft_view_find(view, remote->id);
     uint64_t now_ms = raft_clock_ms();
 
     /* In a frozen cluster each step is shown at once. */
     bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
+    has_news |= what == FETCH_LOG && remote->requested_term != node->node.last_term;
     bool is_due = has_news || now_ms >= remote->requested_ms[what] + REPEAT_MS;
     char path[PATH_MAX];
     if (remote->fd >= 0 || !is_due || !raft_view_is_up(node)) {
@@ -153,11 +176,9 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
     }
 
     struct raft_json *request = raft_json_object();
-    raft_json_add_string(request, "verb", what == FETCH_LOG ? "log" : "held");
+    raft_json_add_string(request, "verb", what == FETCH_LOG ? "terms" : "held");
     if (what == FETCH_LOG) {
-        raft_index first = top_log_first(view, needs->entries);
-        raft_json_add_count(request, "first", first > node->node.first ? first : node->node.first);
-        raft_json_add_count(request, "last", first + needs->entries - 1);
+        remote->requested_term = node->node.last_term;
     }
 
     raft_paths_node_socket(fetcher->paths, remote->id, path, sizeof path);
@@ -172,17 +193,6 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
 }
 
 /* -- answers ------------------------------------------------------------------------------------*/
-
-static void store_log(struct remote *remote, const struct raft_json *answer)
-{
-    const struct raft_json *entries = raft_json_get(answer, "entries");
-    remote->log = (struct top_log){.id = remote->id};
-    remote->log.first = (raft_index)raft_json_integer(raft_json_at(entries, 0), "index", 0);
-    for (size_t i = 0; i < raft_json_count(entries) && i < TOP_LOG_ENTRIES; i++) {
-        const struct raft_json *entry = raft_json_at(entries, i);
-        remote->log.terms[remote->log.count++] = (raft_term)raft_json_integer(entry, "term", 0);
-    }
-}
 
 /* Returns the type of message with this name, or 0. */
 static uint32_t find_type(const char *name)
@@ -272,7 +282,7 @@ static void store_answer(struct remote *remote)
             RAFT_OK &&
         raft_json_bool(answer, "ok", false)) {
         if (remote->what == FETCH_LOG) {
-            store_log(remote, answer);
+            raft_runs_read(&remote->runs, answer);
         } else {
             store_held(remote, answer);
         }

@@ -2,8 +2,8 @@
  *
  * Gets the details of a running cluster (details.h) from its nodes, over their control sockets.
  *
- * A request is sent without waiting, and its answer is taken when it has arrived. A part of a log
- * is requested only if its terms do not follow from what is known, so a cluster without elections
+ * A request is sent without waiting, and its answer is taken when it has arrived. The runs of a log
+ * are requested only if they do not follow from what is known, so a cluster without elections
  * causes no requests.
  */
 #ifndef RAFTCTL_TOP_FETCHER_H

@@ -31,6 +31,7 @@ void top_frame_reset(struct top_frame *frame, int width, int height)
     frame->cursor_x = -1;
     frame->cursor_y = -1;
     frame->scroll_max = 0;
+    frame->buttons_count = 0;
 
     size_t count = (size_t)frame->width * (size_t)frame->height;
     frame->cells = raft_array_reserve(frame->cells, &frame->cells_max, count, sizeof *frame->cells);
@@ -250,6 +251,10 @@ void top_frame_blank(struct top_frame *frame, int y)
 {
     struct top_pen pen = top_pen_at(frame, 0, y);
     top_pen_repeat(&pen, TOP_PLAIN, ' ', frame->width);
+
+    if (frame->buttons_count > 0 && frame->buttons[0].y == y) {
+        frame->buttons_count = 0;
+    }
 }
 
 struct top_flow top_flow_at(struct top_pen pen, int rows)

@@ -39,13 +39,25 @@ struct top_cell {
     uint8_t style;
 };
 
+enum { TOP_BUTTONS_MAX = 24 };
+
+/* The name of a key on the screen, which can be clicked. */
+struct top_button {
+    uint32_t key;
+    int x;
+    int y;
+    int end; /* the first column after it */
+};
+
 struct top_frame {
     int width;
     int height;
     bool utf8;    /* the terminal shows characters beyond ASCII */
     int cursor_x; /* of the text cursor; -1 = hidden */
     int cursor_y;
-    int scroll_max;         /* of a page, in lines */
+    int scroll_max; /* of a page, in lines */
+    uint32_t buttons_count;
+    struct top_button buttons[TOP_BUTTONS_MAX];
     struct top_cell *cells; /* row by row */
     size_t cells_max;       /* allocated */
 };
@@ -88,7 +100,7 @@ void top_pen_format(struct top_pen *pen, uint8_t style, const char *format, ...)
 /* Writes text into a field of `width` columns. A negative width aligns it to the right. */
 void top_pen_field(struct top_pen *pen, uint8_t style, const char *text, int width);
 
-/* Blanks a row. */
+/* Blanks a row. If it has the buttons, they are gone too. */
 void top_frame_blank(struct top_frame *frame, int y);
 
 /* A pen that wraps words into the next row when a row is full. */

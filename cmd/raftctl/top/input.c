@@ -189,6 +189,48 @@ static void open_page(struct top_model *model, enum top_act act)
     model->text.scroll = 0;
 }
 
+/* Returns the term of the nearest election after or before a term; 0 = there is none. */
+static raft_term find_election(const struct raft_elections *elections, raft_term from,
+                               bool is_later)
+{
+    if (is_later) {
+        return raft_elections_next_term(elections, from, 0, UINT64_MAX);
+    }
+
+    raft_term found = 0;
+    for (size_t i = 0; i < elections->count; i++) {
+        if (elections->list[i].term < from) {
+            found = MAX(found, elections->list[i].term);
+        }
+    }
+    return found;
+}
+
+/* The first press shows the newest election in full. A simulation travels to the election. */
+static void choose_election(struct top_model *model, bool is_later, struct top_request *request)
+{
+    if (model->simulated && !model->readonly) {
+        top_request_command(model, is_later ? "next election" : "previous election", request);
+        return;
+    }
+
+    raft_term term = model->shown_term == 0
+                         ? top_model_newest_election(model)
+                         : find_election(&model->elections, model->shown_term, is_later);
+    const char *notice = "";
+    if (term != 0) {
+        model->shown_term = term;
+        model->mode = TOP_MODE_NODES;
+    } else if (model->shown_term == 0) {
+        notice = "no votes are recorded for this cluster";
+    } else if (is_later) {
+        notice = "this is the latest election (E: an earlier one, Esc: the present)";
+    } else {
+        notice = "this is the first recorded election (e: a later one, Esc: the present)";
+    }
+    snprintf(model->notice, sizeof model->notice, "%s", notice);
+}
+
 /* %n in a command stands for the selected node. */
 static bool needs_node(const struct top_key *key)
 {
@@ -223,6 +265,9 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_MORE:
         open_page(model, key->act);
         return;
+    case TOP_ACT_ELECTION:
+        choose_election(model, key->key == 'e', request);
+        return;
     case TOP_ACT_FILTER:
         open_edit(model, TOP_MODE_FILTER, model->filter);
         return;
@@ -240,6 +285,7 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_START:
     case TOP_ACT_FREEZE:
     case TOP_ACT_STEP:
+    case TOP_ACT_SPEED:
     case TOP_ACT_PAUSE:
     case TOP_ACT_ISOLATE:
     case TOP_ACT_HEAL:
@@ -269,7 +315,7 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
 }
 
 /* Cancels a command that runs or waits. Else clears the tags, the filter and the last result,
- * and shows the newest events. */
+ * and shows the newest events and election. */
 static void press_escape(struct top_model *model, struct top_request *request)
 {
     if (model->prompt.state == TOP_RUN_RUNNING || model->waiting[0] != '\0') {
@@ -279,7 +325,9 @@ static void press_escape(struct top_model *model, struct top_request *request)
 
     memset(model->tagged, 0, sizeof model->tagged);
     model->filter[0] = '\0';
+    top_eventlog_filter(&model->log, "");
     model->log.shown_until = 0;
+    model->shown_term = 0;
     model->prompt.state = TOP_RUN_NONE;
 }
 
@@ -366,8 +414,8 @@ static void press_held(struct top_model *model, uint32_t key, struct top_request
         return;
     }
 
-    /* In a running cluster no message can wait any more, so go back to the nodes. */
-    if (!top_model_can_choose(model) && !top_model_is_frozen(model)) {
+    /* The next key may come before the thaw is seen. It is meant for the nodes. */
+    if (normal && normal->act == TOP_ACT_FREEZE && !model->simulated) {
         model->mode = TOP_MODE_NODES;
     }
 
@@ -445,6 +493,7 @@ static void press_filter(struct top_model *model, uint32_t key, struct top_reque
     }
 
     snprintf(model->filter, sizeof model->filter, "%s", model->edit.text);
+    top_eventlog_filter(&model->log, model->filter);
 }
 
 static bool is_quit(const char *line)

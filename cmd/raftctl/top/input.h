@@ -8,6 +8,7 @@
 #ifndef RAFTCTL_TOP_INPUT_H
 #define RAFTCTL_TOP_INPUT_H
 
+#include "top/frame.h"
 #include "top/keyboard.h"
 #include "top/layout.h"
 
@@ -39,9 +40,10 @@ bool top_input_has_line(const struct top_model *model);
  * notice explains if text was left out. */
 void top_input_paste(struct top_model *model, const struct top_paste *paste);
 
-/* Selects the node or held message under a click. For the wheel, returns the Up or Down key; else
- * 0. The mouse is off until the key o is pressed, because the terminal needs it to select text. */
-uint32_t top_pointer_press(struct top_model *model, const struct top_layout *layout,
+/* Selects the node or held message under a click. Returns the key that was clicked in the last
+ * line, or Up or Down for the wheel; else 0. The mouse is off until the key o is pressed, because
+ * the terminal needs it to select text. */
+uint32_t top_pointer_press(struct top_model *model, const struct top_frame *frame,
                            const struct top_mouse *mouse);
 
 #endif

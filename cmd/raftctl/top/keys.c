@@ -5,6 +5,8 @@
  */
 #include "top/keys.h"
 
+#include "top/model.h"
+
 /* For a "held" message: one that waits at a frozen node. */
 static const struct top_key held_keys[] = {
     {TOP_KEY_ENTER, "deliver it", "held deliver %m", .changes = true,
@@ -23,6 +25,8 @@ static const struct top_key keys[] = {
     {'0', "select by number: 3, 12; 0 is n10", .act = TOP_ACT_SELECT},
     {TOP_KEY_ENTER, "details of the node", "inspect %n", .act = TOP_ACT_INSPECT,
      .ignores_tags = true},
+    {'e', "explain the next election", .act = TOP_ACT_ELECTION},
+    {'E', "explain the previous election", .act = TOP_ACT_ELECTION},
     {'m', "links, votes, checks and messages", .act = TOP_ACT_MORE},
     {'l', "the node's log file", "logs %n", .act = TOP_ACT_LOGS, .ignores_tags = true},
     {'/', "filter the events (PageUp: older)", "events", .act = TOP_ACT_FILTER},
@@ -50,7 +54,9 @@ static const struct top_key keys[] = {
     {'W', "write until W is pressed again", "load -q", .act = TOP_ACT_LOAD, .changes = true},
     {'f', "freeze or thaw time", "freeze", .act = TOP_ACT_FREEZE, .changes = true,
      .section = "Time"},
-    {'.', "process one input", "step", .act = TOP_ACT_STEP, .changes = true},
+    {'-', "slow time down", "rate X", .act = TOP_ACT_SPEED, .changes = true},
+    {'+', "speed time up (also =)", "rate X", .act = TOP_ACT_SPEED, .changes = true},
+    {'.', "step to the next change", TOP_STEP_COMMAND, .act = TOP_ACT_STEP, .changes = true},
     {'g', "continue to a breakpoint", "continue", .changes = true},
     {'b', "break at the selected node", "break add before-process --node %n", .act = TOP_ACT_EDIT,
      .changes = true},
@@ -58,8 +64,6 @@ static const struct top_key keys[] = {
     {',', "take one step back", "step --back", .changes = true, .simulated = true},
     {'n', "next part of the story", "next comment", .changes = true, .simulated = true},
     {'N', "previous part", "previous comment", .changes = true, .simulated = true},
-    {'e', "next election", "next election", .changes = true, .simulated = true},
-    {'E', "previous election", "previous election", .changes = true, .simulated = true},
     {'C', "next commit", "next commit", .changes = true, .simulated = true},
     {'B', "list the branches", "branch", .changes = true, .simulated = true},
     {' ', "tag nodes to act on them together", .act = TOP_ACT_TAG, .section = "Other keys"},
@@ -119,6 +123,8 @@ static uint32_t normalise_key(uint32_t key)
         return 'k';
     case '\n':
         return TOP_KEY_ENTER;
+    case '=': /* It shares a key with + on many keyboards. */
+        return '+';
     case 3: /* Ctrl-C */
         return 'q';
     default:

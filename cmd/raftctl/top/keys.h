@@ -41,6 +41,7 @@ enum top_act {
     TOP_ACT_TAG,
     TOP_ACT_INSPECT,
     TOP_ACT_MORE,
+    TOP_ACT_ELECTION, /* the next or the previous one */
     TOP_ACT_LOGS,
     TOP_ACT_FILTER,
     TOP_ACT_PROMPT,
@@ -49,6 +50,7 @@ enum top_act {
     TOP_ACT_START,       /* start or resume; if the selected node is running, all others */
     TOP_ACT_FREEZE,      /* freeze or thaw */
     TOP_ACT_STEP,
+    TOP_ACT_SPEED,   /* slower or faster */
     TOP_ACT_HELD,    /* to the list of held messages, and back */
     TOP_ACT_PAUSE,   /* pause or resume */
     TOP_ACT_ISOLATE, /* isolate or rejoin */

@@ -13,6 +13,7 @@
 #include "top/keys.h"
 #include "top/panes.h"
 #include "top/requests.h"
+#include "top/timers.h"
 #include "top/why.h"
 #include "top/words.h"
 #include "view/fields.h"
@@ -295,7 +296,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
                   &pen);
     } else if (model->mode == TOP_MODE_FILTER) {
         draw_edit(&model->edit, "/",
-                  " show only events that contain this text; enter . to show all", &pen);
+                  " a word or regular expression; !word hides events, and . shows all", &pen);
     } else if (model->mode == TOP_MODE_CUT) {
         top_pen_format(&pen, TOP_BOLD, ":partition cut n%u-n%u --add", model->selected,
                        model->cut_to);
@@ -304,7 +305,8 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
         draw_unfinished(model, prompt->command, "running", &pen);
     } else if (prompt->state != TOP_RUN_NONE) {
         const char *result = prompt->result[0] != '\0' ? prompt->result : "ok";
-        top_pen_format(&pen, TOP_BOLD, ":%s  ", prompt->command);
+        top_pen_format(&pen, TOP_BOLD, prompt->command[0] != '\0' ? ":%s  " : " %s",
+                       prompt->command);
         top_pen_text(&pen, prompt->state == TOP_RUN_FAILED ? TOP_RED : TOP_PLAIN, result);
     } else if (model->waiting[0] != '\0') {
         draw_unfinished(model, model->waiting, "waiting for a response", &pen);
@@ -322,12 +324,17 @@ struct hint {
 static const struct hint *choose_hints(const struct top_model *model)
 {
     static const struct hint running[] = {
-        {'K', "kill leader"}, {'s', "start"},   {'W', "load"}, {'X', "kill"},  {'i', "isolate"},
-        {'H', "heal"},        {'f', "freeze"},  {'m', "more"}, {'w', "write"}, {'p', "pause"},
-        {'u', "undo"},        {':', "command"}, {0, NULL}};
-    static const struct hint frozen[] = {{'.', "step"},    {'f', "thaw"}, {TOP_KEY_TAB, "messages"},
-                                         {'w', "write"},   {'m', "more"}, {'b', "break"},
-                                         {':', "command"}, {0, NULL}};
+        {'K', "kill leader"}, {'s', "start"},  {'W', "load"},    {'e', "votes"},
+        {'i', "isolate"},     {'H', "heal"},   {'-', "slower"},  {'+', "faster"},
+        {'X', "kill"},        {'f', "freeze"}, {'m', "more"},    {'w', "write"},
+        {'p', "pause"},       {'u', "undo"},   {':', "command"}, {0, NULL}};
+    static const struct hint slow[] = {
+        {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
+        {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
+        {'m', "more"},    {'u', "undo"},   {':', "command"},     {0, NULL}};
+    static const struct hint frozen[] = {
+        {'.', "step"}, {'f', "thaw"},  {TOP_KEY_TAB, "messages"}, {'w', "write"}, {'e', "votes"},
+        {'m', "more"}, {'b', "break"}, {':', "command"},          {0, NULL}};
     static const struct hint simulated[] = {{'.', "step"},
                                             {',', "back"},
                                             {'n', "next part"},
@@ -357,7 +364,7 @@ static const struct hint *choose_hints(const struct top_model *model)
         return frozen;
     }
 
-    return running;
+    return top_timers_are_slow(&model->view) ? slow : running;
 }
 
 static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
@@ -365,8 +372,13 @@ static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
     char letter[2];
     const char *label = top_key_label(key, letter);
     if (pen->x + (int)(strlen(label) + 1 + strlen(name)) <= pen->end) {
+        struct top_frame *frame = pen->frame;
+        int x = pen->x;
         top_pen_text(pen, TOP_BOLD | TOP_CYAN, label);
         top_pen_format(pen, TOP_PLAIN, " %s", name);
+
+        ASSERT(frame->buttons_count < TOP_BUTTONS_MAX);
+        frame->buttons[frame->buttons_count++] = (struct top_button){key, x, pen->y, pen->x};
         pen->x += 2;
     }
 }
@@ -378,11 +390,20 @@ static const struct top_key *find_key(const struct top_model *model, uint32_t ke
     return row != NULL ? row : top_key_find(key);
 }
 
+/* A key that has nothing to act on leaves its room to the others. */
+static bool is_idle(const struct top_model *model, const struct top_key *key)
+{
+    if (key->act == TOP_ACT_HEAL) {
+        return model->view.faults.used == 0;
+    }
+    return key->act == TOP_ACT_ELECTION && model->elections.count == 0 && !model->simulated;
+}
+
 static void draw_hints(const struct top_model *model, struct top_pen *pen, bool has_tags)
 {
     for (const struct hint *hint = choose_hints(model); hint->key != 0; hint++) {
         const struct top_key *key = find_key(model, hint->key);
-        if (model->readonly && key->changes) {
+        if ((model->readonly && key->changes) || is_idle(model, key)) {
             continue;
         }
 

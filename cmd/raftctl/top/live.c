@@ -16,6 +16,7 @@
 #include "top/fetcher.h"
 #include "top/table.h"
 #include "top/tap.h"
+#include "top/timers.h"
 #include "view/checks.h"
 #include "view/usage.h"
 
@@ -32,6 +33,8 @@ struct top_live {
     bool has_news;    /* since the last read, a node has answered or a queue has changed */
     uint64_t read_ms; /* time of the last read */
     bool is_frozen;   /* at the last read */
+    bool is_draining; /* at the last read, the bar of a timer was draining */
+    bool is_slow;     /* time was slowed down at the last read */
     bool was_frozen;  /* at a read since the last start in `clients` */
     struct top_tap tap;
     struct raft_view_checks checks;
@@ -107,6 +110,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     }
 
     live->read_ms = raft_clock_ms();
+    live->is_draining = false;
     if (!top_table_read(&live->table, model)) {
         char spec[PATH_MAX];
         raft_paths_spec(live->table.paths, spec, sizeof spec);
@@ -117,6 +121,8 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 
     live->is_frozen = top_model_is_frozen(model);
     live->was_frozen |= live->is_frozen;
+    live->is_draining = top_timers_drain(&model->view);
+    live->is_slow = top_timers_are_slow(&model->view);
     top_fetcher_read(live->fetcher, needs, model);
     read_checks(live, model);
     read_usage(needs, model);
@@ -133,9 +139,14 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 static bool has_changed(void *context)
 {
     const struct top_live *live = context;
-    uint64_t gap_ms = live->is_frozen ? 0 : GAP_MS; /* Each step is shown at once. */
-    return live->has_news ||
-           (raft_clock_ms() >= live->read_ms + gap_ms && top_table_has_changed(&live->table));
+    if (live->has_news) {
+        return true;
+    }
+
+    /* Each step is shown at once, and slow motion as smoothly as possible. */
+    uint64_t gap_ms = live->is_frozen || live->is_slow ? 0 : GAP_MS;
+    return raft_clock_ms() >= live->read_ms + gap_ms &&
+           (live->is_draining || top_table_has_changed(&live->table));
 }
 
 /* Is it the command of a client? A frozen cluster answers those only after a step or a thaw. */

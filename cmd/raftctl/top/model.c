@@ -148,7 +148,13 @@ void top_model_update(struct top_model *model, uint64_t real)
         track_freeze(model, false, real);
     }
 
+    /* After a thaw there is no list of messages any more, so the keys return to the nodes. */
+    if (model->mode == TOP_MODE_HELD && !top_model_is_frozen(model) && !model->simulated) {
+        model->mode = TOP_MODE_NODES;
+    }
+
     select_held(model);
+    top_eventlog_filter(&model->log, model->filter);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
 
     top_model_tick(model, real);
@@ -191,7 +197,7 @@ void top_model_forget(struct top_model *model)
     raft_timeline_free(&model->timeline);
     raft_elections_free(&model->elections);
     memset(&model->rates, 0, sizeof model->rates);
-    memset(&model->log, 0, sizeof model->log);
+    top_eventlog_finish(&model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);
     memset(model->progress, 0, sizeof model->progress);
 
@@ -207,6 +213,7 @@ void top_model_begin_run(struct top_model *model)
     memset(&model->details, 0, sizeof model->details);
     memset(model->tagged, 0, sizeof model->tagged);
     model->selected = 0;
+    model->shown_term = 0;
     model->has_steps = false;
 
     if (model->prompt.state != TOP_RUN_RUNNING) {
@@ -235,6 +242,12 @@ void top_model_tick(struct top_model *model, uint64_t real)
 const struct raft_view_node *top_model_selected(const struct top_model *model)
 {
     return raft_view_find(&model->view, model->selected);
+}
+
+raft_term top_model_newest_election(const struct top_model *model)
+{
+    const struct raft_candidacy *list[RAFT_NODES_MAX];
+    return raft_elections_newest(&model->elections, list) > 0 ? list[0]->term : 0;
 }
 
 const struct top_held *top_model_held(const struct top_model *model)
@@ -423,6 +436,23 @@ static void log_step_output(struct top_model *model, uint64_t real, const char *
     }
 }
 
+/* A step prints its input after what it has passed over. The prompt has only one line, which
+ * begins with that input. */
+static void summarize_step(const char *output, char line[TOP_TITLE_BYTES])
+{
+    const char *input = output;
+    for (const char *at = output; (at = strchr(at, '\n')) != NULL; at++) {
+        if (at[1] != ' ' && at[1] != '\0') {
+            input = at + 1;
+        }
+    }
+
+    copy_first_line(input, line, TOP_TITLE_BYTES);
+    if (input != output) {
+        raft_text_append(line, TOP_TITLE_BYTES, " (%.*s)", (int)strcspn(output, "\n"), output);
+    }
+}
+
 void top_model_result(struct top_model *model, uint64_t real, int exit_code, bool has_event,
                       const char *output, const char *error)
 {
@@ -430,6 +460,10 @@ void top_model_result(struct top_model *model, uint64_t real, int exit_code, boo
     char line[TOP_TITLE_BYTES];
     bool names_command = exit_code != 0 && error[0] != '\0';
     copy_first_line(names_command ? error : output, line, sizeof line);
+    if (exit_code == 0 &&
+        strncmp(prompt->command, TOP_STEP_COMMAND, strlen(TOP_STEP_COMMAND)) == 0) {
+        summarize_step(output, line);
+    }
 
     prompt->since = real;
     prompt->state = exit_code == 0 ? TOP_RUN_DONE : TOP_RUN_FAILED;

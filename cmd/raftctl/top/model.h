@@ -30,6 +30,9 @@ enum {
     TOP_RESULT_SECONDS = 12 /* how long a command's result stays on the prompt line */
 };
 
+/* What the key "." runs in a real cluster. */
+#define TOP_STEP_COMMAND "step --change"
+
 /* Decides what a key does. */
 enum top_mode {
     TOP_MODE_NODES,   /* the normal screen */
@@ -107,8 +110,9 @@ struct top_model {
 
     /* The dashboard. */
     bool readonly;
-    bool has_mouse; /* the mouse is turned on */
-    bool simulated; /* the cluster is simulated, so its time can go back */
+    bool has_mouse;          /* the mouse is turned on */
+    bool simulated;          /* the cluster is simulated, so its time can go back */
+    uint64_t simulated_rate; /* its speed while it plays, in parts per million */
     enum top_mode mode;
     raft_id selected;
     raft_id typed_number;           /* the digits that were just pressed; 0 = none */
@@ -122,6 +126,9 @@ struct top_model {
     struct top_edit edit;
     struct top_edit last_command; /* Up brings it back */
     char filter[TOP_EDIT_BYTES];
+    raft_term shown_term;   /* whose election the user has chosen; 0 = the newest one */
+    uint64_t asked_rate;    /* by the last key for the speed, in parts per million */
+    uint64_t asked_rate_at; /* `real` at that key */
     struct top_prompt prompt;
     char waiting[TOP_COMMAND_BYTES]; /* a put, get, .. that waits beside others; "" = none */
     char queued[TOP_TITLE_BYTES];    /* the lines behind the command that Esc ends; "" = none */
@@ -162,6 +169,9 @@ void top_model_tick(struct top_model *model, uint64_t real);
 
 /* Returns the selected node; NULL if there is none. */
 const struct raft_view_node *top_model_selected(const struct top_model *model);
+
+/* Returns the term of the newest election; 0 = none was seen. */
+raft_term top_model_newest_election(const struct top_model *model);
 
 /* Returns the selected held message; NULL if none is held. */
 const struct top_held *top_model_held(const struct top_model *model);

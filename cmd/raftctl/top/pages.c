@@ -65,6 +65,7 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         {"substate", "what the node did last; a busy node shows committed or sent_entries"},
         {"failover", "the time from the loss of a leader to the election of the next one"},
         {"c/s", "commits per second, on the same time axis as the roles"},
+        {"conflict", "entries (*) that differ from the leader's, which will replace them"},
         {"-", "not known, or none"},
     };
 

@@ -32,22 +32,28 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
     top_pen_format(&pen, has_focus ? style : TOP_BOLD, " %s ", title);
 }
 
+bool top_pane_is_free(const struct top_pen *pen, int columns)
+{
+    uint32_t line = pen->frame->utf8 ? U'─' : '-';
+    for (int x = pen->x; x < pen->x + columns; x++) {
+        const struct top_cell *cell = top_frame_at(pen->frame, x, pen->y);
+        if (cell == NULL || cell->rune != line || x >= pen->end) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
                    const char *text)
 {
     int lower_border = box->rows - TOP_BORDER_ROWS;
     struct top_pen pen = top_pane_row(frame, box, is_below ? lower_border : UPPER_BORDER);
-    const struct top_cell *border_cell = top_frame_at(frame, pen.end, pen.y);
     pen.end++;                               /* for the blank after the text */
     pen.x = pen.end - (int)strlen(text) - 2; /* with a blank on each side */
 
     /* The note may cover only the line of the border, not a title or another note. */
-    bool is_free = text[0] != '\0' && border_cell != NULL && pen.x > box->x;
-    for (int x = pen.x; is_free && x < pen.end; x++) {
-        is_free = top_frame_at(frame, x, pen.y)->rune == border_cell->rune;
-    }
-
-    if (is_free) {
+    if (text[0] != '\0' && pen.x > box->x && top_pane_is_free(&pen, pen.end - pen.x)) {
         top_pen_format(&pen, TOP_DIM, " %s ", text);
     }
 }

@@ -28,8 +28,7 @@ static uint64_t find_rate(const struct top_model *model, const struct top_box *b
     return half_seconds > 0 ? top_rates_at(&model->rates, half_seconds) : 0;
 }
 
-/* Returns the highest rate of the columns that this pane has room for. A burst of half a
- * second is clipped at the peak, which counts whole seconds. */
+/* Returns the highest rate of the columns that this pane has room for. */
 static uint64_t find_highest(const struct top_model *model, const struct top_box *box)
 {
     uint64_t highest = 0;
@@ -37,9 +36,7 @@ static uint64_t find_highest(const struct top_model *model, const struct top_box
         uint64_t rate = find_rate(model, box, age);
         highest = MAX(highest, rate);
     }
-
-    uint64_t peak = top_rates_peak(&model->rates);
-    return highest < peak ? highest : peak;
+    return highest;
 }
 
 /* Draws one row of the graph; row 0 is the lowest. */

@@ -12,28 +12,54 @@
 
 enum { MILLISECONDS_WIDTH_MIN = 90 }; /* A narrower pane shows times in whole seconds. */
 
+static void draw_events_border(const struct top_model *model, struct top_frame *frame,
+                               const struct top_box *box)
+{
+    char text[TOP_EDIT_BYTES + 32];
+    bool has_filter = model->filter[0] != '\0';
+    snprintf(text, sizeof text, "Events%s%s", has_filter ? " /" : "", model->filter);
+    top_pane_border(frame, box, text, false);
+    top_pane_note(frame, box, false, has_filter ? "Esc clears the filter" : "/ filter");
+    top_pane_note(frame, box, true, model->log.shown_until != 0 ? "older events; Esc: newest" : "");
+
+    if (model->log.filter.is_invalid) {
+        top_pane_note(frame, box, true, "invalid regular expression; searched as text");
+    }
+
+    uint64_t since = top_eventlog_since(&model->log);
+    if (since != 0) {
+        char clock[32];
+        top_words_clock(model, since, false, clock, sizeof clock);
+        snprintf(text, sizeof text, "before %s: raftctl events", clock);
+        top_pane_note(frame, box, true, text);
+    }
+}
+
 void top_pane_events(const struct top_model *model, struct top_frame *frame,
                      const struct top_box *box)
 {
-    char text[TOP_EDIT_BYTES + 32];
     const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
-    uint32_t count = top_eventlog_list(&model->log, model->filter, events,
-                                       (uint32_t)(box->rows - TOP_BORDER_ROWS));
+    int rows = box->rows - TOP_BORDER_ROWS;
+    uint32_t count = rows > 0 ? top_eventlog_list(&model->log, events, (uint32_t)rows) : 0;
+    draw_events_border(model, frame, box);
 
-    snprintf(text, sizeof text, "Events%s%s", model->filter[0] != '\0' ? " /" : "", model->filter);
-    top_pane_border(frame, box, text, false);
-    top_pane_note(frame, box, false,
-                  model->filter[0] != '\0' ? "Esc clears the filter" : "/ filter");
-    top_pane_note(frame, box, true, model->log.shown_until != 0 ? "older events; Esc: newest" : "");
+    if (count == 0 && rows > 0 && model->filter[0] != '\0') {
+        struct top_pen pen = top_pane_row(frame, box, 0);
+        top_pen_text(&pen, TOP_YELLOW, "No event matches this filter.");
+    }
 
     for (uint32_t i = 0; i < count; i++) {
         const struct top_event *event = events[count - 1 - i];
         struct top_pen pen = top_pane_row(frame, box, (int)i);
+        char text[TOP_EVENT_TEXT];
         top_words_clock(model, event->real, box->width >= MILLISECONDS_WIDTH_MIN, text,
                         sizeof text);
         top_pen_format(&pen, TOP_DIM, "%s  ", text);
         top_pen_format(&pen, TOP_PLAIN, "%-3s  ", event->who);
         top_pen_text(&pen, event->style, event->text);
+
+        top_eventlog_repeats(&model->log, event, text, sizeof text);
+        top_pen_format(&pen, TOP_DIM, "%s%s", text[0] != '\0' ? " " : "", text);
     }
 }
 

@@ -1,26 +1,44 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws the dashboard's pane with the ends of all logs, one row for each node. An entry is shown as
- * its term, such as "t4". While time runs, logs that do not fit are bars on a common scale, each in
- * the colour of its last term. The indexes are in the lower border.
+ * Draws the dashboard's pane of logs, one row for each node. A term has the same colour in all
+ * rows, and a star marks what conflicts with the log of the leader.
+ *
+ * Short logs are drawn entry by entry, such as "t4 t4 t5". So are the ends of long ones while time
+ * stands still, if all their differences fit. Otherwise the logs are bars of their runs of equal
+ * terms (log_scale.h). The indexes are in the lower border.
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
+#include "top/log_scale.h"
 #include "top/panes.h"
-#include "top/why.h"
-#include "view/fields.h"
+#include "top/words.h"
 
-enum { LABEL_WIDTH = 6, UP_ARROW = 0x2191 }; /* The label is a node's name, or "index". */
+enum { LABEL_WIDTH = 6 }; /* before the entries: a node's name, or "index" */
 
-enum { LAG_WIDTH = 6, BAR_MIN = 4 };
+/* What a column of a bar shows. */
+enum mark {
+    MARK_UNKNOWN,
+    MARK_LEFT_OUT,
+    MARK_SNAPSHOT,
+    MARK_COMMITTED,
+    MARK_UNCOMMITTED,
+    MARK_CONFLICT
+};
 
-/* The bars have the entries after the index `low`, up to `high`. */
-struct scale {
-    raft_index low;
-    raft_index high;
-    int columns;
+struct column {
+    enum mark mark;
+    raft_term term; /* 0 = unknown */
+};
+
+/* One row of the pane. */
+struct row {
+    const struct raft_view_node *node;
+    const struct raft_runs *runs;
+    struct raft_conflict conflict;
 };
 
 static uint8_t colour_of(raft_term term)
@@ -29,178 +47,371 @@ static uint8_t colour_of(raft_term term)
     return colours[term % sizeof colours];
 }
 
-/* Returns the width of an entry with the blank after it. */
-static int measure_entry(const struct raft_view *view)
+/* Returns the width of the widest label of a term, such as "t12". */
+static int measure_label(const struct raft_view *view)
 {
-    return snprintf(NULL, 0, "t%" PRIu64 " ", view->term);
+    return snprintf(NULL, 0, "t%" PRIu64, view->term);
 }
 
-uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box)
+static bool is_committed(const struct raft_view_node *node, raft_index index)
 {
-    int fits = (box->width - LABEL_WIDTH - 2 * TOP_PANE_MARGIN) / measure_entry(&model->view);
-    if (box->rows == 0 || fits < 1) {
+    return raft_view_knows(node, RAFT_KNOWN_COMMIT) && index <= node->node.commit;
+}
+
+static bool is_in_snapshot(const struct raft_view_node *node, raft_index index)
+{
+    return raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_STORE) && index < node->node.first;
+}
+
+static bool is_in_conflict(const struct row *row, raft_index index)
+{
+    return row->conflict.first != 0 && index >= row->conflict.first;
+}
+
+/* -- entries ----------------------------------------------------------------------------------- */
+
+/* Returns the first index that is drawn as an entry; 0 if the logs are drawn as bars. */
+static raft_index choose_first_entry(const struct top_model *model, int room)
+{
+    const struct raft_view *view = &model->view;
+    raft_index end = top_details_end(&model->details, view);
+    raft_index fits = (raft_index)MAX(0, room / (measure_label(view) + 1));
+    if (end <= fits) {
+        return 1;
+    }
+    if (fits == 0 || (!model->simulated && !top_model_is_frozen(model))) {
         return 0;
     }
 
-    uint32_t entries = (uint32_t)MIN(fits, TOP_LOG_ENTRIES);
-
-    /* While time runs, logs that do not fit are drawn as bars, which need no entries. */
-    bool runs = !model->simulated && !top_model_is_frozen(model);
-    return runs && top_log_end(&model->view) > entries ? 0 : entries;
-}
-
-/* Returns a scale on which the shortest log still has a fifth of the columns. */
-static struct scale choose_scale(const struct raft_view *view, const struct top_box *box)
-{
-    int room = box->width - 2 * TOP_PANE_MARGIN - LABEL_WIDTH - measure_entry(view) - LAG_WIDTH;
-    struct scale scale = {.high = top_log_end(view), .columns = MAX(room, BAR_MIN)};
-
-    raft_index lag = 0;
+    raft_index first = end - fits + 1;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (raft_field_knows(view, &view->nodes[i], RAFT_KNOWN_LOG)) {
-            lag = MAX(lag, scale.high - view->nodes[i].node.last);
+        const struct raft_runs *runs = &model->details.logs[view->nodes[i].slot].runs;
+        raft_index conflict = top_details_conflict(&model->details, view, &view->nodes[i]).first;
+        if ((runs->count > 0 && runs->last < first) || (conflict != 0 && conflict < first)) {
+            return 0;
         }
     }
-
-    /* Double the range until the lag takes at most four fifths of it. If the log is too short for
-     * that, show all of it. */
-    raft_index span = (raft_index)scale.columns;
-    while (span - span / 5 < lag && span <= scale.high / 2) {
-        span *= 2;
-    }
-
-    scale.low = span - span / 5 < lag ? 0 : scale.high - MIN(span, scale.high);
-    return scale;
+    return first;
 }
 
-static int count_columns(const struct scale *scale, raft_index index)
-{
-    if (index <= scale->low) {
-        return 0;
-    }
-    double share = (double)(index - scale->low) / (double)(scale->high - scale->low);
-    return (int)(share * scale->columns + 0.5);
-}
-
-/* Draws the term of the last entry, the bar, and how many entries the log lacks. */
-static void draw_bar(const struct raft_view *view, const struct raft_view_node *node,
-                     const struct scale *scale, struct top_pen *pen)
-{
-    const struct raft_shm_node *record = &node->node;
-    uint8_t style = record->last_term != 0 ? colour_of(record->last_term) : TOP_DIM;
-    raft_index commit = raft_view_knows(node, RAFT_KNOWN_COMMIT) ? record->commit : 0;
-    int committed = count_columns(scale, MIN(commit, record->last));
-    int all = count_columns(scale, record->last);
-
-    char text[24];
-    snprintf(text, sizeof text, "t%" PRIu64, record->last_term);
-    top_pen_field(pen, style, record->last_term != 0 ? text : "-", measure_entry(view));
-    top_pen_repeat(pen, style, pen->frame->utf8 ? U'■' : '#', committed);
-    top_pen_repeat(pen, style, pen->frame->utf8 ? U'□' : 'o', all - committed);
-
-    if (all < scale->columns) {
-        top_pen_format(pen, TOP_DIM, " -%" PRIu64, scale->high - record->last);
-    }
-}
-
-/* Draws the log of one node. Returns true if an entry differs from the log of the leader. */
-static bool draw_entries(const struct top_model *model, const struct raft_view_node *node,
+static void draw_entries(const struct raft_view *view, const struct row *row, raft_index first,
                          struct top_pen *pen)
 {
-    const struct top_log *log = &model->details.logs[node->slot];
-    int width = measure_entry(&model->view) - 1; /* The last column is a blank or a star. */
-    bool has_different = false;
-    for (uint32_t i = 0; i < log->count; i++) {
-        raft_index index = log->first + i;
-        raft_term term = log->terms[i];
-        bool is_committed = raft_view_knows(node, RAFT_KNOWN_COMMIT) && index <= node->node.commit;
-        bool differs = top_why_differs(model, index, term);
+    int width = measure_label(view);
+    for (raft_index index = first; index - 1 < row->runs->last; index++) {
+        raft_term term = is_in_snapshot(row->node, index) ? 0 : raft_runs_term(row->runs, index);
+        uint8_t fill = is_committed(row->node, index) ? TOP_REVERSE : 0;
+        bool has_star = is_in_conflict(row, index);
 
         char text[24];
         snprintf(text, sizeof text, "t%" PRIu64, term);
-        if (term != 0) { /* 0 = not known */
-            top_pen_field(pen, colour_of(term) | (is_committed ? TOP_REVERSE : 0), text, width);
+        if (term != 0) {
+            top_pen_field(pen, colour_of(term) | fill, text, width);
         } else {
             top_pen_field(pen, TOP_DIM, "-", width);
         }
-
-        top_pen_rune(pen, differs ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN, differs ? '*' : ' ');
-        has_different |= differs;
+        top_pen_rune(pen, has_star ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN, has_star ? '*' : ' ');
     }
+}
 
-    return has_different;
+static uint32_t choose_arrow(const struct top_frame *frame)
+{
+    return frame->utf8 ? U'↑' : '^';
 }
 
 /* Writes each index below its entry. If they are too wide, writes every fifth, with an arrow. */
-static void draw_indexes(const struct top_model *model, uint32_t entries, struct top_pen *pen)
+static void draw_entry_indexes(const struct top_model *model, raft_index first, struct top_pen *pen)
 {
-    raft_index first = top_log_first(&model->view, entries);
-    raft_index last = top_log_end(&model->view);
-    int width = measure_entry(&model->view);
+    raft_index last = top_details_end(&model->details, &model->view);
+    int width = measure_label(&model->view) + 1;
     int digits = snprintf(NULL, 0, "%" PRIu64, last);
     int left = pen->x + LABEL_WIDTH;
 
     pen->x--; /* for the blank before the label */
     top_pen_text(pen, TOP_DIM, last > 0 ? " index " : "");
 
-    for (uint32_t i = 0; i < entries && i <= last - first && last > 0; i++) {
+    for (uint32_t i = 0; last > 0 && i <= last - first; i++) {
         int x = left + (int)i * width;
         bool has_room = x >= pen->x && x + digits + 2 <= pen->end; /* 2: an arrow and a blank */
         if (digits < width) {
             top_pen_format(pen, TOP_DIM, "%-*" PRIu64, width, first + i);
         } else if (i % 5 == 0 && has_room) {
             pen->x = x;
-            top_pen_rune(pen, TOP_DIM, pen->frame->utf8 ? UP_ARROW : '^');
+            top_pen_rune(pen, TOP_DIM, choose_arrow(pen->frame));
             top_pen_format(pen, TOP_DIM, "%" PRIu64 " ", first + i);
         }
     }
 }
 
+/* -- bars -------------------------------------------------------------------------------------- */
+
+/* Describes the entries from `first` to `last`, which belong to one run. */
+static struct column describe_column(const struct row *row, raft_index first, raft_index last)
+{
+    raft_term term = raft_runs_term(row->runs, first);
+    if (is_in_conflict(row, first)) {
+        return (struct column){MARK_CONFLICT, term};
+    }
+    if (is_in_snapshot(row->node, last)) {
+        return (struct column){MARK_SNAPSHOT, term};
+    }
+    if (term == 0) {
+        return (struct column){MARK_UNKNOWN, 0};
+    }
+    return (struct column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED, term};
+}
+
+/* A short segment is widened for the label of a run that begins there. In a log whose conflict
+ * merely ends there, the spare columns would show more stars than there are entries. */
+static bool is_spare(const struct top_segment *segment, int column, const struct row *row)
+{
+    raft_term before = raft_runs_term(row->runs, segment->first - 1);
+    return (uint64_t)column >= segment->length && is_in_conflict(row, segment->first) &&
+           row->runs->last - segment->first < segment->length &&
+           before == raft_runs_term(row->runs, segment->first);
+}
+
+/* Returns the number of columns that the log reaches. */
+static int list_columns(const struct top_log_scale *scale, const struct row *row,
+                        struct column columns[TOP_FRAME_WIDTH_MAX])
+{
+    int count = 0;
+    for (uint32_t i = 0; i < scale->count; i++) {
+        const struct top_segment *segment = &scale->segments[i];
+        for (int x = 0; x < segment->columns && count < TOP_FRAME_WIDTH_MAX; x++) {
+            raft_index first = top_segment_index(segment, x);
+            raft_index last = MAX(first, top_segment_index(segment, x + 1) - 1);
+            if (first > row->runs->last || is_spare(segment, x, row)) {
+                return count;
+            }
+
+            columns[count++] = segment->is_left_out
+                                   ? (struct column){MARK_LEFT_OUT, 0}
+                                   : describe_column(row, first, MIN(last, row->runs->last));
+        }
+    }
+    return count;
+}
+
+static void draw_column(const struct column *column, struct top_pen *pen)
+{
+    static const uint32_t runes[][2] = {
+        [MARK_UNKNOWN] = {'-', '-'},      [MARK_LEFT_OUT] = {':', U'…'},
+        [MARK_SNAPSHOT] = {'=', U'═'},    [MARK_COMMITTED] = {'#', U'■'},
+        [MARK_UNCOMMITTED] = {'o', U'□'}, [MARK_CONFLICT] = {'*', '*'}};
+
+    uint8_t style = column->term != 0 ? colour_of(column->term) : TOP_DIM;
+    if (column->mark == MARK_CONFLICT) {
+        style |= TOP_BOLD | TOP_REVERSE;
+    }
+    top_pen_rune(pen, style, runes[column->mark][pen->frame->utf8 ? 1 : 0]);
+}
+
+/* A label covers the first columns of its run, but never the last one. */
+static void draw_bar(const struct column *columns, int count, struct top_pen *pen)
+{
+    for (int x = 0; x < count;) {
+        int end = x + 1;
+        while (end < count && columns[end].term == columns[x].term) {
+            end++;
+        }
+
+        char label[24];
+        int length = snprintf(label, sizeof label, "t%" PRIu64, columns[x].term);
+        if (columns[x].term != 0 && length < end - x) {
+            top_pen_text(pen, colour_of(columns[x].term) | TOP_BOLD, label);
+            x += length;
+        }
+        for (; x < end; x++) {
+            draw_column(&columns[x], pen);
+        }
+    }
+}
+
+/* Writes an index into the border, unless another one is in the way. The arrow is at pen.x. */
+static void draw_index(struct top_pen pen, raft_index index, bool is_left_of_arrow)
+{
+    char text[24];
+    int length = snprintf(text, sizeof text, "%" PRIu64, index);
+    pen.x -= is_left_of_arrow ? length + 1 : 1;
+    pen.end++; /* The blank after it may be in the margin. */
+    if (!top_pane_is_free(&pen, length + 3)) {
+        return;
+    }
+
+    top_pen_format(&pen, TOP_DIM, " %s", is_left_of_arrow ? text : "");
+    top_pen_rune(&pen, TOP_DIM, choose_arrow(pen.frame));
+    top_pen_format(&pen, TOP_DIM, "%s ", is_left_of_arrow ? "" : text);
+}
+
+/* Conflicts get their index first, then the end of the logs, then the runs from the newest back. */
+static void draw_bar_indexes(const struct top_log_scale *scale, struct top_pen pen)
+{
+    int end = pen.x + scale->columns;
+    if (scale->count == 0) {
+        return;
+    }
+
+    for (int pass = 0; pass < 2; pass++) {
+        pen.x = end;
+        for (uint32_t i = scale->count; i > 0; i--) {
+            const struct top_segment *segment = &scale->segments[i - 1];
+            pen.x -= segment->columns;
+            if (pass == 0 ? segment->has_conflict : segment->begins_run && !segment->is_left_out) {
+                draw_index(pen, segment->first, false);
+            }
+        }
+
+        const struct top_segment *last = &scale->segments[scale->count - 1];
+        pen.x = end - 1;
+        draw_index(pen, last->first + last->length - 1, true);
+    }
+}
+
+/* -- the pane ---------------------------------------------------------------------------------- */
+
+/* Returns the columns at the right end that are kept free for notes. */
+static int measure_notes(int room, bool has_conflict)
+{
+    enum { WIDE = 90, MEDIUM = 60, NARROW = 30 };
+    if (has_conflict && room >= WIDE) {
+        return (int)sizeof "123 conflict from 123456, 1234 missing";
+    }
+    if (room >= MEDIUM) {
+        return (int)sizeof " 12345 missing";
+    }
+    return has_conflict && room >= NARROW ? (int)sizeof "12 conflict" : (int)sizeof "-1234";
+}
+
+/* Writes how a log differs from the leader's, in the longest form that fits after the pen. */
+static void draw_note(const struct raft_conflict *conflict, int x, struct top_pen *pen)
+{
+    struct raft_conflict alone = *conflict;
+    char forms[4][RAFT_CONFLICT_TEXT] = {""};
+    raft_conflict_text(conflict, forms[0]);
+
+    if (conflict->first != 0) {
+        const char *more = conflict->is_exact ? "" : "+";
+        alone.missing = 0;
+        raft_conflict_text(&alone, forms[1]);
+        snprintf(forms[2], sizeof forms[2], "%" PRIu64 "%s conflict", conflict->count, more);
+        snprintf(forms[3], sizeof forms[3], "%" PRIu64 "%s*", conflict->count, more);
+    } else if (conflict->missing > 0) {
+        snprintf(forms[1], sizeof forms[1], "-%" PRIu64, conflict->missing);
+        forms[2][0] = '-';
+        top_words_number(conflict->missing, 4, forms[2] + 1, sizeof forms[2] - 1);
+    }
+
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        int latest = pen->end - (int)strlen(forms[i]);
+        if (pen->x < latest) {
+            pen->x = MIN(MAX(x, pen->x + 1), latest);
+            top_pen_text(pen, conflict->first != 0 ? TOP_YELLOW | TOP_BOLD : TOP_DIM, forms[i]);
+            return;
+        }
+    }
+}
+
+/* How all rows are drawn. */
+struct plan {
+    raft_index first_entry; /* 0 = as bars */
+    int left;               /* the column at which the logs begin */
+    int right;              /* the column after the longest log */
+    struct top_log_scale scale;
+};
+
+static void draw_row(const struct top_model *model, const struct plan *plan,
+                     const struct raft_view_node *node, struct top_pen *pen)
+{
+    const struct top_log *log = &model->details.logs[node->slot];
+    const struct row row = {node, &log->runs,
+                            top_details_conflict(&model->details, &model->view, node)};
+    top_pane_name(model, node->id, pen);
+    pen->x = plan->left;
+
+    if (log->state == TOP_LOG_UNKNOWN) {
+        top_pen_text(pen, TOP_DIM, "-");
+    } else if (log->runs.last == 0) {
+        top_pen_text(pen, TOP_DIM, "empty");
+    } else if (log->runs.count == 0) {
+        top_pen_format(pen, TOP_DIM, "ends at index %" PRIu64, log->runs.last);
+    } else if (plan->first_entry != 0) {
+        draw_entries(&model->view, &row, plan->first_entry, pen);
+    } else {
+        struct column columns[TOP_FRAME_WIDTH_MAX];
+        draw_bar(columns, list_columns(&plan->scale, &row, columns), pen);
+    }
+
+    /* Entries that are merely on their way leave a bar as long as the others, and get no note. */
+    bool looks_shorter = plan->first_entry == 0 && pen->x < plan->right;
+    if (row.conflict.first != 0 || looks_shorter) {
+        draw_note(&row.conflict, plan->right + 2, pen);
+    }
+}
+
+static void draw_legend(const struct top_model *model, struct top_frame *frame,
+                        const struct top_box *box, bool has_bars)
+{
+    bool has_snapshot = false;
+    for (uint32_t i = 0; i < model->view.nodes_count && has_bars; i++) {
+        has_snapshot |= is_in_snapshot(&model->view.nodes[i], 1);
+    }
+
+    const char *terms = "t = term, filled = committed";
+    const char *star = "* conflicts with the leader";
+    bool has_conflict = top_details_has_conflict(&model->details, &model->view);
+    char all[128];
+    snprintf(all, sizeof all, "%s%s", terms, has_snapshot ? ", double line = in a snapshot" : "");
+    if (has_conflict) {
+        raft_text_append(all, sizeof all, ", %s", star);
+    }
+
+    /* Only the first note that fits is written. */
+    top_pane_note(frame, box, false, all);
+    top_pane_note(frame, box, false, has_conflict ? star : terms);
+    top_pane_note(frame, box, false, has_conflict ? "* conflict" : "t = term");
+}
+
 void top_pane_logs(const struct top_model *model, struct top_frame *frame,
                    const struct top_box *box)
 {
-    uint32_t entries = top_pane_logs_entries(model, box);
-    struct scale scale = choose_scale(&model->view, box);
-    bool has_different = false;
-    int row = 0;
+    const struct raft_view *view = &model->view;
     bool is_inferred = false;
 
     /* A user's program does not report its invariants. Its log is inferred from its messages. */
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        is_inferred |= (model->view.nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        is_inferred |= (view->nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
     }
     top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
 
+    struct plan plan;
+    struct top_pen border = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
+    int room = border.end - border.x;
+    bool has_conflict = top_details_has_conflict(&model->details, view);
+    int notes_width = measure_notes(room, has_conflict);
+    bool notes_entries = has_conflict && notes_width > (int)sizeof "12 conflict";
+
+    plan.first_entry =
+        choose_first_entry(model, room - LABEL_WIDTH - (notes_entries ? notes_width : 0));
+    if (plan.first_entry != 0) {
+        raft_index count = top_details_end(&model->details, view) - plan.first_entry + 1;
+        plan.left = border.x + LABEL_WIDTH;
+        plan.right = plan.left + (int)count * (measure_label(view) + 1);
+        draw_entry_indexes(model, plan.first_entry, &border);
+    } else {
+        plan.left = border.x + top_pane_name_width(model);
+        top_log_scale_make(model, border.end - plan.left - notes_width, measure_label(view),
+                           &plan.scale);
+        plan.right = plan.left + plan.scale.columns;
+        border.x = plan.left;
+        draw_bar_indexes(&plan.scale, border);
+    }
+
+    int row = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
-        int left = pen.x + LABEL_WIDTH;
-        top_pane_name(model, node->id, &pen);
-        pen.x = left;
-
-        if (!raft_field_knows(&model->view, node, RAFT_KNOWN_LOG)) {
-            top_pen_text(&pen, TOP_DIM, "-");
-        } else if (node->node.last == 0) {
-            top_pen_text(&pen, TOP_DIM, "empty");
-        } else if (entries == 0) {
-            draw_bar(&model->view, node, &scale, &pen);
-        } else if (model->details.logs[node->slot].count == 0) {
-            top_pen_format(&pen, TOP_DIM, "ends at index %" PRIu64, node->node.last);
-        } else {
-            has_different |= draw_entries(model, node, &pen);
-        }
+        draw_row(model, &plan, node, &pen);
     }
 
-    /* Each note is written only if it still fits into the upper border. */
-    top_pane_note(frame, box, false, has_different ? "* = differs from the leader" : "");
-    top_pane_note(frame, box, false, "t = term, filled = committed");
-    top_pane_note(frame, box, false, "t = term"); /* for a narrow pane */
-
-    struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
-    if (entries > 0) {
-        draw_indexes(model, entries, &pen);
-    } else if (scale.high > 0) {
-        pen.x--; /* for the blank before the label */
-        top_pen_format(&pen, TOP_DIM, " index %" PRIu64 " to %" PRIu64 " ", scale.low + 1,
-                       scale.high);
-    }
+    draw_legend(model, frame, box, plan.first_entry == 0);
 }

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws three panes of the dashboard: the links between the nodes, the votes of the last election,
- * and the safety checks.
+ * Draws two panes of the dashboard: the links between the nodes, and the safety checks.
  */
-#include <inttypes.h>
-#include <stdio.h>
-
-#include "base/text.h"
 #include "top/panes.h"
 
 static void draw_link(const struct raft_view *view, raft_id from, raft_id to, int width,
@@ -48,94 +43,6 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
         top_pen_format(&pen, TOP_PLAIN, "from n%-*u", ID_WIDTH, view->nodes[from].id);
         for (uint32_t to = 0; to < view->nodes_count; to++) {
             draw_link(view, view->nodes[from].id, view->nodes[to].id, width, &pen);
-        }
-    }
-}
-
-/* Where a node stands towards a candidate. */
-enum stance { STANCE_YES, STANCE_NO, STANCE_FOR_ANOTHER, STANCE_UNKNOWN };
-
-static enum stance find_stance(const struct raft_candidacy *candidacy,
-                               const struct raft_view_node *node)
-{
-    enum raft_answer answer = raft_elections_vote(candidacy, node);
-    if (answer == RAFT_ANSWER_NONE) {
-        return STANCE_UNKNOWN;
-    }
-
-    if (answer != RAFT_ANSWER_REFUSED) {
-        return STANCE_YES;
-    }
-
-    /* A node that has voted for another one may never have got the request, so it is a "no" only if
-     * it was seen to refuse. */
-    const struct raft_answered *seen =
-        raft_elections_answer(candidacy, node->id, !candidacy->has_requested_votes);
-    return seen != NULL && seen->answer == RAFT_ANSWER_REFUSED ? STANCE_NO : STANCE_FOR_ANOTHER;
-}
-
-static const char *describe_outcome(const struct raft_candidacy *candidacy)
-{
-    if (candidacy->is_elected) {
-        return "won";
-    }
-
-    if (candidacy->end == 0) {
-        return "asks";
-    }
-    return candidacy->has_requested_votes ? "lost" : "asked";
-}
-
-/* Draws a candidate, and the nodes that are for it and those that are not. */
-static void draw_candidacy(const struct top_model *model, const struct raft_candidacy *candidacy,
-                           struct top_flow *flow)
-{
-    static const char *const vote_labels[STANCE_UNKNOWN] = {"Yes:", "No:", "For another:"};
-    static const char *const pre_vote_labels[STANCE_UNKNOWN] = {"Would vote:", "Would not:", ""};
-    const char *const *labels = candidacy->has_requested_votes ? vote_labels : pre_vote_labels;
-
-    char voters[STANCE_UNKNOWN][RAFT_SIDES_TEXT] = {"", "", ""};
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        const struct raft_view_node *node = &model->view.nodes[i];
-        enum stance stance = find_stance(candidacy, node);
-        if (stance != STANCE_UNKNOWN) {
-            raft_text_append(voters[stance], sizeof voters[0], " n%u", node->id);
-        }
-    }
-
-    char text[sizeof voters + 64];
-    snprintf(text, sizeof text, "n%u %s.", candidacy->id, describe_outcome(candidacy));
-    top_flow_text(flow, candidacy->is_elected ? TOP_GREEN | TOP_BOLD : TOP_YELLOW, text);
-
-    for (enum stance stance = STANCE_YES; stance < STANCE_UNKNOWN; stance++) {
-        snprintf(text, sizeof text, "%s%s.", labels[stance], voters[stance]);
-        top_flow_text(flow, TOP_PLAIN, voters[stance][0] != '\0' ? text : "");
-    }
-
-    top_flow_break(flow);
-}
-
-/* Pre-votes are left out once their term has begun: a node may give several of them. */
-void top_pane_votes(const struct top_model *model, struct top_frame *frame,
-                    const struct top_box *box)
-{
-    const struct raft_candidacy *list[RAFT_NODES_MAX];
-    uint32_t count = raft_elections_newest(&model->elections, list);
-    bool has_term_begun = false;
-    char title[64] = "No votes are recorded";
-    for (uint32_t i = 0; i < count; i++) {
-        has_term_begun |= list[i]->has_requested_votes;
-        snprintf(title, sizeof title, "%s term %" PRIu64,
-                 has_term_begun ? "Votes in" : "Pre-votes for", list[i]->term);
-    }
-
-    top_pane_border(frame, box, title, false);
-    top_pane_note(frame, box, true, count > 0 && !has_term_begun ? "pre-votes are not votes" : "");
-
-    struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
-    for (uint32_t i = 0; i < count; i++) {
-        if (list[i]->has_requested_votes == has_term_begun) {
-            draw_candidacy(model, list[i], &flow);
         }
     }
 }

@@ -12,14 +12,18 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "top/panes.h"
+#include "top/timers.h"
 #include "top/words.h"
 #include "view/clients.h"
 #include "view/fields.h"
 
-/* A row has: marks and id (below the pane's title), name, role, substate, `columns`, the usage,
- * and a note. */
+/* A row has: marks and id (below the pane's title), name, role, substate, `columns`, the
+ * election timer, the usage, and a note. */
 enum { MARKS_WIDTH = 2, TITLE_WIDTH = 7, ROLE_WIDTH = 13, SUBSTATE_WIDTH = 14, GAP = 2 };
-enum { NAMES_PANE_WIDTH_MIN = 100, NOTES_PANE_WIDTH_MIN = 68 };
+enum { NAMES_PANE_WIDTH_MIN = 100, NOTES_PANE_WIDTH_MIN = 78 };
+
+/* A timer is a bar, with the time beside it if that leaves room for a note. */
+enum { SHORT_TIMER = 6, LONG_TIMER = 17, TIME_WIDTH = 8, NOTE_WIDTH = 15 };
 
 /* Writes a value, or leaves "-" if it is unknown. */
 typedef void write_function(const struct raft_view *view, const struct raft_view_node *node,
@@ -43,18 +47,6 @@ static void write_match(const struct raft_view *view, const struct raft_view_nod
     }
 }
 
-static void write_timer(const struct raft_view *view, const struct raft_view_node *node, char *text)
-{
-    raft_time due = node->node.election_deadline;
-    bool runs = raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_TIMER);
-    bool is_set = due != 0 && due < UINT64_MAX / 2; /* A huge time means "never". */
-    if (runs && is_set && node->node.role != RAFT_ROLE_LEADER) {
-        raft_time left = due > view->now ? due - view->now : 0;
-        snprintf(text, RAFT_FIELD_TEXT_BYTES, "%s",
-                 raft_duration_show(left, RAFT_DURATION_WHOLE).text);
-    }
-}
-
 /* Each is as wide as its title, has a GAP before it, and is aligned to the right. */
 static const struct column {
     const char *title;
@@ -62,16 +54,80 @@ static const struct column {
     const char *format; /* for raft_fields_format(); NULL = `write` makes the text */
     write_function *write;
 } columns[] = {
-    {"term", 0, "{term}", NULL},
-    {"voted for", 106, "{voted_for}", NULL},
-    {"last index", 92, NULL, write_last},
-    {"  commit", TOP_NODES_WIDTH, "{commit}", NULL},
-    {"applied", 126, "{applied}", NULL},
-    {"match index", 138, NULL, write_match},
-    {"timeout in", 118, NULL, write_timer},
+    {"term", 0, "{term}", NULL},          {"voted for", 106, "{voted_for}", NULL},
+    {"last index", 92, NULL, write_last}, {"  commit", TOP_NODES_WIDTH, "{commit}", NULL},
+    {"applied", 126, "{applied}", NULL},  {"match index", 138, NULL, write_match},
 };
 
 enum { COLUMNS_COUNT = sizeof columns / sizeof columns[0] };
+
+/* In slow motion, the timers take the place of the commit index in a pane that fits only one. */
+static bool shows_column(const struct top_model *model, const struct top_box *box,
+                         const struct column *column)
+{
+    bool is_tight = box->width < TOP_NODES_WIDTH + GAP + SHORT_TIMER;
+    if (column->pane_width_min == TOP_NODES_WIDTH && is_tight &&
+        top_timers_are_slow(&model->view)) {
+        return false;
+    }
+    return box->width >= column->pane_width_min;
+}
+
+/* Returns the width of the timers if so many columns are left; 0 = they are not shown. */
+static int measure_timers(const struct raft_view *view, int room)
+{
+    bool is_known = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        is_known |= raft_view_knows(&view->nodes[i], RAFT_KNOWN_TIMER);
+    }
+
+    if (!is_known || room < GAP + SHORT_TIMER) {
+        return 0;
+    }
+    return room >= GAP + LONG_TIMER + GAP + NOTE_WIDTH ? LONG_TIMER : SHORT_TIMER;
+}
+
+/* Which of the optional parts the rows have. */
+struct parts {
+    int timer_width; /* 0 = none */
+    raft_id first_timer;
+    bool has_usage;
+};
+
+/* A short timer has its time in the place of the note, if there is none. A note that does not fit
+ * beside a timer replaces it, except in slow motion. */
+static void draw_timer(const struct raft_view *view, const struct raft_view_node *node,
+                       const struct parts *parts, const char *note, struct top_pen *pen)
+{
+    bool is_long = parts->timer_width == LONG_TIMER;
+    bool has_note = note[0] != '\0';
+    bool is_crowded =
+        pen->x + GAP + (is_long ? LONG_TIMER + GAP : SHORT_TIMER + 1) + (int)strlen(note) >
+        pen->end;
+    if (has_note && is_crowded && !top_timers_are_slow(view)) {
+        return;
+    }
+
+    raft_time left = 0;
+    if (!top_timer_left(view, node, &left)) {
+        if (parts->has_usage || !has_note) { /* Otherwise the note moves up. */
+            pen->x += GAP;
+            top_pen_field(pen, TOP_DIM, "-", parts->timer_width);
+        }
+        return;
+    }
+
+    uint8_t style = node->id == parts->first_timer ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN;
+    pen->x += GAP;
+    top_timer_draw(view, left, is_long ? LONG_TIMER - TIME_WIDTH : SHORT_TIMER,
+                   style != TOP_PLAIN ? style : TOP_CYAN, pen);
+
+    if (is_long || (!has_note && pen->x + TIME_WIDTH <= pen->end)) {
+        top_pen_field(pen, style, raft_duration_show(left, RAFT_DURATION_WHOLE).text, -TIME_WIDTH);
+    } else {
+        pen->x--; /* The note needs this column of its gap. */
+    }
+}
 
 /* These follow the columns, and are laid out like them. */
 static const char usage_titles[] = " uptime    CPU    memory ";
@@ -139,7 +195,8 @@ static void draw_note(const struct top_model *model, const struct raft_view_node
 {
     char note[TOP_FRAME_WIDTH_MAX];
     uint8_t style = top_words_note(model, node, note, sizeof note);
-    top_pen_format(pen, style, "%s%s", note[0] != '\0' ? "  " : "", note);
+    pen->x += GAP;
+    top_pen_text(pen, style, note);
 }
 
 static void draw_values(const struct top_model *model, const struct raft_view_node *node,
@@ -148,7 +205,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
     for (const struct column *column = columns; column < columns + COLUMNS_COUNT; column++) {
         char text[RAFT_FIELD_TEXT_BYTES] = "-";
         int width = (int)strlen(column->title);
-        if (box->width < column->pane_width_min) {
+        if (!shows_column(model, box, column)) {
             continue;
         }
 
@@ -183,7 +240,7 @@ static int measure_substates(const struct top_model *model, const struct top_box
 
 /* Draws a row from the substate on. A note that has no room at the end takes its place. */
 static void draw_details(const struct top_model *model, const struct raft_view_node *node,
-                         const struct top_box *box, bool has_usage, struct top_pen *pen)
+                         const struct top_box *box, const struct parts *parts, struct top_pen *pen)
 {
     char note[TOP_FRAME_WIDTH_MAX];
     int width = measure_substates(model, box);
@@ -203,7 +260,10 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
     }
 
     draw_values(model, node, box, pen);
-    if (has_usage) {
+    if (parts->timer_width > 0) {
+        draw_timer(&model->view, node, parts, is_replaced ? "" : note, pen);
+    }
+    if (parts->has_usage) {
         draw_usage(model, node, pen);
     }
     if (!is_replaced) {
@@ -256,6 +316,33 @@ static void note_longest_outage(const struct top_model *model, struct top_frame 
     top_pane_note(frame, box, true, note);
 }
 
+/* Writes the titles from the columns on, and decides which parts fit after the columns. */
+static struct parts draw_titles(const struct top_model *model, const struct top_box *box,
+                                struct top_pen *pen)
+{
+    for (size_t i = 0; i < COLUMNS_COUNT; i++) {
+        if (shows_column(model, box, &columns[i])) {
+            top_pen_format(pen, TOP_DIM, " %s ", columns[i].title);
+        }
+    }
+
+    struct parts parts = {.timer_width = measure_timers(&model->view, pen->end - pen->x),
+                          .first_timer = top_timer_first(&model->view)};
+    if (parts.timer_width > 0) {
+        char title[48];
+        int length = snprintf(title, sizeof title, " timeout, n%u next ", parts.first_timer);
+        bool names_first = parts.first_timer != 0 && pen->x + length <= pen->end;
+
+        struct top_pen own = *pen;
+        top_pen_text(&own, TOP_DIM, names_first ? title : " timeout ");
+        pen->x += GAP + parts.timer_width;
+    }
+
+    parts.has_usage = parts.timer_width != SHORT_TIMER && shows_usage(model, box, pen->x - 1);
+    top_pen_text(pen, TOP_DIM, parts.has_usage ? usage_titles : "");
+    return parts;
+}
+
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
@@ -264,7 +351,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     int names_x = box->x + TOP_PANE_MARGIN + (id_width > TITLE_WIDTH ? id_width : TITLE_WIDTH);
     int role_x = names_x + names_width;
 
-    top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD);
+    top_pane_border(frame, box, "Nodes", model->mode != TOP_MODE_HELD && model->shown_term == 0);
 
     struct top_pen pen = top_pane_row(frame, box, -1); /* the upper border */
     pen.x = role_x - 1;                                /* Each title begins with a blank. */
@@ -274,14 +361,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     top_pen_text(&pen, TOP_DIM, substates_width > 0 ? " substate " : "");
     pen.x = role_x + ROLE_WIDTH + substates_width + GAP - 1;
     pen.end++; /* for the blank after the last title */
-    for (size_t i = 0; i < COLUMNS_COUNT; i++) {
-        if (box->width >= columns[i].pane_width_min) {
-            top_pen_format(&pen, TOP_DIM, " %s ", columns[i].title);
-        }
-    }
-
-    bool has_usage = shows_usage(model, box, pen.x - 1);
-    top_pen_text(&pen, TOP_DIM, has_usage ? usage_titles : "");
+    const struct parts parts = draw_titles(model, box, &pen);
     top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: details" : "");
 
     int row = 0;
@@ -292,7 +372,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         top_pen_field(&pen, TOP_PLAIN, names_width > 0 ? node->service.name : "", names_width);
         top_pen_field(&pen, top_roles[raft_timeline_state(node)].style, top_words_role(node),
                       ROLE_WIDTH);
-        draw_details(model, node, box, has_usage, &pen);
+        draw_details(model, node, box, &parts, &pen);
     }
 
     if ((uint32_t)row < model->view.nodes_count) {

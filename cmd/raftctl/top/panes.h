@@ -26,6 +26,9 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
 void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
                    const char *text);
 
+/* Are so many columns at the pen still the plain line of a border? */
+bool top_pane_is_free(const struct top_pen *pen, int columns);
+
 /* Returns a pen for a row inside of the border, from 0. Row -1 is the upper border. */
 struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, int row);
 
@@ -60,8 +63,8 @@ uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box 
 enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
                                           uint64_t length);
 
-/* Returns how many entries of each log are shown; 0 if the logs are drawn as bars. */
-uint32_t top_pane_logs_entries(const struct top_model *model, const struct top_box *box);
+/* Returns the rows that the whole explanation of the election needs, with the border. */
+int top_pane_votes_rows(const struct top_model *model, int width);
 
 /* Returns the place of the first message that is shown. */
 uint32_t top_pane_messages_first(const struct top_model *model, const struct top_box *box);

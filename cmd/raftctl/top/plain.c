@@ -30,7 +30,7 @@ static int read_env_number(const char *name, int fallback)
 static void read_source(const struct top_source *source, struct top_model *model, int width,
                         int height)
 {
-    struct top_needs needs = {.entries = 0};
+    struct top_needs needs = {.held = false};
     top_view_needs(model, width, height, &needs);
     source->read(source->context, &needs, model);
 }

@@ -22,17 +22,41 @@ static void click(struct top_model *model, enum top_pane pane, const struct top_
     }
 }
 
-uint32_t top_pointer_press(struct top_model *model, const struct top_layout *layout,
-                           const struct top_mouse *mouse)
+static void click_panes(struct top_model *model, const struct top_frame *frame,
+                        const struct top_mouse *mouse)
 {
-    bool is_main = model->mode == TOP_MODE_NODES || model->mode == TOP_MODE_HELD;
-    for (uint32_t i = 0; i < TOP_PANE_COUNT && is_main && mouse->button == BUTTON_LEFT; i++) {
-        const struct top_box *box = &layout->boxes[i];
+    struct top_layout layout;
+    top_layout_make(model, frame->width, frame->height, &layout);
+
+    for (uint32_t i = 0; i < TOP_PANE_COUNT; i++) {
+        const struct top_box *box = &layout.boxes[i];
         int row = mouse->y - box->y - 1;
         if (mouse->x >= box->x && mouse->x < box->x + box->width && row >= 0 &&
             row < box->rows - TOP_BORDER_ROWS) {
             click(model, (enum top_pane)i, box, row);
         }
+    }
+}
+
+static uint32_t find_button(const struct top_frame *frame, const struct top_mouse *mouse)
+{
+    for (uint32_t i = 0; i < frame->buttons_count; i++) {
+        const struct top_button *button = &frame->buttons[i];
+        if (mouse->y == button->y && mouse->x >= button->x && mouse->x < button->end) {
+            return button->key;
+        }
+    }
+    return 0;
+}
+
+uint32_t top_pointer_press(struct top_model *model, const struct top_frame *frame,
+                           const struct top_mouse *mouse)
+{
+    bool is_main = model->mode == TOP_MODE_NODES || model->mode == TOP_MODE_HELD;
+    if (is_main && mouse->button == BUTTON_LEFT) {
+        model->notice[0] = '\0';
+        click_panes(model, frame, mouse);
+        return find_button(frame, mouse);
     }
 
     if (mouse->button == WHEEL_UP) {

@@ -22,7 +22,9 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
     /* The ring reuses its oldest columns, so the new ones start from 0. */
     uint64_t new_columns = column > rates->column ? column - rates->column : 0;
     for (uint64_t i = 0; i < new_columns && i < TOP_RATES_COLUMNS; i++) {
-        rates->counts[(column - i) % TOP_RATES_COLUMNS] = 0;
+        uint64_t *count = &rates->counts[(column - i) % TOP_RATES_COLUMNS];
+        rates->peak = MAX(rates->peak, *count * COLUMNS_PER_SECOND);
+        *count = 0;
     }
     rates->column += new_columns;
 
@@ -39,6 +41,18 @@ void top_rates_add(struct top_rates *rates, uint64_t now_ms, uint64_t commit)
     }
 
     rates->commit = commit;
+}
+
+void top_rates_recall(struct top_rates *rates, uint64_t ms, uint64_t commit)
+{
+    if (rates->point_ms != 0 && ms > rates->point_ms && commit > rates->point_commit) {
+        uint64_t columns = MAX(1, (ms - rates->point_ms + TOP_RATES_MS / 2) / TOP_RATES_MS);
+        rates->peak =
+            MAX(rates->peak, (commit - rates->point_commit) * COLUMNS_PER_SECOND / columns);
+    }
+
+    rates->point_ms = ms;
+    rates->point_commit = MAX(rates->point_commit, commit);
 }
 
 static uint64_t count_at(const struct top_rates *rates, uint32_t age)
@@ -74,10 +88,10 @@ uint64_t top_rates_now(const struct top_rates *rates)
 
 uint64_t top_rates_peak(const struct top_rates *rates)
 {
-    uint64_t peak = 0;
-    for (uint32_t age = 0; age + COLUMNS_PER_SECOND <= TOP_RATES_COLUMNS; age++) {
-        uint64_t second = sum_second(rates, age);
-        peak = MAX(peak, second);
+    uint64_t peak = rates->peak;
+    for (uint32_t age = 0; age < TOP_RATES_COLUMNS; age++) {
+        uint64_t rate = top_rates_at(rates, age);
+        peak = MAX(peak, rate);
     }
     return peak;
 }

@@ -9,6 +9,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
+#include "common/command.h"
+#include "top/timers.h"
 
 void top_request_refuse(struct top_model *model, const char *what, const char *why)
 {
@@ -51,10 +54,19 @@ static void expand(const struct top_model *model, const char *command, bool igno
     }
 }
 
+/* A simulation has no clients whose inputs a step would have to pass, and its own `step`. */
+static const char *find_command(const struct top_model *model, const struct top_key *key)
+{
+    if (key->act == TOP_ACT_STEP && model->simulated) {
+        return "step";
+    }
+    return key->command != NULL ? key->command : "";
+}
+
 void top_request_expand(const struct top_model *model, const struct top_key *key, char *text,
                         size_t bytes)
 {
-    expand(model, key->command != NULL ? key->command : "", key->ignores_tags, text, bytes);
+    expand(model, find_command(model, key), key->ignores_tags, text, bytes);
 }
 
 void top_request_command(const struct top_model *model, const char *command,
@@ -200,11 +212,32 @@ static void request_time(struct top_model *model, const struct top_key *key,
     bool thaws = top_request_reversal(model, key) != NULL;
     has_tags &= !(thaws && model->view.frozen); /* A frozen cluster thaws only as a whole. */
 
-    /* With --message a step does not stop at the inputs of clients. */
-    bool is_to_message = key->act == TOP_ACT_STEP && !model->simulated;
-    snprintf(command, sizeof command, "%s%s%s", thaws ? "thaw" : key->command,
-             is_to_message ? " --message" : "", has_tags ? " %n" : "");
+    snprintf(command, sizeof command, "%s%s", thaws ? "thaw" : find_command(model, key),
+             has_tags ? " %n" : "");
     top_request_command(model, command, request);
+}
+
+static void request_speed(struct top_model *model, bool is_faster, struct top_request *request)
+{
+    /* After quick presses, the view does not show the rate of the last one yet. */
+    uint64_t rate = model->simulated ? model->simulated_rate : model->view.rate;
+    if (model->asked_rate != 0 && model->real < model->asked_rate_at + NS_PER_S &&
+        !model->simulated) {
+        rate = model->asked_rate;
+    }
+
+    uint64_t next = top_timers_next_rate(rate, is_faster);
+    if (next == 0) {
+        top_request_refuse(model, "rate",
+                           is_faster ? "this is the fastest step; type :rate X for other speeds"
+                                     : "this is the slowest speed; press f to stop time");
+        return;
+    }
+
+    model->asked_rate = next;
+    model->asked_rate_at = model->real;
+    snprintf(request->text, sizeof request->text, "rate %g", (double)next / REAL_RATE_PPM);
+    request->want = TOP_WANT_RUN;
 }
 
 /* Pauses or isolates the nodes. If all of them are in this state already, ends it instead. */
@@ -354,6 +387,8 @@ void top_request_key(struct top_model *model, const struct top_key *key,
 {
     if (key->act == TOP_ACT_FREEZE || key->act == TOP_ACT_STEP) {
         request_time(model, key, request);
+    } else if (key->act == TOP_ACT_SPEED) {
+        request_speed(model, key->key == '+', request);
     } else if (key->act == TOP_ACT_PAUSE || key->act == TOP_ACT_ISOLATE) {
         request_toggle(model, key, request);
     } else if (key->act == TOP_ACT_KILL_LEADER) {

@@ -18,6 +18,7 @@
 #define NCURSES_WIDECHAR 1
 #include <curses.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "common/palette.h"
 #include "serializer/base64.h"
@@ -41,6 +42,10 @@ struct top_screen {
     enum palette_model model; /* PALETTE_BASIC if there is no colour */
     bool redraws_all;         /* the next frame clears the terminal first */
     bool mouse;               /* the reports of the mouse are on */
+    struct top_cell *drawn;   /* the cells of the last frame; owned */
+    size_t drawn_room;
+    int drawn_width;
+    int drawn_height;
 };
 
 /* The colour of each curses pair. */
@@ -267,6 +272,7 @@ void top_screen_close(struct top_screen **screen)
     if (closed->input != stdin) {
         fclose(closed->input);
     }
+    free(closed->drawn);
     free(closed);
 }
 
@@ -326,6 +332,48 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
     mvadd_wch(y, x, &wide);
 }
 
+static bool are_equal(const struct top_cell *one, const struct top_cell *other, int count)
+{
+    for (int x = 0; x < count; x++) {
+        if (one[x].rune != other[x].rune || one[x].style != other[x].style ||
+            memcmp(one[x].accents, other[x].accents, sizeof one[x].accents) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Passing a cell to ncurses costs more than drawing it into the frame, so unchanged rows are left
+ * out. Of the others, ncurses sends only the cells that differ from what the terminal shows. */
+static void put_rows(struct top_screen *screen, const struct top_frame *frame)
+{
+    size_t count = (size_t)frame->width * (size_t)frame->height;
+    bool is_new = screen->redraws_all || frame->width != screen->drawn_width ||
+                  frame->height != screen->drawn_height;
+    if (is_new) {
+        erase();
+    }
+
+    for (int y = 0; y < frame->height; y++) {
+        const struct top_cell *row = top_frame_at(frame, 0, y);
+        if (!is_new && are_equal(row, screen->drawn + (row - frame->cells), frame->width)) {
+            continue;
+        }
+
+        move(y, 0);
+        clrtoeol(); /* A wide character could otherwise blank its new neighbour. */
+        for (int x = 0; x < frame->width; x++) {
+            put_cell(screen, x, y, &row[x]);
+        }
+    }
+
+    screen->drawn =
+        raft_array_reserve(screen->drawn, &screen->drawn_room, count, sizeof *screen->drawn);
+    memcpy(screen->drawn, frame->cells, count * sizeof *screen->drawn);
+    screen->drawn_width = frame->width;
+    screen->drawn_height = frame->height;
+}
+
 void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
 {
     int width = 0;
@@ -337,12 +385,7 @@ void top_screen_draw(struct top_screen *screen, const struct top_frame *frame)
         screen->redraws_all = true;
     }
 
-    erase(); /* ncurses sends only the cells that differ from what the terminal shows. */
-    for (int y = 0; y < frame->height; y++) {
-        for (int x = 0; x < frame->width; x++) {
-            put_cell(screen, x, y, top_frame_at(frame, x, y));
-        }
-    }
+    put_rows(screen, frame);
 
     bool cursor = frame->cursor_x >= 0;
     curs_set(cursor ? 1 : 0);

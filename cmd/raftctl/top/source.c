@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "control/exits.h"
 
 enum { NEWER_EVENTS = 20000 }; /* One read goes at most this far past the view's last event. */
@@ -47,6 +48,8 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
         } else if (item.kind == RAFT_ARCHIVE_GAP) {
             list_gap(model, &item.gap);
             top_model_gap(model);
+        } else if (item.kind == RAFT_ARCHIVE_COMMIT) {
+            top_rates_recall(&model->rates, item.real / NS_PER_MS, item.commit);
         } else if (item.is_after_gap) {
             top_model_resume(model, item.state, item.real);
         }

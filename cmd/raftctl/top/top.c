@@ -117,7 +117,8 @@ static uint64_t read_clock(const struct top *top)
     return top->live ? top_live_time(top->live) : top->model.real;
 }
 
-/* Finds which optional data (logs, messages) the screen needs. Returns true if that has changed. */
+/* Finds which optional data (messages, usage) the screen needs. Returns true if that has changed.
+ */
 static bool update_needs(struct top *top)
 {
     struct top_needs old = top->needs;
@@ -125,8 +126,8 @@ static bool update_needs(struct top *top)
     int height = 0;
     top_screen_size(&width, &height);
     top_view_needs(&top->model, width, height, &top->needs);
-    return old.entries != top->needs.entries || old.held != top->needs.held ||
-           old.messages != top->needs.messages || old.usage != top->needs.usage;
+    return old.held != top->needs.held || old.messages != top->needs.messages ||
+           old.usage != top->needs.usage;
 }
 
 static uint64_t choose_interval_ms(const struct top *top)
@@ -194,13 +195,10 @@ static void suspend(struct top *top)
 /* Clicks select; the wheel moves like the arrow keys. Returns the key to press; 0 = none. */
 static uint32_t press_mouse(struct top *top)
 {
-    struct top_layout layout;
     if (!top->model.has_mouse) {
         return 0;
     }
-
-    top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
-    return top_pointer_press(&top->model, &layout, &top->keyboard.mouse);
+    return top_pointer_press(&top->model, &top->frame, &top->keyboard.mouse);
 }
 
 static void scroll_events(struct top *top, int pages)
@@ -209,7 +207,7 @@ static void scroll_events(struct top *top, int pages)
     top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
     int rows = layout.boxes[TOP_PANE_EVENTS].rows - TOP_BORDER_ROWS;
     if (rows > 0) {
-        top_eventlog_scroll(&top->model.log, top->model.filter, rows, pages);
+        top_eventlog_scroll(&top->model.log, rows, pages);
     }
 }
 
@@ -220,6 +218,21 @@ static void copy_marked(struct top *top)
     top_screen_copy(text);
     snprintf(top->model.notice, sizeof top->model.notice,
              "asked the terminal to copy (needs OSC 52): %.60s", text);
+}
+
+/* The prompt line says it, because a notice would cover the keys that can be clicked. */
+static void announce_mouse(struct top *top)
+{
+    struct top_model *model = &top->model;
+    const char *text =
+        model->has_mouse ? "on: click a node, a message or a key; o turns it off" : "off";
+    if (model->prompt.state == TOP_RUN_RUNNING) {
+        snprintf(model->notice, sizeof model->notice, "mouse %s", text);
+        return;
+    }
+
+    model->prompt = (struct top_prompt){.state = TOP_RUN_DONE, .since = model->real};
+    snprintf(model->prompt.result, sizeof model->prompt.result, "mouse %s", text);
 }
 
 static void press_key(struct top *top, uint32_t key)
@@ -271,9 +284,7 @@ static void press_key(struct top *top, uint32_t key)
         return;
     case TOP_WANT_MOUSE:
         top_screen_mouse(top->screen, top->model.has_mouse);
-        snprintf(top->model.notice, sizeof top->model.notice, "%s",
-                 top->model.has_mouse ? "mouse on: click a node or a message; o turns it off"
-                                      : "mouse off");
+        announce_mouse(top);
         return;
     case TOP_WANT_COPY:
         copy_marked(top);

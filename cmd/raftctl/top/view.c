@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "top/panes.h"
 
-enum { EXPLAINED_ENTRIES = 16 };  /* of each log, for the explanation if no log is shown */
 enum { NOTATION_WIDTH_MIN = 80 }; /* A narrower screen does not explain the notation. */
 
 /* Draws the panes, moved down by some rows. */
@@ -168,13 +167,7 @@ void top_view_needs(const struct top_model *model, int width, int height, struct
 {
     struct top_layout layout;
     top_layout_make(model, width, height, &layout);
-    needs->entries = top_pane_logs_entries(model, &layout.boxes[TOP_PANE_LOGS]);
     needs->held = top_model_is_frozen(model);
-
-    if (needs->held && needs->entries == 0) {
-        needs->entries = EXPLAINED_ENTRIES;
-    }
-
     needs->messages = !needs->held && layout.boxes[TOP_PANE_MESSAGES].rows > 0;
     needs->usage =
         model->mode == TOP_MODE_INSPECT || layout.boxes[TOP_PANE_NODES].width >= TOP_USAGE_WIDTH;

@@ -5,6 +5,7 @@
  */
 #include "top/why.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,8 +26,8 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
                      struct raft_scene *scene)
 {
     const struct top_log *log = &model->details.logs[node->slot];
+    const struct raft_runs *runs = &log->runs;
     struct raft_scene_node *scene_node = raft_scene_take(scene, node->id);
-    bool is_known = node->node.last == 0 || log->count > 0;
     scene_node->votes = (node->member & RAFT_MEMBER_VOTER) != 0 && !raft_view_lacks_vote(node);
     scene_node->learns = !scene_node->votes && node->member != 0;
     scene_node->is_frozen = node->frozen;
@@ -45,15 +46,63 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
         scene_node->role = RAFT_SCENE_FOLLOWER;
     }
 
-    for (uint32_t i = 0; i < log->count && model->view.frozen; i++) {
-        if (log->terms[i] != 0) {
-            raft_scene_append(scene_node, log->first + i, log->terms[i], 1);
-        }
-        is_known &= log->terms[i] != 0 || log->first + i <= model->view.commit;
+    for (uint32_t i = 0; i < runs->count && model->view.frozen; i++) {
+        const struct raft_run *run = &runs->list[i];
+        raft_scene_append(scene_node, run->first, run->term,
+                          raft_runs_end(runs, i) - run->first + 1);
+    }
+    raft_scene_forget_terms(scene_node);
+
+    if (node->node.last == 0) {
+        return true;
+    }
+    return log->state == TOP_LOG_CURRENT && runs->count > 0 &&
+           runs->list[0].first <= model->view.commit + 1;
+}
+
+/* Writes one sentence for the nodes in `places`, which have the same conflict. */
+static void name_conflict(const struct raft_view *view, const struct raft_conflict *conflict,
+                          uint64_t places, struct top_why *why)
+{
+    raft_id ids[RAFT_NODES_MAX];
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        ids[i] = view->nodes[i].id;
     }
 
-    raft_scene_forget_terms(scene_node);
-    return is_known;
+    char entries[64];
+    bool is_one = conflict->count == 1;
+    snprintf(entries, sizeof entries, is_one ? "Entry %" PRIu64 : "Entries %" PRIu64 "-%" PRIu64,
+             conflict->first, conflict->first + conflict->count - 1);
+    raft_text_append(why->more, sizeof why->more,
+                     "%s of %s conflict%s with the leader's log, and will be removed. ", entries,
+                     raft_text_nodes(ids, view->nodes_count, places, RAFT_NODES_SENTENCE).text,
+                     is_one ? "s" : "");
+}
+
+static void name_conflicts(const struct top_model *model, struct top_why *why)
+{
+    const struct raft_view *view = &model->view;
+    struct raft_conflict conflicts[RAFT_NODES_MAX];
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        conflicts[i] = top_details_conflict(&model->details, view, &view->nodes[i]);
+    }
+
+    uint64_t named = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (conflicts[i].first == 0 || (named >> i & 1) != 0) {
+            continue;
+        }
+
+        uint64_t places = 0;
+        for (uint32_t other = i; other < view->nodes_count; other++) {
+            if (conflicts[other].first == conflicts[i].first &&
+                conflicts[other].count == conflicts[i].count) {
+                places |= UINT64_C(1) << other;
+            }
+        }
+        name_conflict(view, &conflicts[i], places, why);
+        named |= places;
+    }
 }
 
 static void name_stale(const struct raft_view *view, struct top_why *why)
@@ -85,12 +134,13 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
         is_scene_complete &= add_node(model, &view->nodes[i], &scene);
     }
 
-    /* Logs are explained only in a frozen cluster. Otherwise they were read at different
-     * moments. */
+    /* Copies of an entry are counted only in a frozen cluster. Otherwise the logs were read at
+     * different moments. */
     if (is_scene_complete && view->frozen) {
         raft_scene_explain(&scene, &sentence);
     }
-    if (sentence.text[0] == '\0') {
+    bool explains_logs = sentence.text[0] != '\0';
+    if (!explains_logs) {
         raft_scene_explain_majority(&scene, &sentence);
     }
 
@@ -100,6 +150,9 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
                        headline);
     set_text(why, TOP_PLAIN, headline, has_cut_links ? "Some links are cut. " : "");
     name_stale(view, why);
+    if (!explains_logs) {
+        name_conflicts(model, why);
+    }
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
 
@@ -116,8 +169,7 @@ static bool explain_stall(const struct top_model *model, struct top_why *why)
     char cause[RAFT_OUTAGE_TEXT];
     char text[RAFT_OUTAGE_TEXT + 64];
     raft_outage_describe_cause(present, cause);
-    snprintf(text, sizeof text, "n%u leads, but writes are stalled: %s.", present->cause.leader,
-             cause);
+    snprintf(text, sizeof text, "n%u leads, but writes wait: %s.", present->cause.leader, cause);
     set_text(why, TOP_RED, text, "");
     return true;
 }
@@ -178,6 +230,7 @@ static void explain_reason(const struct top_model *model, const struct raft_reas
                     reason->kind == RAFT_REASON_CUT;
     set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason->text, "");
     name_stale(&model->view, why);
+    name_conflicts(model, why);
     raft_text_append(why->more, sizeof why->more, "%s", reason->more);
 
     size_t length = strlen(why->text);
@@ -233,23 +286,4 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     if (!model->simulated && raft_reasons_frozen(view, &reason)) {
         raft_text_append(why->more, sizeof why->more, " %s", reason.text);
     }
-}
-
-/* An entry beyond the leader's log differs if its term is older, because the leader appends only
- * entries of its own term. Returns false for a user's program, because raftctl knows its log only
- * from its messages. */
-bool top_why_differs(const struct top_model *model, raft_index index, raft_term term)
-{
-    const struct raft_view_node *leader = raft_view_find(&model->view, model->view.leader);
-    if (!model->view.frozen || leader == NULL || term == 0 ||
-        !raft_view_knows(leader, RAFT_KNOWN_INVARIANTS)) {
-        return false;
-    }
-
-    if (index > leader->node.last) {
-        return term < leader->node.term;
-    }
-
-    raft_term term_at_leader = top_log_term(&model->details.logs[leader->slot], index);
-    return term_at_leader != 0 && term_at_leader != term;
 }

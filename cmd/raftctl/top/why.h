@@ -3,8 +3,8 @@
  * Says what goes on in the cluster and why, and which key helps.
  *
  * The sentences are those of `status` (timeline/reasons.h) and of the web page (recording/scene.h,
- * where a scene is the state of all nodes at one moment). Logs are explained only in a frozen
- * cluster: otherwise they were read at different moments.
+ * where a scene is the state of all nodes at one moment). Conflicts between logs are named
+ * at any time. The progress of an entry is explained only in a frozen cluster.
  */
 #ifndef RAFTCTL_TOP_WHY_H
 #define RAFTCTL_TOP_WHY_H
@@ -20,8 +20,5 @@ struct top_why {
 };
 
 void top_why_find(const struct top_model *model, struct top_why *why);
-
-/* Does an entry with this index and term contradict the log of the present leader? */
-bool top_why_differs(const struct top_model *model, raft_index index, raft_term term);
 
 #endif

@@ -247,9 +247,9 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
     return true;
 }
 
-/* Returns the votes that a candidate has counted. Prefers its record to the events, because its own
- * vote counts only when it is on disk. */
-static uint32_t count_received(const struct raft_view_node *node,
+/* Prefers the record to the events, because a candidate's own vote counts only when it is on disk.
+ */
+uint32_t raft_reasons_received(const struct raft_view_node *node,
                                const struct raft_candidacy *candidacy)
 {
     const struct raft_shm_node *record = &node->node;
@@ -290,7 +290,7 @@ static void write_candidate(const struct present *present, const struct raft_can
                             struct raft_reason *reason)
 {
     const struct raft_view *view = present->view;
-    uint32_t counted = count_received(raft_view_find(view, candidacy->id), candidacy);
+    uint32_t counted = raft_reasons_received(raft_view_find(view, candidacy->id), candidacy);
     uint32_t sent = count_in_flight(view, candidacy);
     const char *pre = candidacy->has_requested_votes ? "" : "pre-";
 

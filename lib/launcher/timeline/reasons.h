@@ -53,6 +53,10 @@ bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reaso
 uint32_t raft_reasons_reached(const struct raft_view *view, const struct raft_view_node *node,
                               uint32_t half);
 
+/* Returns the votes or pre-votes that a running candidate has counted so far. */
+uint32_t raft_reasons_received(const struct raft_view_node *node,
+                               const struct raft_candidacy *candidacy);
+
 /* Returns why a leader has stepped down, for 1 + enum raft_step_down_reason; else "". */
 const char *raft_reasons_step_down(uint64_t reason);
 

@@ -84,7 +84,7 @@ process_all() {
   screen_keys Escape
   screen_until 'cancelled with Esc'
   screen_keys H
-  screen_until 'healed'
+  screen_until '3/3 up .* healthy'
   [[ $("$raftctl" events) != *freeze* ]]
 }
 

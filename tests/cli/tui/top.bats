@@ -209,9 +209,9 @@ describe_terminal() {
   screen_until ':version +raftctl'
   screen_keys / 'no such words'
   screen_until 'Events /no such words'
-  screen_until_not ' election won'
+  screen_until_not 'no node n9'
   screen_keys Escape
-  screen_until ' election won'
+  screen_until 'no node n9'
   screen_keys '?'
   screen_until 'kill, then start'
   screen_keys Escape

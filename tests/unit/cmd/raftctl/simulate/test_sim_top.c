@@ -64,7 +64,7 @@ static void run_line(const char *line)
 
 static void read_model(void)
 {
-    source->read(source->context, &(struct top_needs){.entries = 2}, &model);
+    source->read(source->context, &(struct top_needs){.held = true}, &model);
     assert_false(source->has_changed(source->context));
 }
 
@@ -136,7 +136,8 @@ static void time_passes_at_its_rate_until_a_breakpoint_or_the_end(void **state)
 static uint32_t count_events(const char *filter)
 {
     const struct top_event *events[8];
-    return top_eventlog_list(&model.log, filter, events, 8);
+    top_eventlog_filter(&model.log, filter);
+    return top_eventlog_list(&model.log, events, 8);
 }
 
 static void look_at_positions(void)
@@ -146,9 +147,9 @@ static void look_at_positions(void)
     assert_string_equal(model.caption, "one");
     assert_string_equal(model.failure, "");
     assert_true(model.view.nodes[1].parked && !model.view.nodes[2].parked);
-    const struct top_log *log = &model.details.logs[0];
-    assert_true(log->id == 1 && log->first == 3 && log->count == 2);
-    assert_true(log->terms[0] == 4 && log->terms[1] == 4);
+    const struct raft_runs *runs = &model.details.logs[0].runs;
+    assert_true(runs->last == 4 && runs->count == 3);
+    assert_true(runs->list[2].first == 3 && runs->list[2].term == 4);
     assert_true(model.details.held_count == 1 && model.details.held_more == 0);
     assert_true(model.details.held[0].node == 2 && model.details.held[0].message.peer == 1);
     assert_int_equal(model.details.held[0].message.raft.append.count, 1);

@@ -8,7 +8,8 @@
 static uint32_t count_shown(const char *filter)
 {
     const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
-    return top_eventlog_list(&tf_model.log, filter, events, TOP_FRAME_HEIGHT_MAX);
+    top_eventlog_filter(&tf_model.log, filter);
+    return top_eventlog_list(&tf_model.log, events, TOP_FRAME_HEIGHT_MAX);
 }
 
 /* A filter shows routine events too; Esc clears it. */
@@ -34,21 +35,26 @@ static void test_filter(void **state)
     assert_int_equal(count_shown("no such words"), 0);
 }
 
-/* Many routine events do not displace notable ones. Events are in order of arrival. */
+/* The events of many writes displace neither notable nor routine ones. Events are in order of
+ * arrival. */
 static void test_flood(void **state)
 {
     (void)state;
     tf_begin(3);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND}, 9, "kill n1");
-    for (int i = 0; i < 3 * TOP_EVENTS_KEPT; i++) {
+    tf_trace(2, RAFT_TRACE_VOTE_GRANTED, 1, 8);
+    for (int i = 0; i < 3 * TOP_EVENTS_PER_WRITE_KEPT; i++) {
         tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_SUBSTATE,
                                          .node = 2,
                                          .substate.state = RAFT_SUBSTATE_COMMITTED},
                  1, "committed");
     }
     assert_int_equal(count_shown(""), 1);
+    assert_int_equal(count_shown("vote"), 1);
+
     const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
-    uint32_t count = top_eventlog_list(&tf_model.log, ".", events, TOP_FRAME_HEIGHT_MAX);
+    top_eventlog_filter(&tf_model.log, ".");
+    uint32_t count = top_eventlog_list(&tf_model.log, events, TOP_FRAME_HEIGHT_MAX);
     assert_int_equal(count, TOP_FRAME_HEIGHT_MAX);
     for (uint32_t i = 1; i < count; i++) {
         assert_true(events[i]->order < events[i - 1]->order);
@@ -109,6 +115,67 @@ static void test_step_down(void **state)
     step_down(2);
     assert_int_equal(count_shown(""), 2);
     assert_int_equal(count_shown("stepped"), 4);
+
+    /* A killed leader comes back as a follower. */
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                     .node = 3,
+                                     .role.to = RAFT_ROLE_LEADER},
+             1, "");
+    tf_kill(3);
+    uint32_t before = count_shown("");
+    step_down(3);
+    assert_int_equal(count_shown(""), before);
+}
+
+static void refuse(raft_id voter, const char *text)
+{
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = voter,
+                                     .trace.code = RAFT_TRACE_VOTE_REFUSED},
+             1, text);
+}
+
+static void test_refusals_are_shown_once_and_counted(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    refuse(2, "behind");
+    refuse(5, "behind");
+    refuse(4, "alive");
+    refuse(3, "behind");
+    tf_expect(80, 24, "n2   behind (also n3 n5)", true);
+
+    refuse(4, "alive");
+    refuse(2, "behind");
+    tf_expect(80, 24, "n2   behind (also n3 n5; 4 times)", true);
+    tf_expect(80, 24, "n4   alive (2 times)", true);
+    assert_int_equal(count_shown("behind"), 4);
+    tf_expect(80, 24, "times)", false);
+
+    time_out(1); /* After other news, a refusal is news again. */
+    refuse(2, "behind");
+    assert_int_equal(count_shown(""), 4);
+}
+
+static void test_filter_with_expressions(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    refuse(2, "its log is behind (a)");
+    refuse(4, "a leader is alive");
+    time_out(1);
+    time_out(1);
+    assert_int_equal(count_shown("BEHIND|alive"), 2);
+    assert_int_equal(count_shown("^n[12] "), 3);
+    assert_int_equal(count_shown("behind (a)"), 1);
+    assert_int_equal(count_shown("!behind|alive"), 1);
+    assert_int_equal(count_shown("!"), 3);
+
+    tf_type("/behind (");
+    tf_expect(80, 24, "its log is behind", true);
+    tf_expect(80, 24, "invalid regular expression", true);
+    tf_type("b)");
+    tf_expect(80, 24, "No event matches", true);
 }
 
 /* A result disappears from the prompt after some time; a failure stays in the list of events. */
@@ -170,11 +237,11 @@ static void test_each_kind_is_notable_or_routine_and_has_its_colour(void **state
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct top_event *shown = NULL;
-        memset(&tf_model.log, 0, sizeof tf_model.log);
+        top_eventlog_finish(&tf_model.log);
         top_eventlog_add(&tf_model.log,
                          &(struct raft_shm_event){
                              .type = rows[i].type, .node = 2, .numbers = {rows[i].a, rows[i].b}});
-        (void)top_eventlog_list(&tf_model.log, "", &shown, 1);
+        (void)top_eventlog_list(&tf_model.log, &shown, 1);
         assert_int_equal(shown != NULL ? shown->style : ROUTINE, rows[i].style);
     }
 }
@@ -211,6 +278,7 @@ static void test_filter_finds_each_event_once(void **state)
     top_eventlog_note(&tf_model.log, 1, TOP_PLAIN, true, "old");
     assert_int_equal(count_shown("old"), 2);
     assert_int_equal(count_shown("y"), TOP_FRAME_HEIGHT_MAX); /* "you" */
+    tf_expect(80, 24, "raftctl events", true);                /* It has the dropped ones. */
 }
 
 static void test_lines_of_a_step_become_events(void **state)
@@ -290,6 +358,8 @@ int main(void)
         cmocka_unit_test(test_flood),
         cmocka_unit_test(test_repeated_timeouts),
         cmocka_unit_test(test_step_down),
+        cmocka_unit_test(test_refusals_are_shown_once_and_counted),
+        cmocka_unit_test(test_filter_with_expressions),
         cmocka_unit_test(test_result_disappears),
         cmocka_unit_test(test_each_kind_is_notable_or_routine_and_has_its_colour),
         cmocka_unit_test(test_timeout_after_a_restart_is_shown),

@@ -61,6 +61,7 @@ static void open_nodes(struct raft_json *(*answer)(void *, uint32_t, const struc
     }
     standing = 1000;
     tf_begin(NODES);
+    tf_node(1)->node.last = tf_node(2)->node.last = 0; /* An empty log is not requested. */
     fetcher = top_fetcher_create(&paths);
 }
 
@@ -132,7 +133,6 @@ static void messages_that_do_not_fit_are_counted(void **state)
 }
 
 static const char *answer_text; /* a ' stands for a " */
-static int64_t asked_first, asked_last;
 
 static struct raft_json *answer_with_text(void *context, uint32_t client,
                                           const struct raft_json *request)
@@ -140,9 +140,7 @@ static struct raft_json *answer_with_text(void *context, uint32_t client,
     char text[1024];
     char why[128];
     struct raft_json *answer = NULL;
-    (void)context, (void)client;
-    asked_first = raft_json_integer(request, "first", 0);
-    asked_last = raft_json_integer(request, "last", 0);
+    (void)context, (void)client, (void)request;
     snprintf(text, sizeof text, "%s", answer_text);
     for (char *at = text; (at = strchr(at, '\'')) != NULL;) {
         *at = '"';
@@ -203,33 +201,74 @@ static void each_message_has_the_content_that_its_node_tells(void **state)
     close_nodes();
 }
 
+/* Each digit is the term of one entry; 0 is an unknown one. */
+static void expect_terms(raft_id id, const char *wanted)
+{
+    const struct raft_runs *runs = &tf_model.details.logs[id - 1].runs;
+    char terms[32] = "";
+    for (raft_index index = 1; index <= runs->last; index++) {
+        terms[index - 1] = (char)('0' + raft_runs_term(runs, index));
+    }
+    assert_string_equal(terms, wanted);
+}
+
+static const char two_runs[] =
+    "{'ok':true,'last':4,'runs':[{'first':1,'term':5},{'first':3,'term':7}]}";
+
 static void a_log_is_requested_only_if_its_terms_do_not_follow(void **state)
 {
-    const struct top_needs needs = {.entries = 4};
-    const struct top_log *log = &tf_model.details.logs[1];
+    const struct top_needs needs = {.held = false};
     struct raft_shm_node *node = &tf_node(2)->node;
     (void)state;
     open_nodes(answer_with_text);
-    tf_node(1)->has_record = false;
-    node->first = 7;
-    node->last = 9;
-    answer_text = "{'ok':true,'entries':[{'index':7,'term':5},{'term':6},{'term':7}]}";
+    node->last = 4;
+    answer_text = two_runs;
     assert_int_equal(fetch(needs), 1);
-    assert_true(asked_first == 7 && asked_last == 9 && log->first == 6);
-    assert_memory_equal(log->terms, ((raft_term[]){0, 5, 6, 7}), 4 * sizeof log->terms[0]);
+    expect_terms(2, "5577");
 
     standing++;
-    node->last = 11;
+    node->last = 6;
     assert_int_equal(fetch(needs), 0);
-    assert_memory_equal(log->terms, ((raft_term[]){6, 7, 7, 7}), 4 * sizeof log->terms[0]);
+    expect_terms(2, "557777");
     node->edited = 1; /* `poke` may have changed earlier entries. */
     tf_model.view.seq++;
     assert_int_equal(fetch(needs), 1);
-    assert_true(asked_first == 8 && asked_last == 11);
 
+    /* After an election the former log is drawn until the answer comes, but not for ever. */
+    node->last_term = 8;
+    top_fetcher_read(fetcher, &needs, &tf_model);
+    assert_int_equal(tf_model.details.logs[1].state, TOP_LOG_OUTDATED);
+    standing++;
+    top_fetcher_read(fetcher, &needs, &tf_model);
+    expect_terms(2, "000008");
+
+    node->last_term = 7;
     tf_node(2)->id = 3; /* A new node has the slot, and does not answer. */
     assert_int_equal(fetch(needs), 0);
-    assert_memory_equal(log->terms, ((raft_term[]){0, 0, 0, 7}), 4 * sizeof log->terms[0]);
+    expect_terms(2, "000007");
+    close_nodes();
+}
+
+static void a_killed_node_keeps_its_log(void **state)
+{
+    const struct top_needs needs = {.held = false};
+    (void)state;
+    open_nodes(answer_with_text);
+    answer_text = two_runs;
+    tf_node(2)->node.last = 4;
+
+    /* n1 was never asked. Its log follows from that of n2, unless a user has edited a log. */
+    tf_node(1)->process = RAFT_SHM_PROCESS_DOWN;
+    tf_node(1)->node.last = 3;
+    tf_node(1)->node.last_term = 5;
+    assert_int_equal(fetch(needs), 1);
+    expect_terms(1, "555");
+
+    tf_node(2)->process = RAFT_SHM_PROCESS_DOWN;
+    tf_model.view.edited = true;
+    assert_int_equal(fetch(needs), 0);
+    expect_terms(1, "005");
+    expect_terms(2, "5577");
     close_nodes();
 }
 
@@ -248,6 +287,7 @@ int main(void)
         cmocka_unit_test(messages_that_do_not_fit_are_counted),
         cmocka_unit_test(each_message_has_the_content_that_its_node_tells),
         cmocka_unit_test(a_log_is_requested_only_if_its_terms_do_not_follow),
+        cmocka_unit_test(a_killed_node_keeps_its_log),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

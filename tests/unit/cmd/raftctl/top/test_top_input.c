@@ -184,14 +184,14 @@ static void test_events_scroll(void **state)
     for (char text[] = "a"; text[0] <= 'h'; text[0]++) {
         top_eventlog_note(&tf_model.log, TF_NOW, TOP_PLAIN, false, text);
     }
-    top_eventlog_scroll(&tf_model.log, "", 3, 1);
+    top_eventlog_scroll(&tf_model.log, 3, 1);
     top_eventlog_note(&tf_model.log, TF_NOW, TOP_PLAIN, false, "i");
-    assert_int_equal(top_eventlog_list(&tf_model.log, "", events, 3), 3);
+    assert_int_equal(top_eventlog_list(&tf_model.log, events, 3), 3);
     assert_string_equal(events[0]->text, "e");
-    top_eventlog_scroll(&tf_model.log, "", 3, 1);
-    assert_int_equal(top_eventlog_list(&tf_model.log, "", events, 3), 3);
+    top_eventlog_scroll(&tf_model.log, 3, 1);
+    assert_int_equal(top_eventlog_list(&tf_model.log, events, 3), 3);
     assert_string_equal(events[2]->text, "a");
-    top_eventlog_scroll(&tf_model.log, "", 3, -2);
+    top_eventlog_scroll(&tf_model.log, 3, -2);
     assert_int_equal(tf_model.log.shown_until, 0);
 }
 

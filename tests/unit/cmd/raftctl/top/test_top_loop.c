@@ -135,13 +135,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     top_model_update(model, TF_NOW);
     present.changes = false;
     if (notes_frames) {
-        const char *subject = "";
-        if (needs->messages) {
-            subject = " messages";
-        } else if (needs->entries > 0) {
-            subject = " logs";
-        }
-        note("read", subject);
+        note("read", needs->messages ? " messages" : "");
     }
 }
 
@@ -198,7 +192,7 @@ static void expect_run_of(struct raft_top_options options, const struct happenin
 }
 
 #define HAPPENINGS(...) ((const struct happening[]){__VA_ARGS__})
-#define FIRST_FRAME     "0 read, 0 read logs, 0 draw, "
+#define FIRST_FRAME     "0 read, 0 draw, "
 
 static const struct raft_top_options usual;
 
@@ -206,20 +200,19 @@ static void frames_follow_the_delay_and_end_at_their_number(void **state)
 {
     (void)state;
     expect_run_of((struct raft_top_options){.frames = 2}, HAPPENINGS({.ms = 9000, .keys = "q"}), 0,
-                  FIRST_FRAME "1000 read logs, 1000 draw, 1000 close");
+                  FIRST_FRAME "1000 read, 1000 draw, 1000 close");
     expect_run_of((struct raft_top_options){.frames = 3, .tenths = 3},
                   HAPPENINGS({.ms = 9000, .keys = "q"}), 0,
-                  FIRST_FRAME "300 read logs, 300 draw, 600 read logs, 600 draw, 600 close");
+                  FIRST_FRAME "300 read, 300 draw, 600 read, 600 draw, 600 close");
 }
 
 static void a_change_waits_for_the_gap_between_frames_but_a_result_does_not(void **state)
 {
     (void)state;
-    expect_run_of(
-        usual,
-        HAPPENINGS({.ms = 99, .changes = true}, {.ms = 210, .ends_command = true},
-                   {.ms = 220, .keys = "j"}, {.ms = 230, .keys = "q"}),
-        0, FIRST_FRAME "199 read logs, 199 draw, 210 read logs, 210 draw, 220 draw, 230 close");
+    expect_run_of(usual,
+                  HAPPENINGS({.ms = 99, .changes = true}, {.ms = 210, .ends_command = true},
+                             {.ms = 220, .keys = "j"}, {.ms = 230, .keys = "q"}),
+                  0, FIRST_FRAME "199 read, 199 draw, 210 read, 210 draw, 220 draw, 230 close");
 }
 
 static void a_page_gets_its_details_at_once_and_escape_closes_it_after_a_pause(void **state)
@@ -228,7 +221,7 @@ static void a_page_gets_its_details_at_once_and_escape_closes_it_after_a_pause(v
     expect_run_of(
         usual,
         HAPPENINGS({.ms = 10, .keys = "m"}, {.ms = 20, .keys = "\033"}, {.ms = 300, .keys = "q"}),
-        0, FIRST_FRAME "10 read messages, 10 draw, 45 read logs, 45 draw, 300 close");
+        0, FIRST_FRAME "10 read messages, 10 draw, 45 read, 45 draw, 300 close");
 }
 
 static void signals_repaint_suspend_or_end_it(void **state)

@@ -168,11 +168,16 @@ static void test_rates(void **state)
     assert_int_equal(top_rates_now(&rates), 0);
     top_rates_add(&rates, 13500, 25);
     assert_int_equal(top_rates_now(&rates), 5);
-    assert_int_equal(top_rates_peak(&rates), 160);
+    assert_int_equal(top_rates_peak(&rates), 200); /* of half a second, as in a report */
     top_rates_add(&rates, 13500 + 1000000, 26);
-    assert_int_equal(top_rates_peak(&rates), 1);
+    assert_int_equal(top_rates_peak(&rates), 200);
     top_rates_add(&rates, 13500 + 1060000, 26 + 6000); /* The dashboard was stopped for a minute. */
-    assert_int_equal(top_rates_peak(&rates), 100);
+    assert_int_equal(top_rates_at(&rates, 1), 100);
+    top_rates_recall(&rates, 1000, 70); /* from before the dashboard was opened */
+    top_rates_recall(&rates, 1500, 270);
+    top_rates_recall(&rates, 2000, 0);
+    top_rates_recall(&rates, 2500, 280);
+    assert_int_equal(top_rates_peak(&rates), 400);
     tf_begin(3);
     tf_update();
     for (raft_index commit = 0; commit <= 40000; commit += 40000) { /* All nodes restart. */

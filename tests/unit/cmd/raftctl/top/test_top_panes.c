@@ -29,8 +29,9 @@ static int set_up(void **state)
         node->node.last = i == 1 ? 6 : 5 - i;
         node->node.commit = i == 1 ? 4 : 3 - i;
         node->node.applied = node->node.commit - 1;
-        tf_model.details.logs[node->slot] = (struct top_log){
-            node->id, .first = 1, .count = (uint32_t)node->node.last, .terms = {0, 5, 5, 7, 7, 7}};
+        raft_index last = node->node.last;
+        tf_model.details.logs[node->slot] =
+            (struct top_log){TOP_LOG_CURRENT, {last, last >= 4 ? 2 : 1, {{2, 5}, {4, 7}}}};
     }
     tf_update();
     return 0;
@@ -38,11 +39,7 @@ static int set_up(void **state)
 
 static void check_shown(int width, const char *words, bool is_shown)
 {
-    char *text = tf_draw(width, 40);
-    if ((strstr(text, words) != NULL) != is_shown) {
-        fail_msg("\"%s\" is %s in\n%s", words, is_shown ? "missing" : "there", text);
-    }
-    free(text);
+    tf_expect(width, 40, words, is_shown);
 }
 
 static void expect_shown(const char *words)
@@ -88,12 +85,16 @@ static void what_is_unknown_is_a_dash(void **state)
     view->nodes[0].node.unknown = RAFT_KNOWN_LOG | RAFT_KNOWN_TIMER | RAFT_KNOWN_INVARIANTS;
     view->nodes[1].node.unknown = RAFT_KNOWN_MATCH;
     view->nodes[2].node.last = 0;
+    tf_model.details.logs[1] = (struct top_log){.state = TOP_LOG_UNKNOWN};
+    tf_model.details.logs[3] = (struct top_log){.state = TOP_LOG_CURRENT};
     view->cluster.lacks = RAFT_CAN_CONTROL;
-    expect_shown("n3           -         3        2            -           -  ");
+    expect_shown("n3           -         3        2            -  -  ");
     expect_shown("Logs (inferred)");
     expect_shown("| n2    -   ");
     expect_shown("| n12   empty ");
+    expect_nothing('m');
     expect_shown("from n2      -   - ");
+    expect_nothing('m');
     expect_shown("\n W load  w write  m more  : command  ");
     expect_nothing(TOP_KEY_ENTER);
     check_shown(180, "match index", false);
@@ -117,13 +118,10 @@ static void only_entries_that_a_node_knows_to_be_committed_are_filled(void **sta
 static void an_entry_that_differs_from_the_leader_has_a_star(void **state)
 {
     (void)state;
-    tf_model.details.logs[1].terms[4] = 6;
-    check_shown(180, "* = differs", false);
-    tf_model.view.frozen = true;
-    expect_shown("n2    -  t5 t5 t7 t6* ");
-    expect_shown("* = differs");
-    tf_model.view.nodes[1].node.unknown = RAFT_KNOWN_INVARIANTS;
-    check_shown(180, "t6*", false);
+    check_shown(180, "* conflicts", false);
+    tf_model.details.logs[1].runs.list[1].term = 6;
+    expect_shown("n2    -  t5 t5 t6*t6* ");
+    expect_shown("* conflicts");
 }
 
 static void the_summary_names_what_the_user_has_changed(void **state)
@@ -216,20 +214,21 @@ static void a_click_selects_the_message_that_its_row_shows(void **state)
             (struct top_held){2 + i % 2, {.id = i / 2}};
     }
     tf_model.view.frozen = true;
+    free(tf_draw(180, 40));
     top_layout_make(&tf_model, 180, 40, &layout);
     const struct top_box *box = &layout.boxes[TOP_PANE_MESSAGES];
     assert_int_equal(top_pane_messages_first(&tf_model, box), 0);
-    (void)top_pointer_press(&tf_model, &layout, &(struct top_mouse){0, box->x - 1, box->y + 1});
-    (void)top_pointer_press(&tf_model, &layout, &(struct top_mouse){2, box->x, box->y + 1});
-    (void)top_pointer_press(&tf_model, &layout, &(struct top_mouse){0, box->x, box->y});
-    (void)top_pointer_press(&tf_model, &layout,
+    (void)top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){0, box->x - 1, box->y + 1});
+    (void)top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){2, box->x, box->y + 1});
+    (void)top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){0, box->x, box->y});
+    (void)top_pointer_press(&tf_model, &tf_frame,
                             &(struct top_mouse){0, box->x, box->y + box->rows - 1});
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
     expect_nothing(TOP_KEY_TAB);
     top_model_choose_held(&tf_model, 99);
     tf_update(); /* The message before it has the same id, at another node. */
     assert_int_equal(tf_model.held_place, 99);
-    (void)top_pointer_press(&tf_model, &layout,
+    (void)top_pointer_press(&tf_model, &tf_frame,
                             &(struct top_mouse){0, box->x, box->y + box->rows - 3});
     assert_int_equal(tf_model.held_place, 98);
 
@@ -237,13 +236,13 @@ static void a_click_selects_the_message_that_its_row_shows(void **state)
         const struct top_mouse mouse = {0, 1, layout.boxes[pane].y + 3};
         tf_model.selected = 2;
         tf_model.mode = TOP_MODE_DIALOG;
-        (void)top_pointer_press(&tf_model, &layout, &mouse);
+        (void)top_pointer_press(&tf_model, &tf_frame, &mouse);
         assert_int_equal(tf_model.selected, 2);
         tf_model.mode = TOP_MODE_HELD;
-        (void)top_pointer_press(&tf_model, &layout, &mouse);
+        (void)top_pointer_press(&tf_model, &tf_frame, &mouse);
         assert_true(tf_model.selected == 12 && tf_model.mode == TOP_MODE_NODES);
     }
-    assert_int_equal(top_pointer_press(&tf_model, &layout, &(struct top_mouse){64, 0, 0}),
+    assert_int_equal(top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){64, 0, 0}),
                      TOP_KEY_UP);
 }
 
@@ -311,23 +310,20 @@ static void details_are_requested_only_if_they_are_shown(void **state)
     struct top_needs needs;
     (void)state;
     top_view_needs(&tf_model, 20, 5, &needs);
-    assert_true(needs.entries == 0 && !needs.held && !needs.messages);
+    assert_true(!needs.held && !needs.messages);
     tf_type("m");
     top_view_needs(&tf_model, 80, 24, &needs);
-    assert_true(needs.entries == 0 && !needs.held && needs.messages);
-    tf_model.view.nodes[2].frozen = true; /* The explanation needs some entries then. */
+    assert_true(!needs.held && needs.messages);
+    tf_model.view.nodes[2].frozen = true;
     top_view_needs(&tf_model, 80, 24, &needs);
-    assert_true(needs.entries > 0 && needs.held && !needs.messages);
-    tf_type("m");
-    top_view_needs(&tf_model, TOP_FRAME_WIDTH_MAX, 50, &needs);
-    assert_int_equal(needs.entries, TOP_LOG_ENTRIES);
+    assert_true(needs.held && !needs.messages);
 }
 
 static void simulated_time_has_short_columns_and_no_rate(void **state)
 {
     (void)state;
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS, 7);
-    expect_shown(" commits/s: 3, peak 3 -");
+    expect_shown(" commits/s: 3, peak 6 -");
     tf_model.view.unknown = RAFT_KNOWN_COMMIT;
     check_shown(180, "commits/s", false);
     tf_model.view.unknown = 0;
@@ -335,7 +331,7 @@ static void simulated_time_has_short_columns_and_no_rate(void **state)
     tf_model.real = 1250 * TF_MS;
     check_shown(180, "commits/s", false);
     expect_shown(" 1.250 s\n");
-    expect_shown(" Roles, last 630 ms ");
+    expect_shown(" Roles, last 860 ms ");
     expect_shown("\n . step  , back  n next part  ");
 }
 
@@ -435,8 +431,8 @@ static void a_kill_shows_as_a_time_and_a_dip(void **state)
     check_shown(80, "failover 612 ms", false);
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4000, 790); /* a burst of half a second */
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4500, 790);
-    check_shown(80, "peak 500 ", true);
-    check_shown(80, " 0 to 500 ", true);
+    check_shown(80, "peak 1000 ", true);
+    check_shown(80, " 0 to 1000 ", true);
 }
 
 static void modes_come_first_and_never_hide_the_health(void **state)
@@ -463,20 +459,6 @@ static void a_wide_screen_shows_the_load_between_two_samples_of_a_process(void *
 
     top_usage_add(usage, 8, 5000, &(struct raft_process_usage){1000, 900000, 300 << 20});
     check_shown(160, "1s      -   300 MiB", true);
-}
-
-static void long_logs_are_bars_on_one_scale(void **state)
-{
-    (void)state;
-    for (uint32_t i = 0; i < 3; i++) {
-        struct raft_shm_node *record = &tf_model.view.nodes[i].node;
-        record->last = i == 0 ? 900 : 1000;
-        record->commit = i == 0 ? 860 : 1000;
-        record->last_term = i == 0 ? 5 : 7;
-    }
-    expect_shown("n2    t5 ##########ooooo -100 ");
-    expect_shown("n3    t7 ########################### ");
-    expect_shown(" index 785 to 1000 ");
 }
 
 static int finish(void **state)
@@ -526,7 +508,6 @@ int main(void)
         cmocka_unit_test_setup(modes_come_first_and_never_hide_the_health, set_up),
         cmocka_unit_test_setup(a_wide_screen_shows_the_load_between_two_samples_of_a_process,
                                set_up),
-        cmocka_unit_test_setup(long_logs_are_bars_on_one_scale, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

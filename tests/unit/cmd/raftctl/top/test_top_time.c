@@ -13,7 +13,7 @@ static void test_time(void **state)
     tf_begin(5);
     tf_update();
     expect_run('f', "freeze");
-    expect_run('.', "step --message");
+    expect_run('.', "step --change");
     expect_run('g', "continue");
     expect_nothing(TOP_KEY_TAB); /* no message waits */
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
@@ -28,7 +28,7 @@ static void test_time(void **state)
     expect_run('f', "freeze n2");
     tf_node(2)->frozen = true;
     expect_run('f', "thaw n2");
-    expect_run('.', "step --message n2");
+    expect_run('.', "step --change n2");
     tf_model.view.frozen = true;
     expect_run('f', "thaw");
     tf_model.view.frozen = false;
@@ -61,7 +61,7 @@ static void test_write(void **state)
     tf_model.simulated = false;
     expect_run('w', "put top2 w48213 --timeout 1h");
     top_results_take(&tf_model, TF_NOW, &write);
-    expect_run('.', "step --message");
+    expect_run('.', "step --change");
     check_prompt(":put a b  waiting for a response (Esc cancels it)");
     assert_int_equal(tf_press(TOP_KEY_ESCAPE).want, TOP_WANT_CANCEL);
     top_results_take(&tf_model, TF_NOW, &(struct top_outcome){.command = "continue"});
@@ -72,7 +72,8 @@ static void test_write(void **state)
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
     assert_int_equal(tf_model.prompt.state, TOP_RUN_RUNNING);
     check_prompt(":continue  running (Esc cancels it)");
-    assert_int_equal(top_eventlog_list(&tf_model.log, "put a b: ok  n1 index 5", events, 1), 1);
+    top_eventlog_filter(&tf_model.log, "put a b: ok  n1 index 5");
+    assert_int_equal(top_eventlog_list(&tf_model.log, events, 1), 1);
     top_results_take(&tf_model, TF_NOW,
                      &(struct top_outcome){.command = "continue", .has_ended = true, .output = ""});
     check_prompt(":continue  ok");
@@ -92,7 +93,7 @@ static void test_held(void **state)
     expect_nothing('j');
     expect_run('x', "held drop n2.8");
     expect_run('r', "held copy n2.8");
-    expect_run('.', "step --message");
+    expect_run('.', "step --change");
     assert_int_equal(tf_model.mode, TOP_MODE_HELD);
     expect_nothing('X'); /* needs a node */
     assert_non_null(strstr(tf_model.notice, "no effect on a message"));
@@ -126,7 +127,7 @@ static void test_held_selection(void **state)
     assert_null(top_model_held(&tf_model));
     expect_nothing('x');
     expect_nothing('x'); /* It must not stop a node. */
-    expect_run('.', "step --message");
+    expect_run('.', "step --change");
     expect_nothing('j');
     assert_int_equal(tf_model.mode, TOP_MODE_NODES);
 
@@ -171,52 +172,47 @@ static void test_notation(void **state)
         char *text = tf_draw(80, 24);
         assert_int_equal(strstr(text, "I^T: N entries after index I, term T") != NULL, steps);
         free(text);
-        top_model_ran(&tf_model, TF_NOW, "step --message");
+        top_model_ran(&tf_model, TF_NOW, "step --change");
     }
 }
 
-/* Finds the terms of entries 1 to 8 of a log that ends at `last`, with what was known: "1122" are
- * the terms from entry 1 on, ? is unknown. */
-static void expect_log(const char *terms, raft_index last, raft_term newest, bool is_sure,
-                       const char *wanted)
-{
-    struct top_log known = {.first = 1};
-    struct top_log log = {.first = 1};
-    struct raft_shm_node node = {.id = 1, .first = 1, .last = last, .last_term = newest};
-    char found[16] = "";
-    for (; terms[known.count] != '\0'; known.count++) {
-        known.terms[known.count] = (raft_term)(terms[known.count] - '0');
-    }
-    bool is_complete = top_log_find(&known, &node, 8, &log);
-    for (uint32_t i = 0; i < log.count; i++) {
-        found[i] = log.terms[i] == 0 ? '?' : (char)('0' + log.terms[i]);
-    }
-    assert_string_equal(found, wanted);
-    assert_int_equal(is_complete, is_sure);
-}
-
-/* The terms of a log follow from an old part of it and its last term, as long as no other leader
- * has written to it. */
-static void test_logs(void **state)
+/* The prompt has one line, which must name the input and not only what was passed over. */
+static void test_result_of_a_step(void **state)
 {
     (void)state;
-    expect_log("", 0, 0, true, "");
-    expect_log("", 1, 3, true, "3");
-    expect_log("", 3, 3, false, "??3");
-    expect_log("1122", 4, 2, true, "1122");
-    expect_log("1122", 7, 2, true, "1122222");
-    expect_log("1122", 12, 2, true, "11222222");
-    expect_log("1122", 3, 2, true, "112");     /* the last entry was removed */
-    expect_log("1122", 6, 3, false, "1122?3"); /* there is a new leader */
-    expect_log("1122", 4, 3, false, "1123");
-    expect_log("1122", 2, 1, true, "11");
+    tf_begin(3);
+    top_model_ran(&tf_model, TF_NOW, "step --change");
+    top_model_result(&tf_model, TF_NOW, 0, false, "time passed\nn4 ran a timer\n  term 1 -> 2\n",
+                     "");
+    assert_string_equal(tf_model.prompt.result, "n4 ran a timer (time passed)");
+}
+
+/* The list of messages ends with the freeze, wherever the thaw comes from. */
+static void test_first_key_after_a_thaw(void **state)
+{
+    (void)state;
+    for (int by_key = 0; by_key < 2; by_key++) {
+        tf_begin(3);
+        tf_freeze();
+        tf_kill(3);
+        tf_update();
+        expect_nothing(TOP_KEY_TAB);
+
+        if (by_key) {
+            expect_run('f', "thaw");
+        } else {
+            tf_model.view.frozen = tf_node(1)->frozen = tf_node(2)->frozen = tf_node(3)->frozen =
+                false;
+            tf_update();
+        }
+        expect_run('s', "start n3");
+    }
 }
 
 static void click(int x, int y)
 {
-    struct top_layout layout;
-    top_layout_make(&tf_model, 80, 24, &layout);
-    assert_int_equal(top_pointer_press(&tf_model, &layout, &(struct top_mouse){0, x, y}), 0);
+    free(tf_draw(80, 24));
+    assert_int_equal(top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){0, x, y}), 0);
 }
 
 /* A click selects a node or a held message; the wheel moves the selection. */
@@ -233,9 +229,9 @@ static void test_mouse(void **state)
     click(10, layout.boxes[TOP_PANE_MESSAGES].y + 2);
     assert_int_equal(tf_model.mode, TOP_MODE_HELD);
     assert_int_equal(top_model_held(&tf_model)->node, 2);
-    click(10, 23); /* nothing is there */
+    click(10, 22); /* nothing is there */
     assert_int_equal(tf_model.mode, TOP_MODE_HELD);
-    assert_int_equal(top_pointer_press(&tf_model, &layout, &(struct top_mouse){65, 0, 0}),
+    assert_int_equal(top_pointer_press(&tf_model, &tf_frame, &(struct top_mouse){65, 0, 0}),
                      TOP_KEY_DOWN);
 }
 
@@ -315,25 +311,6 @@ static void test_session(void **state)
     assert_true(session.is_full && strlen(session.text) + 1 < sizeof session.text);
 }
 
-/* The known part has the entries 11 to 14, and a snapshot has replaced those before 12. */
-static void test_log_that_does_not_begin_at_1(void **state)
-{
-    const struct top_log known = {.first = 11, .count = 4, .terms = {1, 1, 2, 2, 9}};
-    const struct raft_shm_node node = {.id = 7, .first = 12, .last = 16, .last_term = 2};
-    const raft_term wanted[] = {0, 0, 1, 2, 2, 2};
-    struct top_log log = {.first = 10};
-    (void)state;
-    assert_true(top_log_term(&known, 10) == 0 && top_log_term(&known, 15) == 0);
-    assert_true(top_log_find(&known, &node, 6, &log));
-    assert_int_equal(log.count, 6);
-    assert_memory_equal(log.terms, wanted, sizeof wanted);
-
-    tf_begin(3);
-    tf_node(3)->has_record = false;
-    assert_int_equal(top_log_first(&tf_model.view, 10), 48204);
-    assert_int_equal(top_log_first(&tf_model.view, 48213), 1);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,11 +320,11 @@ int main(void)
         cmocka_unit_test(test_held_selection),
         cmocka_unit_test(test_other_inputs_are_counted),
         cmocka_unit_test(test_notation),
-        cmocka_unit_test(test_logs),
+        cmocka_unit_test(test_result_of_a_step),
+        cmocka_unit_test(test_first_key_after_a_thaw),
         cmocka_unit_test(test_mouse),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_session),
-        cmocka_unit_test(test_log_that_does_not_begin_at_1),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,6 +40,7 @@ static void test_narrow_legend(void **state)
     tf_node(2)->stale_leader = true;
     tf_node(5)->process = RAFT_SHM_PROCESS_DOWN;
     tf_update();
+    tf_logs(80, 24);
     for (int width = 80; width <= 240; width += 160) {
         char *frame = tf_draw(width, 24);
         assert_int_equal(strstr(frame, " : paused ") != NULL, width > 80);
@@ -98,9 +99,9 @@ static void test_red_is_for_trouble(void **state)
              22, "starting");
     tf_history();
     assert_int_equal(count_red(), 0);
-    struct top_log *log = &tf_model.details.logs[0];
-    for (uint32_t i = 0; i < log->count; i++) {
-        log->terms[i] = i + 1;
+    struct raft_runs *runs = &tf_model.details.logs[0].runs;
+    for (raft_index index = 1; index <= 7; index++) {
+        raft_runs_append(runs, index, index);
     }
     free(tf_draw(140, 40));
     for (int i = 0; i < 140 * 40; i++) {
@@ -179,6 +180,7 @@ static void test_faults_cut_short(void **state)
         tf_cut(2, id, id);
     }
     tf_update();
+    tf_logs(80, 24);
     expect_shown(79, 24, " cut from n3 n4 n5 n6");
     expect_shown(44, 24, " cut from n.. |");
     expect_shown(80, 24, "Logs");
@@ -400,8 +402,9 @@ static void test_split_vote(void **state)
         tf_trace(id, RAFT_TRACE_VOTE_DENIED, 4 - id, 8);
     }
     tf_update();
-    expect_shown(140, 40, "n3 asks. Yes: n3 n4. No: n1.");
-    expect_shown(140, 40, "n1 asks. Yes: n1 n2. No: n3.");
+    expect_shown(140, 40, "n1 n2  yes");
+    expect_shown(140, 40, "n3 n4  yes");
+    expect_shown(140, 40, "Split vote");
 }
 
 static int finish(void **state)

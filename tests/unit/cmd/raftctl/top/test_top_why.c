@@ -70,7 +70,7 @@ static void ask(raft_id candidate, bool is_pre, raft_id first, raft_id last)
                                          .node = candidate,
                                          .trace.code = RAFT_TRACE_VOTE_RECEIVED,
                                          .trace.peer = id,
-                                         .trace.votes = 8,
+                                         .trace.votes = 2 + id - first,
                                          .trace.is_pre = is_pre ? 1 : 0},
                  15, "vote");
     }
@@ -294,13 +294,13 @@ static void test_pre_votes_are_not_votes(void **state)
     tf_update();
     char *screen = tf_draw(200, 60);
     assert_non_null(strstr(screen, "Pre-votes for term 8"));
-    assert_non_null(strstr(screen, "n1 asks. Would vote: n1 n2."));
+    assert_non_null(strstr(screen, " of 5 pre-votes"));
     free(screen);
     ask(3, false, 4, 4);
     tf_update();
     screen = tf_draw(200, 60);
     assert_non_null(strstr(screen, "Votes in term 8"));
-    assert_null(strstr(screen, "n1 asks."));
+    assert_true(strstr(screen, "| n3 asks,") < strstr(screen, "| n1 asks,"));
     free(screen);
 }
 
@@ -320,7 +320,7 @@ static void test_candidacies_that_have_ended(void **state)
     begin_leaderless(5);
     ask(1, true, 2, 2);
     tf_model.elections.list[tf_model.elections.count - 1].end = 1;
-    expect_on_screen("n1 asked. Would vote: n1 n2.");
+    expect_on_screen("n1 asked, and got 2 of 5 pre-votes");
 
     /* n3 has voted for another node, but was not seen to refuse. */
     begin_leaderless(5);
@@ -329,7 +329,8 @@ static void test_candidacies_that_have_ended(void **state)
     lost->end = 1;
     lost->answers[lost->answers_count - 1].answer = RAFT_ANSWER_NONE;
     vote(3, 2);
-    expect_on_screen("n1 lost. Yes: n1. For another: n3.");
+    expect_on_screen("n1 lost with");
+    expect_on_screen("n3  voted for n2");
 }
 
 /* n1 has entries of term 6 that n3, the leader of term 7, will overwrite. */
@@ -339,19 +340,14 @@ static void test_entries_that_go(void **state)
     tf_begin(3);
     tf_freeze();
     tf_logs(80, 24);
-    struct top_log *log = &tf_model.details.logs[0];
-    log->terms[log->count - 1] = 6;
+    tf_model.details.logs[0].runs.count = 1;
+    for (uint32_t i = 1; i < 3; i++) {
+        tf_model.details.logs[i].runs.list[1].first = 48213;
+    }
     tf_node(1)->node.last_term = 6;
     tf_node(1)->node.commit--;
     expect_leader("n1 has a conflict at index 48213 (term 6): n3 replaces that entry if "
                   "its AppendEntries arrive. Time is frozen: messages and writes are held.");
-    assert_true(top_why_differs(&tf_model, 48213, 6));
-    assert_false(top_why_differs(&tf_model, 48213, 7));
-    raft_index after = tf_node(tf_model.view.leader)->node.last + 1;
-    assert_true(top_why_differs(&tf_model, after, 6));
-    assert_false(top_why_differs(&tf_model, after, 7)); /* The leader may have sent it since. */
-    tf_model.view.frozen = false; /* The terms may come from different moments. */
-    assert_false(top_why_differs(&tf_model, 48213, 6));
 }
 
 static int finish(void **state)

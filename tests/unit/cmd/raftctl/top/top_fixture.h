@@ -160,11 +160,13 @@ static inline void tf_trace(raft_id id, enum raft_trace_code code, raft_id peer,
 /* All nodes but the last one vote for the leader in term 7. */
 static inline void tf_votes(raft_id leader)
 {
+    uint64_t votes = 1;
     tf_trace(leader, RAFT_TRACE_ELECTION_STARTED, 0, 7);
     for (raft_id id = 1; id <= tf_model.view.nodes_count; id++) {
         if (id != leader) {
             bool is_last = id == tf_model.view.nodes_count;
-            tf_trace(leader, is_last ? RAFT_TRACE_VOTE_DENIED : RAFT_TRACE_VOTE_RECEIVED, id, 7);
+            tf_trace(leader, is_last ? RAFT_TRACE_VOTE_DENIED : RAFT_TRACE_VOTE_RECEIVED, id,
+                     is_last ? 7 : ++votes);
         }
     }
     if (tf_model.view.nodes_count > leader) {
@@ -225,7 +227,7 @@ static inline void tf_messages(void)
     }
 }
 
-/* Fills the logs of a frame of this size. Term 6 ends at entry 48190. */
+/* Fills the details of a frame of this size. Term 6 ends at entry 48190. */
 static inline void tf_logs(int width, int height)
 {
     struct top_needs needs;
@@ -235,11 +237,9 @@ static inline void tf_logs(int width, int height)
     }
     for (uint32_t i = 0; i < tf_model.view.nodes_count; i++) {
         struct top_log *log = &tf_model.details.logs[i];
-        *log = (struct top_log){.id = i + 1, .first = top_log_first(&tf_model.view, needs.entries)};
-        while (log->count < needs.entries && log->first + log->count <= tf_node(i + 1)->node.last) {
-            log->terms[log->count] = log->first + log->count <= 48190 ? 6 : 7;
-            log->count++;
-        }
+        raft_index last = tf_node(i + 1)->node.last;
+        *log =
+            (struct top_log){TOP_LOG_CURRENT, {last, last > 48190 ? 2 : 1, {{1, 6}, {48191, 7}}}};
     }
 }
 
@@ -397,6 +397,15 @@ static inline char *tf_draw(int width, int height)
     top_frame_print(&tf_frame, file);
     fclose(file);
     return text;
+}
+
+static inline void tf_expect(int width, int height, const char *words, bool is_shown)
+{
+    char *text = tf_draw(width, height);
+    if ((strstr(text, words) != NULL) != is_shown) {
+        fail_msg("\"%s\" is %s in\n%s", words, is_shown ? "missing" : "there", text);
+    }
+    free(text);
 }
 
 /* Compares the result of tf_draw() with golden/NAME.txt, and frees it. */

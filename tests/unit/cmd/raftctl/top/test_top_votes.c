@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Elections in the dashboard: their explanation, the keys that choose one, and the timers and
+ * speeds with which one can watch them begin.
+ */
+#include "unit/cmd/raftctl/top/top_fixture.h"
+
+/* n3 has won term 7. Then n1 loses term 8, because its log is behind; the last node is silent. */
+static void lose_election(uint32_t count)
+{
+    tf_begin(count);
+    tf_history();
+    tf_trace(1, RAFT_TRACE_TIMEOUT, 0, 612);
+    tf_trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+    for (raft_id id = 2; id < count; id++) {
+        tf_trace(id, RAFT_TRACE_VOTE_REFUSED, 1, RAFT_VOTE_REASON_LOG);
+    }
+    tf_trace(1, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_TERM);
+    tf_update();
+    tf_logs(80, 24);
+}
+
+static void a_lost_election_is_explained_at_most_one_key_away(void **state)
+{
+    (void)state;
+    lose_election(5);
+    tf_expect(160, 48, "n2 n3 n4  no: its log was newer", true);
+    tf_expect(80, 24, "e votes", true);
+    expect_nothing('e');
+    tf_compare("top_80x24_election", tf_draw(80, 24));
+
+    lose_election(15);
+    expect_nothing('e');
+    tf_expect(80, 24, "End of its candidacy", true);
+}
+
+static void keys_step_through_the_elections_of_the_run(void **state)
+{
+    (void)state;
+    lose_election(5);
+    tf_type("EE");
+    tf_expect(80, 24, "Votes in term 7", true);
+    tf_type("E");
+    assert_non_null(strstr(tf_model.notice, "first"));
+    tf_type("e");
+    tf_expect(80, 24, "Votes in term 8", true);
+
+    tf_trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 11);
+    tf_expect(160, 48, "Votes in term 8", true);
+    expect_nothing(TOP_KEY_ESCAPE);
+    tf_expect(160, 48, "Votes in term 11", true);
+    tf_expect(80, 24, "Votes in", false);
+}
+
+static void panes_without_content_yield_their_room(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    tf_expect(160, 48, "Votes", false);
+    tf_expect(160, 48, "Logs", false);
+    expect_nothing('e');
+    assert_non_null(strstr(tf_model.notice, "no votes"));
+
+    tf_logs(160, 48);
+    tf_expect(160, 48, "Links", false);
+    tf_cut(1, 2, 1);
+    tf_expect(160, 48, "Links", true);
+}
+
+static void a_timer_is_a_bar_that_drains(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    tf_node(1)->node.election_deadline = tf_model.view.now + 1000000;
+    tf_node(2)->node.election_deadline = tf_model.view.now + 750000;
+    tf_update();
+    tf_expect(80, 24, "====== 1000 ms", true);
+    tf_expect(80, 24, "====-.  750 ms", true);
+    tf_expect(80, 24, "n2 next", true);
+
+    tf_model.view.now += 749000;
+    tf_expect(80, 24, "-.....    1 ms", true);
+    tf_node(2)->process = RAFT_SHM_PROCESS_PAUSED;
+    tf_expect(80, 24, "n1 next", true);
+}
+
+static void slow_motion_makes_room_for_the_timers_of_many_nodes(void **state)
+{
+    (void)state;
+    tf_begin(15);
+    tf_update();
+    tf_expect(80, 24, "====-.", false);
+    tf_model.view.rate = 100000;
+    tf_expect(80, 24, "====-.", true);
+}
+
+static void each_press_changes_the_speed_even_before_the_view_shows_it(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    tf_update();
+    expect_run('-', "rate 0.3");
+    expect_run('-', "rate 0.1");
+    expect_run('=', "rate 0.3");
+
+    tf_model.view.rate = 4000000; /* Another terminal has set it. */
+    top_model_tick(&tf_model, TF_NOW + 2 * TF_SECOND);
+    expect_run('+', "rate 5");
+    expect_nothing('+');
+    assert_int_equal(tf_model.prompt.state, TOP_RUN_FAILED);
+}
+
+static uint32_t click_footer(const char *words)
+{
+    char *screen = tf_draw(80, 24);
+    screen[strlen(screen) - 1] = '\0';
+    const char *footer = strrchr(screen, '\n') + 1;
+    const char *found = strstr(footer, words);
+    assert_non_null(found);
+
+    const struct top_mouse mouse = {0, (int)(found - footer), 23};
+    free(screen);
+    return top_pointer_press(&tf_model, &tf_frame, &mouse);
+}
+
+static void the_keys_in_the_footer_can_be_clicked(void **state)
+{
+    (void)state;
+    lose_election(5);
+    assert_int_equal(click_footer("K kill"), 'K');
+    assert_int_equal(click_footer("votes"), 'e');
+    assert_int_equal(click_footer("detach"), 'q');
+    assert_int_equal(click_footer("  s start"), 0);
+
+    tf_type("Z"); /* Its notice covers the keys. */
+    assert_int_equal(click_footer("does"), 0);
+    tf_type(":");
+    assert_int_equal(click_footer("K kill"), 0);
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    top_model_forget(&tf_model);
+    top_frame_finish(&tf_frame);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lost_election_is_explained_at_most_one_key_away),
+        cmocka_unit_test(keys_step_through_the_elections_of_the_run),
+        cmocka_unit_test(panes_without_content_yield_their_room),
+        cmocka_unit_test(a_timer_is_a_bar_that_drains),
+        cmocka_unit_test(slow_motion_makes_room_for_the_timers_of_many_nodes),
+        cmocka_unit_test(each_press_changes_the_speed_even_before_the_view_shows_it),
+        cmocka_unit_test(the_keys_in_the_footer_can_be_clicked),
+    };
+    return cmocka_run_group_tests(tests, NULL, finish);
+}
