@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Records the pictures of the README (dashboard.svg) and the guide (dashboard-80x24.svg, report.png).
+"""Records the pictures of the README (dashboard.svg) and the manual (dashboard-80x24.svg, report.png).
 
 Starts a cluster of five nodes under load, opens the dashboard in tmux, and kills the leader a few times.
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:

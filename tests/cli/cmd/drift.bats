@@ -32,7 +32,7 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 }
 
 @test "the manual has each key of the dashboard" {
-  listed=$(sed -sn '/^| Key |/,/^$/p' "$ROOT"/man/raftctl-{guide,time}.7.md | cut -d '|' -f 2)
+  listed=$(sed -sn '/^| Key |/,/^$/p' "$ROOT"/man/raftctl-{dashboard,time}.7.md | cut -d '|' -f 2)
   keys=$(sed -nE "s/^    \{'([^ 0])',.*/\1/p" "$ROOT/cmd/raftctl/top/keys.c")
   assert [ "$(wc -l <<< "$keys")" -ge 30 ]
   while read -r key; do
