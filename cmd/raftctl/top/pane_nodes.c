@@ -120,7 +120,7 @@ static void draw_timer(const struct raft_view *view, const struct raft_view_node
     uint8_t style = node->id == parts->first_timer ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN;
     pen->x += GAP;
     top_timer_draw(view, left, is_long ? LONG_TIMER - TIME_WIDTH : SHORT_TIMER,
-                   node->id == parts->first_timer ? TOP_YELLOW : TOP_CYAN, pen);
+                   style != TOP_PLAIN ? style : TOP_CYAN, pen);
 
     if (is_long || (!has_note && pen->x + TIME_WIDTH <= pen->end)) {
         top_pen_field(pen, style, raft_duration_show(left, RAFT_DURATION_WHOLE).text, -TIME_WIDTH);

@@ -67,11 +67,9 @@ static bool draw_stretch(enum raft_timeline_state state, int columns, struct top
     uint8_t style = state == RAFT_TIMELINE_FOLLOWER ? TOP_DIM : role->style;
     uint32_t rune = pen->frame->utf8 ? role->rune : (uint32_t)role->ascii;
 
-    /* The bold font that xterm uses by default lacks these lines. */
-    uint8_t line_style = style & (uint8_t)~TOP_BOLD;
-    top_pen_rune(pen, line_style, rune);
+    top_pen_rune(pen, style, rune);
     top_pen_text(pen, style, has_name ? role->name : "");
-    top_pen_repeat(pen, line_style, rune, has_name ? after : columns - 1);
+    top_pen_repeat(pen, style, rune, has_name ? after : columns - 1);
     return has_name;
 }
 
