@@ -183,6 +183,7 @@ static struct carrier_segment *add_segment(struct carrier_end *end, const struct
     struct carrier_segment *segment = raft_malloc(sizeof *segment + frame->bytes);
     *segment = (struct carrier_segment){.number = end->sent++, .frame = *frame};
     if (frame->bytes > 0) {
+        ASSERT(data != NULL);
         memcpy(segment->data, data, frame->bytes);
     }
 
