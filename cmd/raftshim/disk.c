@@ -150,9 +150,15 @@ static long allocate_sparsely(const union shim_word *a)
 {
     struct stat about = {0};
     long end;
-    if (a[1].i != 0 || a[2].n < 0 || a[3].n <= 0 || __builtin_add_overflow(a[2].n, a[3].n, &end) ||
-        REAL(fstat, a[0].fd, &about) < 0 || end <= about.st_size) {
+    bool keeps_size = a[1].i == FALLOC_FL_KEEP_SIZE;
+    if ((a[1].i != 0 && !keeps_size) || a[2].n < 0 || a[3].n <= 0 ||
+        __builtin_add_overflow(a[2].n, a[3].n, &end) || REAL(fstat, a[0].fd, &about) < 0 ||
+        !S_ISREG(about.st_mode) || (REAL(fcntl, a[0].fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
         return NOT_OURS;
+    }
+
+    if (keeps_size || end <= about.st_size) {
+        return 0;
     }
     return REAL(ftruncate, a[0].fd, end) == 0 ? 0 : NOT_OURS;
 }
