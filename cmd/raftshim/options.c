@@ -48,11 +48,13 @@ static const struct stored_option {
     {IPPROTO_IP, IP_TOS, false, 0},
     {IPPROTO_IP, IP_TTL, false, 64},
     {IPPROTO_IP, IP_MTU_DISCOVER, false, IP_PMTUDISC_WANT},
+    {IPPROTO_IP, IP_RECVERR, true, 0}, /* The resolver sets it. The error queue stays empty. */
     {IPPROTO_IP, IP_FREEBIND, true, 0},
     {IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, true, 0},
     {IPPROTO_IP, IP_MULTICAST_TTL, false, 1},
     {IPPROTO_IP, IP_MULTICAST_LOOP, true, 1},
     {IPPROTO_IP, IP_MULTICAST_ALL, true, 1},
+    {IPPROTO_IPV6, IPV6_RECVERR, true, 0},
     {IPPROTO_IPV6, IPV6_TCLASS, false, 0},
     {IPPROTO_IPV6, IPV6_UNICAST_HOPS, false, 64},
     {IPPROTO_IPV6, IPV6_MTU_DISCOVER, false, IPV6_PMTUDISC_WANT},
