@@ -293,7 +293,7 @@ static void each_run_has_the_files_and_a_power_cut_keeps_them(void **state)
     struct raft_disk_loss loss;
     (void)state;
     assert_true(prepare_server(&(struct raft_virtual_command){
-        WORDS(server_probe, "7001", "show", RAFT_VIRTUAL_FOLDER "/data/myid"), NULL, &file, 1}));
+        WORDS(server_probe, "7001", "show", "data/myid"), NULL, &file, 1}));
 
     for (int run = 0; run < 2; run++) {
         raft_virtual_reset(cluster);
@@ -324,12 +324,12 @@ static void a_wrapper_is_run_for_each_command_but_reaches_no_network(void **stat
         getsockname(listener, (struct sockaddr *)&address, &(socklen_t){sizeof address}), 0);
 
     char port[8];
+    char path[] = RAFT_VIRTUAL_FOLDER "/name";
     char *script = "\"$0\" $((7000 + $1)) $2 $3; true";
     snprintf(port, sizeof port, "%u", ntohs(address.sin_port));
     const struct raft_virtual_file file = {"name", "one"};
     if (!prepare_server(&(struct raft_virtual_command){
-            WORDS("sh", "-c", script, server_probe, "1", "show", RAFT_VIRTUAL_FOLDER "/name"), NULL,
-            &file, 1})) {
+            WORDS("sh", "-c", script, server_probe, "1", "show", path), NULL, &file, 1})) {
         fail_msg("%s", end.text);
     }
     add_command(WORDS("sh", "-c", script, server_probe, "2", "greet", port));
