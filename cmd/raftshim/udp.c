@@ -16,6 +16,7 @@ int udp_events(const struct shim_socket *s)
 
 long udp_connect(struct shim_socket *s, const struct sockaddr *to, int bytes)
 {
+    stop_template(); /* The source address depends on the life. */
     if (bytes >= (int)sizeof to->sa_family && to->sa_family == AF_UNSPEC) {
         s->state = UNCONNECTED;
         s->own = s->bound;
@@ -63,6 +64,7 @@ long udp_send(struct shim_socket *s, struct shim_transfer *transfer)
         refuse_socket("MSG_MORE with UDP");
     }
 
+    stop_template(); /* as in udp_connect() */
     make_room_for_frame();
     choose_port(s);
 

@@ -31,13 +31,34 @@ bool raft_virtual_ports_note(struct raft_virtual_ports *ports, uint32_t node,
     return true;
 }
 
+static bool receives(const struct raft_virtual_port *port, const struct raft_frame *frame)
+{
+    return port->is_tcp == (frame->connection != 0) && port->address.port == frame->to.port &&
+           raft_frame_host_matches(port->address.host, frame->to.host);
+}
+
+bool raft_virtual_ports_is_ambiguous(const struct raft_virtual_ports *ports,
+                                     const struct raft_frame *frame)
+{
+    const struct raft_virtual_port *found = NULL;
+    for (const struct raft_virtual_port *p = ports->list; p < ports->list + ports->count; p++) {
+        if (!receives(p, frame)) {
+            continue;
+        }
+        if (found != NULL && found->node != p->node) {
+            return true;
+        }
+        found = p;
+    }
+    return false;
+}
+
 /* Returns how well a port fits a frame; 0: not at all. An exact host comes before a wildcard, as
  * it does within one machine. */
 static int rank_port(const struct raft_virtual_port *port, uint32_t sender,
                      const struct raft_frame *frame)
 {
-    if (port->is_tcp != (frame->connection != 0) || port->address.port != frame->to.port ||
-        !raft_frame_host_matches(port->address.host, frame->to.host)) {
+    if (!receives(port, frame)) {
         return 0;
     }
     return (port->address.host == frame->to.host ? 3 : 1) + (port->node == sender ? 1 : 0);

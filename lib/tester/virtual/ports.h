@@ -22,6 +22,10 @@ struct raft_virtual_ports {
 bool raft_virtual_ports_note(struct raft_virtual_ports *ports, uint32_t node,
                              const struct raft_frame *frame);
 
+/* Returns whether two nodes have opened the port to which a frame is sent. */
+bool raft_virtual_ports_is_ambiguous(const struct raft_virtual_ports *ports,
+                                     const struct raft_frame *frame);
+
 /* See raft_virtual_route(). */
 bool raft_virtual_ports_find(const struct raft_virtual_ports *ports, uint32_t sender,
                              const struct raft_frame *frame, uint32_t *node);

@@ -333,6 +333,17 @@ static bool check_frames(struct raft_virtual *cluster, uint32_t index, struct ra
             return raft_virtual_fail(end, RAFT_VIRTUAL_LIMIT, "the program has more than %d ports",
                                      RAFT_VIRTUAL_PORTS_MAX);
         }
+
+        /* On one host the second bind() would have failed. A port that nobody calls, such as one
+         * for profiling, does no harm. */
+        bool calls = ahead.frame.kind == RAFT_FRAME_OPEN || ahead.frame.kind == RAFT_FRAME_DATAGRAM;
+        if (calls && cluster->nodes[index].host == 0 &&
+            raft_virtual_ports_is_ambiguous(&cluster->ports, &ahead.frame)) {
+            return raft_virtual_fail(end, RAFT_VIRTUAL_SOCKETS,
+                                     "several nodes listen on port %u of the same address\n"
+                                     "give each node its own {port}, or its own host in the recipe",
+                                     ahead.frame.to.port);
+        }
     }
 
     return !ahead.is_damaged ||

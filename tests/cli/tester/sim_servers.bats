@@ -107,10 +107,15 @@ fails_until_fixed() {
 @test "sim: each node has its own host, and all listen on the same port of all interfaces" {
   edit 's/udp.bind(.*/udp.bind(("", 5000))/; s/"%s:%d" % udp.getsockname()/sys.argv[1]/'
   printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
-    'nodes: [{host: 127.0.0.1, port: 5000}, {host: 127.0.7.2, port: 5000}, {host: 127.0.7.3, port: 5000}]' > my.yaml
+    'nodes: [{host: 127.0.0.1, port: 5000}, {host: 127.0.7.2, port: 5000}]' > my.yaml # n3 gets the next host.
   subject=(-f my.yaml)
   story 'elect n2 voters=n1' 'expect n2 leader' 'elect n1 voters=n3' 'expect n1 leader'
   play 0
+
+  # On one host they cannot.
+  subject=(--each '127.0.7.{id}:5000' -- /usr/bin/python3 my.py {host}:{port} {peers})
+  play 11
+  assert_output --partial 'port 5000'
 }
 
 @test "sim: setup runs before the first request, and its values are kept" {

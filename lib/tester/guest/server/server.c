@@ -49,6 +49,24 @@ static uint16_t choose_port(const struct raft_recipe *recipe, uint32_t index, ui
     return (uint16_t)(FIRST_PORT + PORTS_PER_KIND * kind + PORTS_PER_NODE * (index + 1));
 }
 
+/* Adds a node that the file lacks. If the others have their own hosts, their ports may be fixed in
+ * the program. So it gets the next host, and the same ports. */
+static void add_node(struct raft_spec *spec, uint32_t index)
+{
+    struct raft_spec_node *node = &spec->nodes[index];
+    uint32_t highest = RAFT_FRAME_LOCALHOST;
+    for (uint32_t i = 0; i < index; i++) {
+        highest = MAX(highest, ntohl(inet_addr(spec->nodes[i].server.host)));
+    }
+
+    raft_spec_node_init(node, index + 1, index);
+    if (highest != RAFT_FRAME_LOCALHOST) {
+        node->server = spec->nodes[index - 1].server;
+        (void)inet_ntop(AF_INET, &(struct in_addr){htonl(highest + 1)}, node->server.host,
+                        sizeof node->server.host);
+    }
+}
+
 /* The nodes of a world have the ids 1 to `nodes`. They keep the names and ports of the file. */
 static void make_spec(const struct raft_guest_server *server, uint32_t nodes,
                       struct raft_spec *spec)
@@ -61,7 +79,7 @@ static void make_spec(const struct raft_guest_server *server, uint32_t nodes,
     for (uint32_t i = 0; i < nodes; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         if (i >= server->spec.nodes_count) {
-            raft_spec_node_init(node, i + 1, i);
+            add_node(spec, i);
         }
         node->id = i + 1;
         if (node->server.host[0] == '\0') {
