@@ -50,7 +50,9 @@ static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(POINTER, load_piece),
                                       FIELD(POINTER, state_bytes),
                                       FIELD(TEXT, copies),
-                                      FIELD(NUMBER, fast_failover)};
+                                      FIELD(NUMBER, fast_failover),
+                                      FIELD(POINTER, digest),
+                                      FIELD(POINTER, changed)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 

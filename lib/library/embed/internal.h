@@ -4,7 +4,8 @@
  *
  * config.c reads and makes configurations, machine.c makes an app of the program's functions,
  * answers.c brings results to the program's own loop, open.c connects them with a server, node.c
- * sends it commands, and members.c lists and changes its members.
+ * sends it commands, status.c reads its state, changes.c reports changes of that state, and
+ * members.c changes the members.
  */
 #ifndef RAFT_EMBED_INTERNAL_H
 #define RAFT_EMBED_INTERNAL_H
@@ -25,10 +26,30 @@ struct raft_embed_answers {
     bool is_closed;      /* the last of them frees the node */
 };
 
+/* A peer of the leader, as the program knows it. */
+struct raft_embed_peer {
+    raft_id id;
+    enum raftctl_change state; /* the last report; 0 = none yet */
+    raft_time since;           /* when this leader began to watch it */
+};
+
+/* What the function `changed` was last told. Only the node's thread uses it. */
+struct raft_embed_told {
+    raft_id leader;
+    raft_term term;
+    struct raft_config members;
+    bool is_removed;
+    uint32_t peers_count;
+    struct raft_embed_peer peers[RAFT_NODES_MAX];
+};
+
 struct raftctl_node {
     struct raftctl_config config; /* its strings are valid only during raftctl_open() */
     struct raft_server *server;
+    struct raft_wrapper *wrapper; /* NULL unless `raftctl up` runs this node */
+    raft_time election_timeout;
     struct raft_embed_answers answers;
+    struct raft_embed_told told;
     pthread_t thread;
 };
 
@@ -49,6 +70,12 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
                                    struct raft_span command, uint32_t timeout_ms, void *result,
                                    size_t *bytes);
 
+/* -- changes.c ----------------------------------------------------------------------------------*/
+
+/* A raft_server_turn_watcher (server/program.h) whose context is a raftctl_node. */
+void raft_embed_watch_turn(void *context, const struct raft_node *raft,
+                           const struct raft_shm_node *record);
+
 /* -- config.c -----------------------------------------------------------------------------------*/
 
 /* Checks a configuration and copies its known fields; the rest is 0. False: why has the error. */
@@ -59,6 +86,9 @@ bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *
 
 /* Makes an app (app/app.h) that calls the program's functions. raft_app_destroy() frees it. */
 struct raft_app *raft_embed_machine(const struct raftctl_config *config);
+
+/* The same for a configuration that is not checked yet. raftctl_test.h publishes it. */
+struct raft_app *raft_embed_app(const struct raftctl_config *config);
 
 /* -- answers.c: results that wait for the program's loop ----------------------------------------*/
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Adapts the callbacks of struct raftctl_config to the app port (app/app.h).
- * Nodes compare their states by a digest. Here it is a hash of all results so far. An app with its
- * state on disk has no digest. The bytes of a snapshot (its image) are the digest, followed by the
- * program's state.
+ * Nodes compare their states by a digest. Unless the program supplies one, it is a hash of all
+ * results so far, and an app with its state on disk has none. The bytes of a snapshot (its image)
+ * are that hash, followed by the program's state. A program with its own digest keeps the hash too,
+ * because a node that runs its former version may restore the image.
  *
  * snapshot_piece and load_piece handle one small piece per call. This file repeats the call until
  * bytes_max is reached. Pieces have no separators, so the image is the same as without pieces.
@@ -104,7 +105,9 @@ static size_t query(const struct raft_app *app, struct raft_span question, void 
 
 static uint64_t read_digest(const struct raft_app *app)
 {
-    return ((const struct machine *)app)->digest;
+    const struct machine *machine = (const struct machine *)app;
+    const struct raftctl_config *config = &machine->config;
+    return config->digest != NULL ? config->digest(config->context) : machine->digest;
 }
 
 static uint64_t measure_state(const struct raft_app *app)
@@ -266,4 +269,15 @@ struct raft_app *raft_embed_machine(const struct raftctl_config *config)
     machine->self = machine;
     machine->config = *config;
     return &machine->app;
+}
+
+struct raft_app *raft_embed_app(const struct raftctl_config *config)
+{
+    struct raftctl_config known;
+    char why[256];
+    if (!raft_embed_take(config, &known, why, sizeof why)) {
+        (void)fprintf(stderr, "raft_embed_app: %s\n", why);
+        return NULL;
+    }
+    return raft_embed_machine(&known);
 }

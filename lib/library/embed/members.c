@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * The status of an embedded node, its list of members, and raftctl_add and raftctl_remove.
+ * raftctl_add and raftctl_remove.
  *
  * Only the node's thread may use the node. So the thread that changes the members posts
  * step_change() to it again and again: first to append the change, then to see it committed.
  */
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -13,83 +12,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/lock.h"
+#include "base/text.h"
+#include "base/units.h"
 #include "comms/endpoint.h"
 #include "embed/internal.h"
 #include "node/change.h"
 #include "server/mailbox.h"
-
-/* The server is NULL in callbacks that raftctl_close calls: then all fields are 0. */
-static struct raft_shm_node read_record(const struct raftctl_node *node)
-{
-    struct raft_shm_node record = {0};
-    if (node != NULL && node->server != NULL) {
-        raft_server_read_record(node->server, &record);
-    }
-    return record;
-}
-
-void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status)
-{
-    const struct raft_shm_node record = read_record(node);
-    const struct raftctl_status known = {.size = status->size,
-                                         .id = node != NULL ? node->config.id : 0,
-                                         .leader = record.leader,
-                                         .term = record.term,
-                                         .committed = record.commit,
-                                         .applied = record.applied};
-
-    memset(status, 0, status->size); /* The program's struct may be of another version. */
-    memcpy(status, &known, KNOWN_BYTES(&known));
-}
-
-uint64_t raftctl_status_number(struct raftctl_node *node, const char *field)
-{
-    struct raftctl_status status = {.size = sizeof status};
-    raftctl_get_status(node, &status);
-    const struct {
-        const char *name;
-        uint64_t value;
-    } rows[] = {{"id", status.id},
-                {"leader", status.leader},
-                {"term", status.term},
-                {"committed", status.committed},
-                {"applied", status.applied}};
-
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (strcmp(rows[i].name, field) == 0) {
-            return rows[i].value;
-        }
-    }
-
-    static atomic_flag has_warned = ATOMIC_FLAG_INIT; /* The program may poll. */
-    if (!atomic_flag_test_and_set(&has_warned)) {
-        (void)fprintf(stderr,
-                      "raftctl_status_number: unknown field \"%s\": expected id, leader, term, "
-                      "committed or applied\n",
-                      field);
-    }
-    return 0;
-}
-
-size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
-{
-    const struct raft_shm_node record = read_record(node);
-    size_t length = 0;
-    if (bytes > 0) {
-        text[0] = '\0';
-    }
-
-    for (uint32_t i = 0; i < record.config.count; i++) {
-        char address[80];
-        raft_id id = record.config.members[i].id;
-        raft_mailbox_find_endpoint(node->server, id, address);
-        int more =
-            snprintf(length < bytes ? text + length : NULL, length < bytes ? bytes - length : 0,
-                     "%s%u=%s", i > 0 ? " " : "", id, address);
-        length += (size_t)more;
-    }
-    return length;
-}
+#include "server/program.h"
 
 /* A change waits for its commit for ELECTIONS election timeouts, and at least WAIT_MS_MIN. */
 enum { ELECTIONS = 10, WAIT_MS_MIN = 5000, POLL_MS = 5 };
@@ -103,8 +32,9 @@ struct change {
     uint64_t began_ms;               /* raft_clock_ms() */
     struct raft_server *server;
     uint32_t election_ms;
+    bool is_supervised;       /* `raftctl up` runs the cluster */
     bool has_heard;           /* `heard` is set */
-    raft_time heard;          /* when another member with the same address last replied */
+    raft_time heard;          /* when the watched member had last replied, at the first step */
     bool is_in_log;           /* by this call or an earlier one */
     raft_index index;         /* of its entry; 0 = an earlier call appended it */
     raft_term term;           /* in which it was appended */
@@ -168,37 +98,94 @@ static raft_id find_address_owner(const struct change *change, const struct raft
     return 0;
 }
 
+/* Is this member the node itself, or has it replied since the first step that asked? */
+static bool has_replied(struct change *change, const struct raft_node *node,
+                        const struct raft_status *status, raft_id id)
+{
+    struct raft_peer_status peers[RAFT_NODES_MAX];
+    uint32_t count = raft_node_peers(node, peers);
+    for (uint32_t i = 0; i < count; i++) {
+        if (peers[i].id != id) {
+            continue;
+        }
+
+        if (!change->has_heard) {
+            change->heard = peers[i].heard;
+            change->has_heard = true;
+        }
+        return peers[i].heard > change->heard;
+    }
+    return id == status->id;
+}
+
+static bool has_waited_election_timeout(const struct change *change)
+{
+    return raft_clock_ms() - change->began_ms >= change->election_ms;
+}
+
 /* One step of the wait for the new member's address. If another member has it, that member must be
  * silent for an election timeout. Returns true if the address is free. Else it sets the outcome:
  * INVALID if that member is alive, or BUSY and needs_step. */
 static bool poll_address(struct change *change, const struct raft_node *node,
                          const struct raft_status *status)
 {
-    struct raft_peer_status peers[RAFT_NODES_MAX];
     raft_id owner = find_address_owner(change, &status->config);
     if (owner == 0) {
         return true;
     }
 
-    bool is_alive = owner == status->id;
-    uint32_t count = raft_node_peers(node, peers);
-    for (uint32_t i = 0; i < count; i++) {
-        if (peers[i].id == owner) {
-            /* The member is alive if it has replied since the step before. The first step only
-             * notes the time. */
-            is_alive = change->has_heard && peers[i].heard > change->heard;
-            change->heard = peers[i].heard;
-            change->has_heard = true;
-        }
-    }
-
-    if (!is_alive && raft_clock_ms() - change->began_ms >= change->election_ms) {
+    bool is_alive = has_replied(change, node, status, owner);
+    if (!is_alive && has_waited_election_timeout(change)) {
         return true;
     }
 
     change->error = is_alive ? RAFTCTL_INVALID : RAFTCTL_BUSY;
     change->needs_step = !is_alive;
     return false;
+}
+
+/* Returns a member that is to become a voter; 0 = none. */
+static raft_id find_joining(const struct raft_config *config)
+{
+    for (uint32_t i = 0; i < config->count; i++) {
+        if ((config->members[i].flags & RAFT_MEMBER_JOINING) != 0) {
+            return config->members[i].id;
+        }
+    }
+    return 0;
+}
+
+/* One step of the wait before a removal. A working voter must stay until its replacement votes, or
+ * the cluster would survive one failure less. The replacement gets an election timeout to catch up,
+ * which also shows whether the voter is silent. Returns true if the member may go. Else it sets the
+ * outcome BUSY, and needs_step while the wait lasts. */
+static bool poll_replacement(struct change *change, const struct raft_node *node,
+                             const struct raft_status *status)
+{
+    raft_id id = change->member.id;
+    raft_id joining = find_joining(&status->config);
+    if (joining == 0 || (raft_config_flags(&status->config, id) & RAFT_MEMBER_VOTER) == 0) {
+        return true;
+    }
+
+    bool is_alive = has_replied(change, node, status, id);
+    change->error = RAFTCTL_BUSY;
+    change->needs_step = !has_waited_election_timeout(change);
+    if (change->needs_step) {
+        return false;
+    }
+
+    if (is_alive) {
+        char address[80];
+        char text[256];
+        raft_mailbox_find_endpoint(change->server, joining, address);
+        raft_text_format(text, sizeof text,
+                         "n%u was not removed, because n%u at %s is still joining and cannot vote "
+                         "yet. Retry when it has caught up, or check its address and remove it",
+                         id, joining, address);
+        raft_server_say(change->server, RAFT_LINE_NOTICE, text);
+    }
+    return !is_alive;
 }
 
 /* Adds a member, changes its address in the log, or removes it. */
@@ -238,7 +225,9 @@ static void request_change(struct change *change, struct raft_node *node,
         return;
     }
 
-    if (adds && !poll_address(change, node, status)) {
+    bool may_change =
+        adds ? poll_address(change, node, status) : poll_replacement(change, node, status);
+    if (!may_change) {
         return;
     }
 
@@ -274,6 +263,11 @@ static void step_change(void *context, struct raft_node *node)
     change->needs_step = false;
     if (node == NULL) { /* The loop has ended. */
         change->error = change->is_in_log ? RAFTCTL_UNKNOWN : RAFTCTL_CLOSED;
+    } else if (change->is_supervised) { /* The supervisor starts and stops the members. */
+        change->error = RAFTCTL_INVALID;
+        raft_server_say(change->server, RAFT_LINE_ERROR,
+                        "raftctl runs this cluster, so the program cannot change its members: use "
+                        "raftctl member");
     } else {
         raft_node_status(node, &status);
         if (!change->is_in_log) {
@@ -329,11 +323,8 @@ static enum raftctl_error change_and_wait(struct raftctl_node *node,
                             .member = *member,
                             .began_ms = raft_clock_ms(),
                             .server = server,
-                            .election_ms = node->config.election_ms};
-
-    if (change.election_ms == 0) {
-        change.election_ms = (uint32_t)(raft_server_defaults().election_timeout / 1000);
-    }
+                            .election_ms = (uint32_t)(node->election_timeout / US_PER_MS),
+                            .is_supervised = node->wrapper != NULL};
     uint64_t limit_ms = (uint64_t)ELECTIONS * change.election_ms;
     limit_ms = MAX(limit_ms, WAIT_MS_MIN);
 

@@ -190,5 +190,9 @@ enum raftctl_error raftctl_read_keys(struct raftctl_node *node, const char *key_
         (void)snprintf(why, why_bytes, "node: expected an open node, not NULL");
         return RAFTCTL_INVALID;
     }
+    if (node->wrapper != NULL) {
+        (void)snprintf(why, why_bytes, "key_file: raftctl runs this cluster, and chooses its key");
+        return RAFTCTL_INVALID;
+    }
     return raft_embed_translate(raft_server_read_keys(node->server, key_file, why, why_bytes));
 }

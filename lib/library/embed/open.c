@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  * raftctl_open translates a struct raftctl_config for the server (server/embed.h), and runs that
- * server on a new thread. raftctl_close stops the thread and frees the node.
+ * server on a new thread. Under `raftctl up`, a wrapper describes the server instead
+ * (server/wrapper.h). raftctl_close stops the thread and frees the node.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/forks.h"
 #include "base/lock.h"
 #include "base/text.h"
@@ -15,6 +17,10 @@
 #include "embed/internal.h"
 #include "server/mailbox.h"
 #include "server/open.h"
+#include "server/program.h"
+#include "server/wrapper.h"
+
+enum { REASON_BYTES = 2 * PATH_MAX };
 
 /* The names of these settings in struct raftctl_config, for the server's error messages. */
 static const struct raft_server_names names = {.directory = "directory",
@@ -37,15 +43,15 @@ static bool fail(char *why, size_t why_bytes, const char *format, const char *wo
     return false;
 }
 
-/* Splits "1=10.0.0.1:9100 2=10.0.0.2:9100". The server checks the addresses. */
+/* Splits "1=10.0.0.1:9100 2=10.0.0.2:9100", also at commas. The server checks the addresses. */
 static bool read_members(const struct raftctl_config *config, struct member_list *member_list,
                          char *why, size_t why_bytes)
 {
     char *rest = NULL;
     member_list->text = raft_strdup(config->members != NULL ? config->members : "");
 
-    for (char *word = strtok_r(member_list->text, " \n", &rest); word != NULL;
-         word = strtok_r(NULL, " \n", &rest)) {
+    for (char *word = strtok_r(member_list->text, ", \t\r\n", &rest); word != NULL;
+         word = strtok_r(NULL, ", \t\r\n", &rest)) {
         char *address = strchr(word, '=');
         uint64_t id = 0;
         if (address != NULL) {
@@ -130,50 +136,98 @@ static bool fill_options(const struct raftctl_config *config, const struct membe
 /* Runs the server's loop, then answers the calls that still wait. */
 static void *run_node_thread(void *context)
 {
-    (void)raft_server_run(context);
-    raft_mailbox_drop(context);
+    const struct raftctl_node *node = context;
+    int code = raft_server_run(node->server);
+    raft_mailbox_drop(node->server);
+    raft_wrapper_report(node->wrapper, RAFT_WRAPPER_ENDED, (uint32_t)code, "");
     return NULL;
 }
 
 static void write_line(void *context, enum raft_line_level level, raft_id id, const char *text)
 {
     const struct raftctl_node *node = context;
-    (void)id;
     node->config.log(node->config.context, (int)level, text);
+
+    /* `raftctl logs` shows stderr, wherever the program keeps its own log. */
+    if (node->wrapper != NULL) {
+        char now[32];
+        raft_clock_text(raft_shm_realtime(), true, now, sizeof now);
+        (void)fprintf(stderr, "%s n%u: %s\n", now, id, text);
+    }
 }
 
-static bool start_node(struct raftctl_node *node, const struct member_list *member_list, char *why,
-                       size_t why_bytes)
+static struct raft_server_lines choose_lines(struct raftctl_node *node)
+{
+    return (struct raft_server_lines){.write = node->config.log != NULL ? write_line : NULL,
+                                      .context = node};
+}
+
+/* Opens the server that the program's configuration describes. */
+static enum raft_error open_configured(struct raftctl_node *node, char *why, size_t why_bytes)
 {
     struct raft_server_config options = raft_server_defaults();
-    if (!fill_options(&node->config, member_list, &options, why, why_bytes)) {
-        return false;
+    struct member_list *member_list = raft_calloc(1, sizeof *member_list);
+    enum raft_error error = RAFT_INVALID;
+
+    if (read_members(&node->config, member_list, why, why_bytes) &&
+        fill_options(&node->config, member_list, &options, why, why_bytes)) {
+        node->election_timeout = options.election_timeout;
+        options.lines = choose_lines(node);
+        options.app = raft_embed_machine(&node->config);
+        error = raft_server_open_named(&options, &names, &node->server, why, why_bytes);
     }
 
-    if (node->config.log != NULL) {
-        options.lines = (struct raft_server_lines){.write = write_line, .context = node};
+    free(member_list->text);
+    free(member_list);
+    return error;
+}
+
+/* Opens the server that the wrapper describes. */
+static enum raft_error open_wrapped(struct raftctl_node *node, char *why, size_t why_bytes)
+{
+    const struct raft_settings *settings = &node->wrapper->plan.settings;
+    const struct raft_server_lines lines = choose_lines(node);
+    node->config.id = settings->id;
+    node->config.directory = settings->data;
+    node->election_timeout = settings->election_timeout;
+    return raft_wrapper_open_server(node->wrapper, raft_embed_machine(&node->config), &lines,
+                                    &node->server, why, why_bytes);
+}
+
+static enum raft_error start_node(struct raftctl_node *node, char *why, size_t why_bytes)
+{
+    enum raft_error error = node->wrapper != NULL ? open_wrapped(node, why, why_bytes)
+                                                  : open_configured(node, why, why_bytes);
+    if (error != RAFT_OK) {
+        return error;
     }
 
-    options.app = raft_embed_machine(&node->config);
-    if (raft_server_open_named(&options, &names, &node->server, why, why_bytes) != RAFT_OK) {
-        return false;
+    raft_server_describe_digest(node->server, node->config.digest != NULL ? RAFT_DIGEST_OF_STATE
+                                                                          : RAFT_DIGEST_OF_RESULTS);
+    if (node->config.changed != NULL) {
+        raft_server_watch_turns(node->server, raft_embed_watch_turn, node);
     }
 
-    enum raft_error outcome = raft_server_start(node->server, why, why_bytes);
-    if (outcome == RAFT_CORRUPT && why_bytes > 0) {
-        raft_text_append(why, why_bytes, " (directory %s)", options.working_dir);
+    error = raft_server_start(node->server, why, why_bytes);
+    if (error == RAFT_CORRUPT) {
+        raft_text_append(why, why_bytes, " (directory %s)", node->config.directory);
     }
-    if (outcome != RAFT_OK) {
-        return false;
+    if (error != RAFT_OK) {
+        return error;
     }
 
-    int error = raft_start_thread(&node->thread, run_node_thread, node->server);
-    return error == 0 || fail(why, why_bytes, "cannot start a thread: %s", strerror(error));
+    /* The report comes first, so that the wrapper cannot hear of the node's end before it. */
+    raft_wrapper_report(node->wrapper, RAFT_WRAPPER_STARTED, 0, "");
+    int failed = raft_start_thread(&node->thread, run_node_thread, node);
+    return failed == 0 ? RAFT_OK
+                       : raft_text_fail(why, why_bytes, RAFT_LIMIT, "cannot start a thread: %s",
+                                        strerror(failed));
 }
 
 static void free_node(struct raftctl_node **node)
 {
     raft_server_free(&(*node)->server); /* answers the remaining requests */
+    raft_wrapper_free(&(*node)->wrapper);
     (*node)->answers.is_closed = true;  /* No other thread may use the node any more. */
     raftctl_dispatch(*node);            /* runs the last callbacks, and frees a closed node */
     *node = NULL;
@@ -182,19 +236,22 @@ static void free_node(struct raftctl_node **node)
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes)
 {
     struct raftctl_node *node = raft_calloc(1, sizeof *node);
-    struct member_list *member_list = raft_calloc(1, sizeof *member_list);
     node->answers = (struct raft_embed_answers){
         .lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1, .last = &node->answers.first};
 
     /* The child of a fork() must not keep the node's lock and ports (base/forks.h). */
     raft_forks_watch();
-    bool is_open = raft_embed_take(config, &node->config, why, why_bytes) &&
-                   read_members(&node->config, member_list, why, why_bytes) &&
-                   start_node(node, member_list, why, why_bytes);
-    free(member_list->text);
-    free(member_list);
+    node->wrapper = raft_wrapper_connect();
 
-    if (!is_open) {
+    /* The wrapper needs the whole reason, even if the program has no room for it. */
+    char reason[REASON_BYTES] = "";
+    enum raft_error error = raft_embed_take(config, &node->config, reason, sizeof reason)
+                                ? start_node(node, reason, sizeof reason)
+                                : RAFT_INVALID;
+
+    if (error != RAFT_OK) {
+        (void)snprintf(why, why_bytes, "%s", reason);
+        raft_wrapper_report(node->wrapper, RAFT_WRAPPER_FAILED, error, reason);
         free_node(&node);
     }
     return node;

@@ -12,7 +12,10 @@
  * Each node has the same app: functions that change and read the program's state. A command that
  * any node gets runs once on all of them, in the same order.
  *
- * The app's functions, failed and log run on a thread of the node, and must not block. All
+ * Under `raftctl up --embedded`, the first node of the program takes its id, members, directory,
+ * timing, transport, key and HTTP address from raftctl instead of from its configuration.
+ *
+ * The app's functions, changed, failed and log run on a thread of the node, and must not block. All
  * functions below may be called from any thread until raftctl_close, but not from log.
  *
  * Programs that were built with this header run with later libraries of the same soname: structs
@@ -46,11 +49,21 @@ enum raftctl_error {
 /* A sentence for people. */
 const char *raftctl_error_text(enum raftctl_error error);
 
+/* What the function `changed` reports, and about which node. Later versions may add values. */
+enum raftctl_change {
+    RAFTCTL_LEADER_CHANGED = 1,  /* the new leader; 0: this node knows none */
+    RAFTCTL_MEMBERS_CHANGED = 2, /* 0; see raftctl_list_members */
+    RAFTCTL_REMOVED = 3,         /* this node, which is no longer a member */
+    /* Only on the leader. A new leader reports one of the two for each other member. */
+    RAFTCTL_PEER_SILENT = 4, /* a member that has not answered for election_ms */
+    RAFTCTL_PEER_ANSWERS = 5 /* a member that answers */
+};
+
 struct raftctl_config {
     size_t size;            /* sizeof(struct raftctl_config) */
     const char *cluster;    /* a name, the same on all nodes */
     const char *directory;  /* this node's own, on a local disk; created if it is missing */
-    const char *members;    /* "ID=HOST:PORT ...": all nodes, this one included */
+    const char *members;    /* "ID=HOST:PORT" of all nodes, with spaces or commas */
     uint32_t id;            /* of this node, from 1; never reuse the id of a removed node */
     uint32_t joins;         /* 1: a new node, which the others add with raftctl_add */
     const char *transport;  /* between the nodes, the same on all: "udp" (default) or "tcp" */
@@ -117,6 +130,16 @@ struct raftctl_config {
     /* Returns about how many bytes a snapshot of the present state has. It is called often, so
      * keep a count. With it, the data on disk shrinks soon after the state. Optional. */
     uint64_t (*state_bytes)(void *context);
+
+    /* Returns a hash of the state, which the nodes compare instead of a hash of all results. Equal
+     * states must have equal digests, in all versions of the program; 0 = do not compare. It is
+     * called after every entry, so keep a running value. Optional. */
+    uint64_t (*digest)(void *context);
+
+    /* Reports a change in the cluster, possibly before raftctl_open has returned. It may call the
+     * functions that do not wait, such as raftctl_submit. Optional. */
+    void (*changed)(void *context, struct raftctl_node *node, enum raftctl_change change,
+                    uint32_t id);
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at
@@ -126,8 +149,8 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 /* Starts a node. NULL: it cannot start, and why says what is wrong, where, and what to do. */
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);
 
-/* Ends the node, and frees it. A leader hands over first, for at most a second. Open commands get
- * RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED first. */
+/* Ends the node, and frees it. A leader first finishes its commands and hands over, which can take
+ * a few seconds. Commands that remain get RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED. */
 void raftctl_close(struct raftctl_node *node);
 
 /* Runs a command, on any node: if this one does not lead, the leader gets the command. *bytes is
@@ -168,10 +191,33 @@ void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status
 /* Writes the members as in the configuration, and returns the length of the text. */
 size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes);
 
+enum raftctl_member_kind {
+    RAFTCTL_VOTER = 1,
+    RAFTCTL_JOINING = 2, /* gets the data, and votes when it has caught up */
+    RAFTCTL_LEARNER = 3, /* gets the data, and does not vote */
+    RAFTCTL_LEAVING = 4  /* votes until its removal is committed */
+};
+
+/* Only the leader knows stored and silent_ms; they are -1 where they are unknown. */
+struct raftctl_member {
+    uint32_t id;
+    uint32_t kind;     /* enum raftctl_member_kind */
+    int64_t stored;    /* index of the newest entry that is known to be on its disk */
+    int64_t silent_ms; /* since its last answer to this leader */
+    char address[80];  /* "HOST:PORT"; "" = unknown */
+};
+
+/* Fills in at most `count` members, in the order of their ids, and returns how many there are. Pass
+ * sizeof(struct raftctl_member) as member_bytes. */
+size_t raftctl_list_members(struct raftctl_node *node, struct raftctl_member *list, size_t count,
+                            size_t member_bytes);
+
 /* Changes the members, on the leader only: else RAFTCTL_NO_LEADER. RAFTCTL_OK: the change is
  * committed. RAFTCTL_UNKNOWN: not yet, and it may be undone. RAFTCTL_BUSY: another change has not
- * ended, or too few voters would answer. Start a new node first, with joins = 1. It gets all data,
- * and then it votes. All members learn its address, or the new address of a member. */
+ * ended, too few voters would answer, or a voter that answers would be removed while another member
+ * is still joining. Start a new node first, with joins = 1. It gets all data, and then it votes.
+ * All members learn its address, or the new address of a member. Under `raftctl up`, both return
+ * RAFTCTL_INVALID: use `raftctl member`. */
 enum raftctl_error raftctl_add(struct raftctl_node *node, uint32_t id, const char *address);
 enum raftctl_error raftctl_remove(struct raftctl_node *node, uint32_t id);
 
@@ -183,12 +229,14 @@ enum raftctl_error raftctl_read_keys(struct raftctl_node *node, const char *key_
 /* For languages without the structs of C. new returns a configuration with all defaults; free it
  * after raftctl_open. set takes the name of a field and its value: a function, or a text, also for
  * numbers. It returns RAFTCTL_INVALID if the field does not exist or the text is not a number.
- * raftctl_status_number reads a field of the status. */
+ * raftctl_status_number reads a field of the status. raftctl_member_number reads a number of the
+ * member at a position of the list, from 0 on; it returns -1 after the last one. */
 struct raftctl_config *raftctl_config_new(void);
 enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char *field,
                                       const void *value);
 void raftctl_config_free(struct raftctl_config *config);
 uint64_t raftctl_status_number(struct raftctl_node *node, const char *field);
+int64_t raftctl_member_number(struct raftctl_node *node, uint32_t position, const char *field);
 
 #ifdef __cplusplus
 }

@@ -7,6 +7,7 @@
  */
 #include "base/assert.h"
 #include "base/hash.h"
+#include "node/digest.h"
 #include "node/internal.h"
 #include "node/sessions_table.h"
 
@@ -190,9 +191,18 @@ struct raft_span raft_native_find_command(const struct raft_node *base, const ui
                          : raft_sessions_command(node->sessions, client, index);
 }
 
+void raft_node_digest_app_only(struct raft_node *base)
+{
+    raft_native_of(base)->digests_app_only = true;
+}
+
 uint64_t raft_node_digest(const struct raft_native *node)
 {
     uint64_t app = node->ports.app->ops->digest(node->ports.app);
+    if (node->digests_app_only) {
+        return node->is_ahead ? 0 : app;
+    }
+
     return raft_hash_word(raft_hash_word(RAFT_HASH_SEED, app),
                           raft_sessions_digest(node->sessions));
 }

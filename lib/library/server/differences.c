@@ -128,6 +128,22 @@ static void handle_loss(struct raft_server *server, raft_index lost, bool is_sel
     }
 }
 
+static void report_other_state(struct raft_server *server, const char *text)
+{
+    static const char hint[] =
+        "This app's results are compared, so an upgrade that changes a reply has the same effect: "
+        "add a digest callback (see Upgrades in raftctl-node(3))";
+    char whole[RAFT_NODE_DIFFERENCE_TEXT + sizeof hint + 2];
+    raft_text_format(whole, sizeof whole, "%s. %s", text, hint);
+
+    raft_errors_handled(server->errors, RAFT_TROUBLE_STATE_DIFFERS,
+                        server->compares_results ? whole : text);
+    publish(server, text);
+    if (server->compares_results) { /* An event has no room for both. */
+        publish(server, hint);
+    }
+}
+
 /* Reports a loss or a different state of any node. An end (is_over) comes only for this node. */
 static void note_differs(void *context, const struct raft_node_difference *difference)
 {
@@ -153,8 +169,7 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
         if (is_self && !is_from_file) {
             write_number_file(server, differs_file, difference->differs, "");
         }
-        raft_errors_handled(server->errors, RAFT_TROUBLE_STATE_DIFFERS, text);
-        publish(server, text);
+        report_other_state(server, text);
     }
 }
 

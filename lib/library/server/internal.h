@@ -22,6 +22,7 @@
 #include "server/http/admission.h"
 #include "server/log_thread.h"
 #include "server/monitor.h"
+#include "server/program.h"
 #include "server/waits.h"
 #include "server/watchdog.h"
 #include "shm/cause.h"
@@ -32,6 +33,7 @@ struct raft_discovery;
 struct raft_http;
 struct raft_leader_link;
 struct raft_server_mailbox;
+struct raft_wrapper;
 
 /* -- loop.c: libevent ---------------------------------------------------------------------------*/
 
@@ -280,6 +282,12 @@ struct raft_server {
     } users;                /* threads, see raft_server_acquire() */
     struct raft_shm *table; /* owned; NULL: options.shm is borrowed */
     int signal_fd;
+    const struct raft_wrapper *wrapper; /* its orders replace the signals; NULL = none */
+    struct {
+        raft_server_turn_watcher watcher; /* NULL = none */
+        void *context;
+    } turns;
+    bool compares_results;   /* the app's digest is a hash of its results */
     uint64_t slice_began_ns; /* by the coarse clock, see raft_server_must_yield() */
     bool is_disk_full;       /* as it was reported */
     bool has_warned_of_room; /* for a snapshot */

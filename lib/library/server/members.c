@@ -11,6 +11,7 @@
 #include "control/control.h"
 #include "server/discovery.h"
 #include "server/internal.h"
+#include "server/mailbox.h"
 #include "shm/node_kinds.h"
 
 /* The names of a member's kinds in requests and answers, and their flags. */
@@ -24,6 +25,14 @@ static const struct {
     {"joining", RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING},
 };
 
+/* A program lists the addresses of the members, which only the supervisor knows. */
+static void tell_program(struct raft_server *server, const struct raft_endpoint *endpoint)
+{
+    if (server->wrapper != NULL) {
+        raft_mailbox_introduce(server->mailbox, endpoint);
+    }
+}
+
 /* Forgets the peer in this slot of the table, unless it is still the node `id`. */
 static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft_id id)
 {
@@ -34,6 +43,7 @@ static void forget_replaced_peer(struct raft_server *server, uint32_t slot, raft
 
     if (known->id != 0) {
         raft_comms_forget(server->comms, known->id);
+        tell_program(server, &(struct raft_endpoint){.id = known->id});
     }
     *known = (struct raft_endpoint){.id = 0};
 }
@@ -63,6 +73,7 @@ static void add_peer(struct raft_server *server, uint32_t slot,
     (void)snprintf(endpoint.host, sizeof endpoint.host, "%s", service->host);
     if (raft_server_introduce_peer(server, &endpoint)) {
         *known = endpoint;
+        tell_program(server, &endpoint);
     }
 }
 

@@ -27,6 +27,7 @@
 #include "server/mailbox.h"
 #include "server/open.h"
 #include "server/space.h"
+#include "server/wrapper.h"
 #include "shm/clients.h"
 
 enum { DATAGRAMS_PER_ROUND = 64, ROUNDS_MAX = 8 };
@@ -111,6 +112,11 @@ static void finish_turn(struct raft_server *server, bool is_work_left)
 
     raft_server_publish(&server->publisher, server->now);
     raft_waits_turn(server);
+    if (server->turns.watcher != NULL) {
+        uint64_t begin = raft_watchdog_begin(&server->watchdog);
+        server->turns.watcher(server->turns.context, server->node, &server->publisher.record);
+        raft_watchdog_end(&server->watchdog, begin, "changed");
+    }
 
     if (server->publisher.wake_pending && sleep > WAKE_RETRY_NS) {
         sleep = WAKE_RETRY_NS;
@@ -203,6 +209,27 @@ static void read_signals(void *context)
         } else if (info.ssi_signo != SIGUSR1 && !raft_handover_on_signal(server)) {
             raft_server_stop(server, RAFT_SHM_EXIT_STOP);
         }
+    }
+
+    raft_server_update_peers(server);
+    turn(server);
+}
+
+static void read_orders(void *context)
+{
+    struct raft_server *server = context;
+    char order = 0;
+    ssize_t bytes;
+    while ((bytes = recv(server->wrapper->fd, &order, 1, MSG_DONTWAIT)) > 0) {
+        if (order == RAFT_WRAPPER_STOP && !raft_handover_on_signal(server)) {
+            raft_server_stop(server, RAFT_SHM_EXIT_STOP);
+        }
+    }
+
+    /* The wrapper was killed, so the node counts as down. */
+    if (bytes == 0) {
+        raft_server_stop(server, RAFT_SHM_EXIT_STOP);
+        return;
     }
 
     raft_server_update_peers(server);
@@ -413,7 +440,10 @@ static enum raft_error start_server(struct raft_server *server, char *message, s
         return error;
     }
 
-    if (!server->options.embedded) {
+    if (server->wrapper != NULL) {
+        raft_server_loop_watch(server->loop, server->wrapper->fd, RAFT_SERVER_FIRST, read_orders,
+                               server);
+    } else if (!server->options.embedded) {
         catch_signals(server);
     }
 
