@@ -20,10 +20,7 @@
 #include "spec/founders.h"
 #include "spec/spec_file.h"
 
-enum {
-    CLOCK_DRIFT_PERMILLE = 200, /* leases: how far two clocks may drift in an election timeout */
-    SNAPSHOT_KEEP_DEFAULT = 1024
-};
+enum { SNAPSHOT_KEEP_DEFAULT = 1024 };
 
 /* Returns the node, which is added if it is missing; NULL: there is no room. */
 static struct raft_spec_node *find_or_add_node(struct raft_spec *spec, raft_id id)
@@ -202,41 +199,41 @@ static void force_role(struct parts *parts, struct raft_node_options *node)
  * value, an eighth of it is the default number of entries that stay before a snapshot, but at least
  * 1 and at most SNAPSHOT_KEEP_DEFAULT. */
 static void choose_snapshots(const struct node_options *options, const struct raft_spec *spec,
-                             struct raft_node_options *node)
+                             struct raft_settings *settings)
 {
     uint32_t keep = spec->snapshot_every / 8;
 
-    node->snapshot_every = options->snapshot_every;
-    node->snapshot_trailing = options->snapshot_keep;
+    settings->snapshot_every = options->snapshot_every;
+    settings->snapshot_trailing = options->snapshot_keep;
 
     if (options->snapshot_every == 0 && spec->snapshot_every != 0) {
-        node->snapshot_every = spec->snapshot_every;
+        settings->snapshot_every = spec->snapshot_every;
         keep = MIN(keep, SNAPSHOT_KEEP_DEFAULT);
         if (keep <= 0) {
             keep = 1;
         }
-        node->snapshot_trailing = options->snapshot_keep != 0 ? options->snapshot_keep : keep;
+        settings->snapshot_trailing = options->snapshot_keep != 0 ? options->snapshot_keep : keep;
     }
 }
 
 /* Prevents founding while --recover is unfinished. Warns if at most half of the voters could found
  * a cluster. It keeps that setting, because a restore may need it. */
 static void check_founding(const struct node_options *options, struct parts *parts,
-                           const struct raft_node_options *node)
+                           struct raft_settings *settings)
 {
     const struct raft_spec *spec = &parts->spec;
     char text[PATH_MAX + RAFT_FOUNDERS_TEXT];
     if (options->data != NULL && raft_directory_is_recovering(options->data, text, sizeof text)) {
-        parts->open.awaits_recovery = true;
+        settings->awaits_recovery = true;
         (void)fprintf(stderr, "raftnode: %s\n", text);
-    } else if (node->founding == RAFT_FOUNDING_MAJORITY && node->config.count > 0 &&
-               node->others.count > 0 && raft_founders_can_split(spec)) {
+    } else if (settings->founding == RAFT_FOUNDING_MAJORITY && settings->config.count > 0 &&
+               settings->others.count > 0 && raft_founders_can_split(spec)) {
         raft_founders_explain_all(spec, text);
         (void)fprintf(stderr,
                       "raftnode: warning: %s: n%u is not an initial member, and founding is "
                       "majority, so members that lose their data could bootstrap a second cluster. "
                       "Set founding to all%s\n",
-                      options->spec, node->others.members[0].id, text);
+                      options->spec, settings->others.members[0].id, text);
     }
 }
 
@@ -249,18 +246,18 @@ static bool is_founded_by_supervisor(const struct node_options *options,
 
 /* Sets the options of the founding for a node of `raftnode CONFIG INDEX`. */
 static void found_by_config(const struct node_options *options, const struct parts *parts,
-                            struct raft_node_options *node)
+                            struct raft_settings *settings)
 {
-    node->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
-    node->founds_late = true;
+    settings->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
+    settings->founds_late = true;
 
     /* A founding would add an entry to a start state. Each of two nodes has all writes, so ids
      * would only stop their cluster after a loss. */
-    node->defers_folder =
+    settings->defers_folder =
         options->data == NULL || parts->has_start_states || parts->spec.nodes_count <= 2;
 }
 
-/* Lists the nodes that are not in node->config. Founders are marked as voters. */
+/* Lists the nodes that are not in settings->config. Founders are marked as voters. */
 static void list_others(const struct node_options *options, const struct raft_spec *spec,
                         struct raft_config *others)
 {
@@ -270,7 +267,7 @@ static void list_others(const struct node_options *options, const struct raft_sp
             continue;
         }
 
-        /* A founder has all founders in node->config. */
+        /* A founder has all founders in settings->config. */
         bool is_founder = raft_spec_is_founder(spec, other->id);
         if (is_founder && raft_spec_is_founder(spec, options->id)) {
             continue;
@@ -283,30 +280,30 @@ static void list_others(const struct node_options *options, const struct raft_sp
 
 /* Sets the options of the founding for a node of a cluster's file. */
 static void found_by_spec(const struct node_options *options, struct parts *parts,
-                          struct raft_node_options *node)
+                          struct raft_settings *settings)
 {
     const struct raft_spec *spec = &parts->spec;
     bool is_founder = raft_spec_is_founder(spec, options->id);
 
-    node->copies = spec->copies;
-    node->has_launcher = is_founded_by_supervisor(options, spec);
-    if (node->has_launcher && options->fresh && is_founder) {
-        node->founded = spec->founded;
+    settings->copies = spec->copies;
+    settings->has_launcher = is_founded_by_supervisor(options, spec);
+    if (settings->has_launcher && options->fresh && is_founder) {
+        settings->founded = spec->founded;
     }
 
     if (spec->founders_count == 1 && !is_founder) {
-        node->founder = spec->founders[0];
+        settings->founder = spec->founders[0];
     }
 
-    list_others(options, spec, &node->others);
-    check_founding(options, parts, node);
+    list_others(options, spec, &settings->others);
+    check_founding(options, parts, settings);
 }
 
 /* Gives the data folder a random id, and sets which nodes may begin a new cluster
  * (node/founding/folders.h). Does nothing for a user's own program, nor for --start in a cluster
  * that the supervisor has not founded. */
 static void choose_founding(const struct node_options *options, struct parts *parts,
-                            struct raft_node_options *node)
+                            struct raft_settings *settings)
 {
     const struct raft_spec *spec = &parts->spec;
     if (raft_spec_is_foreign(spec)) {
@@ -318,78 +315,22 @@ static void choose_founding(const struct node_options *options, struct parts *pa
         return;
     }
 
-    node->folder = raft_random_system() | 1; /* never 0, which means no id */
+    settings->folder = raft_random_system() | 1; /* never 0, which means no id */
 
     /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
     if (by_supervisor) {
-        node->founding = RAFT_FOUNDING_NEVER;
+        settings->founding = RAFT_FOUNDING_NEVER;
     } else if (options->table != NULL) {
-        node->founding = RAFT_FOUNDING_ALL;
+        settings->founding = RAFT_FOUNDING_ALL;
     } else {
-        node->founding = spec->founding;
+        settings->founding = spec->founding;
     }
 
     if (options->config != NULL) {
-        found_by_config(options, parts, node);
+        found_by_config(options, parts, settings);
     } else {
-        found_by_spec(options, parts, node);
+        found_by_spec(options, parts, settings);
     }
-}
-
-/* Draws the part of an election timeout that lies above the beginning of the cluster's range. */
-static uint64_t draw_timeout(void *context)
-{
-    struct parts *parts = context;
-    raft_time spread = parts->spec.election_timeout_max - parts->spec.election_timeout;
-    if (parts->is_first_election) { /* A narrow range must not keep `up` waiting. */
-        parts->is_first_election = false;
-        spread = parts->spec.election_timeout;
-    }
-
-    return spread > 0 ? raft_random_below(&parts->timeouts, spread) : 0;
-}
-
-static struct raft_node_options make_node_options(const struct node_options *options,
-                                                  struct parts *parts)
-{
-    const struct raft_spec *spec = &parts->spec;
-    bool is_founder = raft_spec_is_founder(spec, options->id);
-    uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, spec->seed), options->id);
-    struct raft_node_options node = {
-        .core = {.id = options->id,
-                 .election_timeout = spec->election_timeout,
-                 .heartbeat_interval = spec->heartbeat_interval,
-                 .pre_vote = spec->pre_vote,
-                 .fast_failover = spec->fast_failover,
-                 .check_quorum = spec->check_quorum,
-                 .lease_reads = options->lease_reads || spec->lease_reads,
-                 .clock_drift_permille = CLOCK_DRIFT_PERMILLE},
-        .limits = raft_limits_default(),
-        .incarnation = options->incarnation,
-        .seed = raft_hash_u64(seed, options->incarnation),
-        .fresh = options->fresh && options->start == NULL && is_founder,
-        .check = true};
-
-    if (spec->election_timeout_max != 0) {
-        raft_random_seed(&parts->timeouts, node.seed);
-        parts->is_first_election = node.fresh;
-        node.entropy = draw_timeout;
-        node.entropy_context = parts;
-    }
-
-    if (spec->append_max != 0) {
-        node.limits.batch_max = spec->append_max;
-    }
-
-    /* A node that was added later learns the members from the log or a snapshot. */
-    for (uint32_t i = 0; is_founder && i < spec->founders_count; i++) {
-        (void)raft_config_set(&node.config, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
-    }
-
-    choose_snapshots(options, spec, &node);
-    choose_founding(options, parts, &node);
-    force_role(parts, &node);
-    return node;
 }
 
 /* "localhost" always means 127.0.0.1, whatever the resolver says. */
@@ -402,15 +343,6 @@ static struct raft_endpoint make_endpoint(raft_id id, struct raft_endpoint endpo
     return endpoint;
 }
 
-/* Returns NULL for a node in memory: it reports errors on stderr only. */
-static const char *name_error_file(const struct node_options *options, struct parts *parts)
-{
-    int bytes = options->data == NULL ? 0
-                                      : snprintf(parts->error_file, sizeof parts->error_file,
-                                                 "%s/errors.txt", options->data);
-    return bytes > 0 && (size_t)bytes < sizeof parts->error_file ? parts->error_file : NULL;
-}
-
 static enum raft_advice_host find_host(const struct node_options *options)
 {
     if (options->config != NULL) {
@@ -419,38 +351,71 @@ static enum raft_advice_host find_host(const struct node_options *options)
     return options->table != NULL ? RAFT_ADVICE_SUPERVISED : RAFT_ADVICE_RAFTNODE;
 }
 
-static void fill_server_options(const struct node_options *options, struct parts *parts)
+static void copy_path(char target[PATH_MAX], const char *path)
+{
+    (void)snprintf(target, PATH_MAX, "%s", path != NULL ? path : "");
+}
+
+static void fill_places(const struct node_options *options, const struct parts *parts,
+                        struct raft_settings *settings)
 {
     const struct raft_spec *spec = &parts->spec;
-    struct raft_server_parts *open = &parts->open;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        open->nodes.list[i] = make_endpoint(spec->nodes[i].id, spec->nodes[i].endpoint);
-        parts->http[i] = spec->nodes[i].http;
-        parts->http[i].id = spec->nodes[i].id;
+        settings->nodes[i] = make_endpoint(spec->nodes[i].id, spec->nodes[i].endpoint);
+        settings->nodes_http[i] = spec->nodes[i].http;
+        settings->nodes_http[i].id = spec->nodes[i].id;
     }
-    open->nodes.count = spec->nodes_count;
+    settings->nodes_count = spec->nodes_count;
 
-    open->cluster = spec->cluster;
-    open->transport = spec->transport;
-    open->socket = options->udp_fd;
-    open->key_file = options->key;
-    open->host = find_host(options);
-    open->spec_file = options->spec;
+    _Static_assert(sizeof settings->http_token >= sizeof spec->http_token, "the token fits");
+    settings->http = make_endpoint(0, parts->self->http);
+    memcpy(settings->http_token, spec->http_token, sizeof spec->http_token);
+    memcpy(settings->app, spec->app, sizeof settings->app);
 
-    open->options.node = make_node_options(options, parts);
-    open->options.slot = parts->self->slot;
-    open->options.shm = parts->shm;
-    open->options.serializer = raft_serializer_msgpack();
-    open->options.socket = options->socket;
-    open->options.error_file = name_error_file(options, parts);
-    open->options.key_file = options->key;
+    copy_path(settings->data, options->data);
+    copy_path(settings->table, options->table);
+    copy_path(settings->socket, options->socket);
+    copy_path(settings->key_file, options->key);
+    copy_path(settings->spec_file, options->spec);
+}
 
-    open->options.http = (struct raft_http_options){.endpoint = make_endpoint(0, parts->self->http),
-                                                    .token = spec->http_token,
-                                                    .open = spec->http_open,
-                                                    .app = spec->app,
-                                                    .peers = parts->http,
-                                                    .peers_count = spec->nodes_count};
+void fill_settings(const struct node_options *options, struct parts *parts)
+{
+    const struct raft_spec *spec = &parts->spec;
+    struct raft_settings *settings = &parts->plan.settings;
+    bool is_founder = raft_spec_is_founder(spec, options->id);
+    uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, spec->seed), options->id);
+    *settings =
+        (struct raft_settings){.version = RAFT_SETTINGS_VERSION,
+                               .table_abi = RAFT_SHM_ABI,
+                               .id = options->id,
+                               .slot = parts->self->slot,
+                               .cluster = spec->cluster,
+                               .stores = raft_spec_stores(spec),
+                               .incarnation = options->incarnation,
+                               .seed = raft_hash_u64(seed, options->incarnation),
+                               .election_timeout = spec->election_timeout,
+                               .election_timeout_max = spec->election_timeout_max,
+                               .heartbeat_interval = spec->heartbeat_interval,
+                               .pre_vote = spec->pre_vote,
+                               .check_quorum = spec->check_quorum,
+                               .fast_failover = spec->fast_failover,
+                               .lease_reads = options->lease_reads || spec->lease_reads,
+                               .append_max = spec->append_max,
+                               .fresh = options->fresh && options->start == NULL && is_founder,
+                               .transport = spec->transport,
+                               .http_open = spec->http_open,
+                               .host = find_host(options)};
+
+    /* A node that was added later learns the members from the log or a snapshot. */
+    for (uint32_t i = 0; is_founder && i < spec->founders_count; i++) {
+        (void)raft_config_set(&settings->config, spec->founders[i],
+                              RAFT_MEMBER_VOTER); /* They fit. */
+    }
+
+    choose_snapshots(options, spec, settings);
+    choose_founding(options, parts, settings);
+    fill_places(options, parts, settings);
 }
 
 enum raft_error open_parts(struct node_options *options, prepare_node prepare, struct parts *parts)
@@ -472,7 +437,12 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
         return error;
     }
 
-    fill_server_options(options, parts);
+    fill_settings(options, parts);
+    raft_server_plan_parts(&parts->plan, &parts->open);
+    force_role(parts, &parts->open.options.node);
+    parts->open.options.shm = parts->shm;
+    parts->open.socket = options->udp_fd;
+
     error =
         raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
     if (error == RAFT_OK) { /* The server owns log, udp and app. */

@@ -6,18 +6,14 @@
 #ifndef RAFTNODE_PARTS_H
 #define RAFTNODE_PARTS_H
 
-#include <limits.h>
-
-#include "base/random.h"
 #include "options.h"
-#include "server/open.h"
+#include "server/settings.h"
 #include "spec/spec.h"
 #include "spec/start_state.h"
 
 struct parts {
     struct raft_spec spec;
     const struct raft_spec_node *self;
-    struct raft_endpoint http[RAFT_NODES_MAX];    /* of all nodes */
     struct raft_start_state start;                /* from --start or config.json; may be empty */
     bool has_start_states;                        /* config.json has one for some node */
     bool is_seeded;                               /* this process has written `start` to the log */
@@ -25,9 +21,7 @@ struct parts {
     struct raft_shm *shm;                         /* the status table */
     struct raft_server_parts open;                /* the server takes its log, udp and app */
     struct raft_server *server;
-    struct raft_random timeouts; /* if the cluster has its own range of election timeouts */
-    bool is_first_election;      /* the next draw is for the start of a new cluster */
-    char error_file[PATH_MAX];
+    struct raft_server_plan plan; /* the settings of the server */
     char message[640]; /* describes an error */
 };
 
@@ -39,6 +33,16 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
 
 /* process.c: runs the command line and returns the exit code. */
 int run_process(int argc, char **argv, prepare_node prepare);
+
+/* Stands in for a node that runs inside another process. */
+struct node_wrapper {
+    prepare_node start; /* returns when the node is up; it gets the description and the table */
+    int (*run)(void);   /* returns the exit code when the node has ended */
+};
+
+/* Like run_process(), but the wrapper serves a cluster of embedded nodes. */
+int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
+                           const struct node_wrapper *wrapper);
 
 /* crash.c: after a crash inside LMDB exits with 65 (damaged data). Borrows the options. */
 void catch_crashes(const struct node_options *options);
@@ -59,6 +63,9 @@ enum raft_error read_spec(const struct node_options *options, struct parts *part
 
 /* Reads the cluster's description and opens the status table. */
 enum raft_error open_table(struct node_options *options, struct parts *parts) RAFT_MUST_USE;
+
+/* Derives parts->plan.settings from the command line and the description. */
+void fill_settings(const struct node_options *options, struct parts *parts);
 
 /* Opens all parts, and makes the server. */
 enum raft_error open_parts(struct node_options *options, prepare_node prepare,

@@ -171,7 +171,7 @@ static void add_advice(const struct node_options *options, enum raft_error error
                        "; restore its latest data, or run raftctl member replace n%u (without a "
                        "majority, see --recover in raftctl-troubleshooting(7))",
                        options->id);
-    } else if (error == RAFT_FOREIGN || !is_log_readable(options)) {
+    } else if (error == RAFT_FOREIGN || parts.spec.is_embedded || !is_log_readable(options)) {
         (void)snprintf(end, room, "; restore its latest data%s%s", copy,
                        is_alone ? " (or delete all data: raftctl down, up --fresh)" : "");
     } else {
@@ -191,7 +191,7 @@ static void raise_descriptor_limit(void)
     }
 }
 
-static int serve(struct node_options *options, prepare_node prepare)
+static void prepare_process(const struct node_options *options)
 {
     close_inherited(options);
     if (options->table != NULL) { /* The supervisor made its stderr a log file. */
@@ -200,8 +200,28 @@ static int serve(struct node_options *options, prepare_node prepare)
 
     (void)signal(SIGPIPE, SIG_IGN); /* The supervisor may end first. */
     (void)signal(SIGXFSZ, SIG_IGN); /* Its stderr may be a file that has the maximum size. */
-    raise_descriptor_limit();
     (void)raft_assert_set_hook(end_by_assert);
+}
+
+/* Tells the user and the supervisor why the node has not started. Returns the exit code. */
+static int report_failure(struct node_options *options, enum raft_error error)
+{
+    int code = (int)raft_server_exit_code(error);
+    if (error == RAFT_VERSION && has_other_lmdb(options)) {
+        code = RAFT_SHM_EXIT_CONFIG; /* The data is intact, and the message has the way out. */
+    } else {
+        add_advice(options, error);
+    }
+
+    (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+    report_ready(options, error);
+    return code;
+}
+
+static int serve(struct node_options *options, prepare_node prepare)
+{
+    prepare_process(options);
+    raise_descriptor_limit();
 
     enum raft_error error = open_parts(options, prepare, &parts);
     if (error == RAFT_OK) {
@@ -209,23 +229,41 @@ static int serve(struct node_options *options, prepare_node prepare)
         error = raft_server_start(parts.server, parts.message, sizeof parts.message);
     }
 
-    int code = (int)raft_server_exit_code(error);
     if (error == RAFT_OK) {
         report_ready(options, error);
-        code = raft_server_run(parts.server);
-    } else {
-        if (error == RAFT_VERSION && has_other_lmdb(options)) {
-            code = RAFT_SHM_EXIT_CONFIG; /* The data is intact, and the message has the way out. */
-        } else {
-            add_advice(options, error);
-        }
-        (void)fprintf(stderr, "raftnode: %s\n", parts.message);
-        report_ready(options, error);
     }
+    int code = error == RAFT_OK ? raft_server_run(parts.server) : report_failure(options, error);
 
     is_open = false;
     close_parts(&parts);
     return code;
+}
+
+static int serve_as_wrapper(struct node_options *options, const struct node_wrapper *wrapper)
+{
+    prepare_process(options);
+    options->start = NULL; /* A start state has commands of our apps. */
+
+    enum raft_error error = open_table(options, &parts);
+    if (error == RAFT_OK) {
+        error = wrapper->start(options, &parts);
+    }
+
+    if (error == RAFT_OK) {
+        report_ready(options, error);
+    }
+    int code = error == RAFT_OK ? wrapper->run() : report_failure(options, error);
+
+    close_parts(&parts);
+    return code;
+}
+
+/* If the description cannot be read, serve() reports that. */
+static bool is_embedded(const struct node_options *options)
+{
+    return options->table != NULL && options->config == NULL &&
+           read_spec(options, &parts) == RAFT_OK &&
+           raft_spec_kind(&parts.spec) == RAFT_KIND_EMBEDDED;
 }
 
 /* --check: reports whether the cluster's file and the status table can be used. */
@@ -282,6 +320,12 @@ static int accept_loss(struct node_options *options)
 
 int run_process(int argc, char **argv, prepare_node prepare)
 {
+    return run_process_or_wrapper(argc, argv, prepare, NULL);
+}
+
+int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
+                           const struct node_wrapper *wrapper)
+{
     static struct node_options options; /* catch_crashes() keeps it */
     char message[256];
     raft_spawn_below_init();
@@ -317,6 +361,12 @@ int run_process(int argc, char **argv, prepare_node prepare)
         return accept_loss(&options);
     }
 
-    return options.dump != NULL ? dump_log(&options)
-                                : serve_traceably(serve, &options, prepare, &parts);
+    if (options.dump != NULL) {
+        return dump_log(&options);
+    }
+
+    if (wrapper != NULL && is_embedded(&options)) {
+        return serve_as_wrapper(&options, wrapper);
+    }
+    return serve_traceably(serve, &options, prepare, &parts);
 }

@@ -583,6 +583,8 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
     } else if (recipe != NULL && recipe->put.source != RAFT_RECIPE_NONE &&
                !chaos_has_data(recipe)) {
         chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
+    } else if (raft_view_kind(chaos->call->view) == RAFT_KIND_EMBEDDED) {
+        chaos_puts_start_own(chaos->call, &chaos->puts);
     }
 
     chaos->begin_ms = raft_clock_ms(); /* Reserving the keys has waited for a disk sync. */

@@ -369,6 +369,15 @@ void chaos_report(struct chaos *chaos)
 
     if (chaos->clients != NULL) {
         report_answers(chaos, code, json);
+    } else if (raft_view_kind(call->view) == RAFT_KIND_EMBEDDED) {
+        char text[96] = "no commands were sent (use up --write COMMAND to send some)";
+        if (chaos->puts.is_used) {
+            raft_text_format(text, sizeof text,
+                             "raftctl does not know the app; %" PRIu64
+                             " commands were acknowledged",
+                             chaos->puts.acked);
+        }
+        report_fact(chaos, not_checked, "not checked:", "answers", text);
     } else if (chaos->puts.is_used) {
         char text[96] = "";
         append(text, sizeof text, "the recipe has no get; %" PRIu64 " writes were acknowledged",

@@ -224,7 +224,7 @@ static void print_recipe(const struct call *call, const char *path, const struct
 static void print_text(const struct call *call, const char *path, const struct raft_spec_file *file,
                        const struct raft_spec *spec)
 {
-    if (spec->recipe[0] != 0) {
+    if (raft_spec_has_servers(spec)) {
         print_recipe(call, path, spec);
     } else {
         print_cluster(call, path, file, spec);

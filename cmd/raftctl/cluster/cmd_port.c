@@ -43,7 +43,7 @@ static int find_target(const struct call *call, const struct raft_spec *spec,
         return call_target(call, text, target);
     }
 
-    if (!raft_spec_has_servers(spec)) {
+    if (!raft_spec_has_recipe(spec)) {
         return call_stopped(call);
     }
 

@@ -350,6 +350,7 @@ static int run_start(struct call *call)
 {
     lab_build(call);
     if (options_given(&call->options, "accept-loss")) {
+        call_refuse_embedded(call);
         accept_loss(call);
     }
     return change_nodes(call, "started", 0);

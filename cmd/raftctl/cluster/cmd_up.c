@@ -59,6 +59,15 @@ static const struct option_row up_options[] = {
      .metavar = "NAME",
      .help = "transport between the nodes: udp (default) or tcp",
      .choices = "udp|tcp"},
+    {.kind = OPTION_FLAG,
+     .name = "embedded",
+     .since = 9,
+     .help = "PROGRAM embeds a node of raftctl's library"},
+    {.kind = OPTION_TEXT,
+     .name = "write",
+     .metavar = "COMMAND",
+     .since = 9,
+     .help = "with --embedded: the command that load, bench, chaos and the dashboard submit"},
     TEXT_OPTION(0, "folder", "DIR", "folders",
                 "working directory for PROGRAM (default: a separate directory for each node)"),
     {.kind = OPTION_TEXT,
@@ -148,6 +157,10 @@ const struct command command_up = {
                "`raftctl help servers`):\n"
                "  raftctl up 3 -d -- ./my_raft {host}:{port} {peers}\n"
                "\n"
+               "A program that embeds raftctl's library gets its settings from raftctl (see\n"
+               "raftctl-node(3)):\n"
+               "  raftctl up 3 -d --embedded --write inc -- ./counterd {id} {folder} {port} -\n"
+               "\n"
                "A built-in node uses the same port number for UDP and HTTP. With\n"
                "`--transport tcp`, HTTP uses the first N ports from `--base-port`, and Raft uses\n"
                "the next N. For the other settings, see `raftctl help cluster`.\n"
@@ -221,6 +234,12 @@ static void check_options(struct call *call)
     const char *app = options_text(&call->options, "app", NULL);
     if (app != NULL && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "unknown app \"%s\": expected one of " RAFT_APP_NAMES, app);
+    }
+
+    const char *command = options_text(&call->options, "write", NULL);
+    if (command != NULL && (command[0] == 0 || strlen(command) >= RAFT_SPEC_WRITE_BYTES)) {
+        fatal(call, EXIT_USAGE, "--write requires a command of 1 to %d bytes",
+              RAFT_SPEC_WRITE_BYTES - 1);
     }
 
     if (options_given(&call->options, "force") && !options_given(&call->options, "fresh")) {

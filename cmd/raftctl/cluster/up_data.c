@@ -113,6 +113,8 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .program = keep_unless_empty(up->program),
         .program_folder = keep_unless_empty(up->folder),
         .recipe = keep_unless_empty(up->recipe),
+        .is_embedded = options_given(given, "embedded"),
+        .write = options_text(given, "write", NULL),
         .sockets = &up->sockets,
     };
 }
@@ -131,7 +133,7 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
         return error;
     }
 
-    if (raft_spec_runs_program(spec) && spec->election_timeout_max != 0) {
+    if (raft_spec_is_foreign(spec) && spec->election_timeout_max != 0) {
         call_warn(call, "stdio nodes and socket servers choose their own election timeouts, so the "
                         "upper end of the range has no effect");
     }
@@ -272,6 +274,10 @@ static const char *find_missing_flag(const struct up *up, const struct raft_spec
     const struct options *options = &up->call->options;
     if (options_given(options, "lease-reads") && !spec->lease_reads) {
         return "--lease-reads disabled";
+    }
+
+    if (options_given(options, "embedded") && !spec->is_embedded) {
+        return "no embedded nodes";
     }
 
     bool is_paper = !spec->pre_vote && !spec->check_quorum;
@@ -466,6 +472,29 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
     write_spec(call, spec);
 }
 
+/* Stores a changed command for the load. A running supervisor would write the former one back. */
+static void update_write(const struct up *up, struct raft_spec *spec)
+{
+    const struct call *call = up->call;
+    char message[MESSAGE_BYTES] = "";
+    bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_WRITE) != 0;
+    const char *command =
+        options_text(&call->options, "write", is_in_file ? up->file->spec.write : spec->write);
+    if (strcmp(command, spec->write) == 0) {
+        return;
+    }
+
+    snprintf(spec->write, sizeof spec->write, "%s", command);
+    must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
+    if (up->runs) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s is running with a different --write; stop it with raftctl -c %s down, "
+              "which keeps the data, and try again",
+              call->paths.name, call->paths.name);
+    }
+    write_spec(call, spec);
+}
+
 /* For a cluster with a recipe. The ports of its servers cannot change, so must_move is refused. The
  * ports of the raftserver processes beside them are replaced if one is taken. */
 static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool must_move)
@@ -502,7 +531,7 @@ static void prepare_stopped(struct up *up, uint16_t port)
     bool is_copy = raft_data_is_copy(&call->paths, original);
     bool needs_new_ports = is_copy || (port != 0 && port != former_port);
 
-    if (raft_spec_has_servers(&spec)) {
+    if (raft_spec_has_recipe(&spec)) {
         prepare_server_ports(up, &spec, needs_new_ports);
     }
 
@@ -622,6 +651,7 @@ void up_prepare_data(struct up *up)
     update_http_open(up, &spec);
     update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
+    update_write(up, &spec);
 
     uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */

@@ -42,6 +42,9 @@ void up_read_names(struct up *up)
 
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
 {
+    if (options_given(&up->call->options, "fields") && spec->is_embedded) {
+        return "--fields does not apply to embedded nodes";
+    }
     if (options_given(&up->call->options, "fields") && !raft_spec_runs_program(spec)) {
         return "--fields needs a PROGRAM";
     }

@@ -133,7 +133,9 @@ static void read_words(struct up *up, int words)
         fatal(call, EXIT_USAGE, "%s", message);
     }
 
-    if (raft_recipe_marks_server(up->program) &&
+    bool has_placeholders =
+        options_given(&call->options, "embedded") || raft_recipe_marks_server(up->program);
+    if (has_placeholders &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }

@@ -21,7 +21,7 @@ static void add_option(const struct up *up, struct raft_json *recipe, const char
         return;
     }
 
-    if (up->file != NULL && raft_spec_has_servers(&up->file->spec)) {
+    if (up->file != NULL && raft_spec_has_recipe(&up->file->spec)) {
         fatal(up->call, EXIT_USAGE,
               "%s contains a recipe; omit --%s, and set the field %s in the file instead", up->path,
               name, name);
@@ -87,7 +87,7 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
         return false;
     }
 
-    if (!raft_spec_has_servers(stored)) {
+    if (!raft_spec_has_recipe(stored)) {
         (void)snprintf(text, bytes, "stdio nodes, not socket servers");
         return true;
     }
@@ -103,7 +103,7 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
 void up_hint_at_recipes(const struct call *call)
 {
     static struct raft_spec spec;
-    if (call_spec(call, &spec) != EXIT_DONE || raft_spec_has_servers(&spec)) {
+    if (call_spec(call, &spec) != EXIT_DONE || raft_spec_has_recipe(&spec)) {
         return;
     }
 
@@ -178,7 +178,7 @@ bool up_recipe_fits(const struct raft_spec *wanted, const struct raft_spec *stor
     uint32_t ports = raft_recipe_count_ports(wanted->recipe);
 
     /* The servers keep their ports, so the new recipe cannot use more ports than they have. */
-    if (!raft_spec_has_servers(wanted) || !raft_spec_has_servers(stored) ||
+    if (!raft_spec_has_recipe(wanted) || !raft_spec_has_recipe(stored) ||
         (ports > 0 && stored->nodes[0].server.ports[ports - 1] == 0)) {
         return false;
     }

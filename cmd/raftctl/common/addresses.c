@@ -3,6 +3,7 @@
 #include "common/addresses.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Returns the format of a client's address: the recipe's `client`, else the port to which the
  * recipe sends put or get, else the first port. */
@@ -18,6 +19,13 @@ static const char *find_client_format(const struct call *call, const struct raft
 
     if (recipe->client[0] != 0) {
         return recipe->client;
+    }
+
+    /* No port of an embedding program is for its peers, so the first one that it gets will do. */
+    const char *first = strstr(spec->program, "{port");
+    if (spec->is_embedded && first != NULL) {
+        snprintf(text, sizeof text, "%.*s", (int)strlen("{port2}"), first);
+        port = raft_recipe_count_ports(text);
     }
 
     if (port == 0 && spec->nodes[0].server.ports[1] != 0) {
@@ -46,7 +54,7 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
     }
 
     /* Without a recipe, {host} and {port} are the HTTP endpoint. */
-    for (uint32_t i = 0; !raft_spec_has_servers(spec) && i < spec->nodes_count; i++) {
+    for (uint32_t i = 0; !raft_spec_has_recipe(spec) && i < spec->nodes_count; i++) {
         struct raft_spec_server server = {.ports = {spec->nodes[i].http.port}};
         snprintf(server.host, sizeof server.host, "%s", spec->nodes[i].http.host);
         spec->nodes[i].server = server;

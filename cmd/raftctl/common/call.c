@@ -223,12 +223,12 @@ int call_stopped(const struct call *call)
                     call->paths.name);
 }
 
-static int refuse_foreign(const struct call *call, int code, bool has_ports)
+static int refuse_kind(const struct call *call, int code, enum raft_kind kind)
 {
     return complain(
         call, code,
         "cluster %s runs %s, but this command requires built-in nodes (see raftctl help features)",
-        call->paths.name, has_ports ? "socket servers" : "stdio nodes");
+        call->paths.name, raft_kinds[kind].plural);
 }
 
 /* A cluster without visible processes is stopped, or it runs where this command cannot see it. */
@@ -251,8 +251,9 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
 
         /* Neither a server nor a user's program supports this command, so the advice to start the
          * cluster would mislead. */
-        if (is_server || (raft_spec_runs_program(&spec) && !stopped_is_fine)) {
-            return refuse_foreign(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING, is_server);
+        if (is_server || (raft_spec_is_foreign(&spec) && !stopped_is_fine)) {
+            return refuse_kind(call, is_server ? EXIT_USAGE : EXIT_NOT_RUNNING,
+                               raft_spec_kind(&spec));
         }
     }
 
@@ -332,7 +333,22 @@ int call_own_nodes(const struct call *call)
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
     }
-    return refuse_foreign(call, EXIT_USAGE, raft_view_has_servers(call->view));
+    return refuse_kind(call, EXIT_USAGE,
+                       raft_view_has_servers(call->view) ? RAFT_KIND_SERVER : RAFT_KIND_STDIO);
+}
+
+void call_refuse_embedded(const struct call *call)
+{
+    static struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+
+    /* The command itself reports a cluster that is missing or damaged. */
+    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
+        raft_spec_kind(&spec) == RAFT_KIND_EMBEDDED) {
+        must(refuse_kind(call, EXIT_USAGE, RAFT_KIND_EMBEDDED));
+    }
 }
 
 /* Can the clocks of all programs be stopped? A node may have had other permissions at its start

@@ -199,6 +199,9 @@ int call_open(struct call *call, bool stopped_is_fine);
 /* Complains unless the open cluster runs raftctl's own nodes. */
 int call_own_nodes(const struct call *call);
 
+/* Ends the program if the cluster has embedded nodes: the command would need to know their app. */
+void call_refuse_embedded(const struct call *call);
+
 /* Ends the program if the open cluster cannot be frozen: it runs a program of the user, and the
  * cluster file or the system does not allow to control the program's clock. */
 void call_stoppable(const struct call *call);
@@ -302,7 +305,7 @@ extern const struct command command_freeze, command_thaw, command_step, command_
 extern const struct command command_status, command_top, command_events, command_timeline,
     command_report, command_web, command_logs, command_log, command_inspect;
 extern const struct command command_put, command_get, command_del, command_cas, command_bank,
-    command_queue, command_load, command_bench, command_failover;
+    command_queue, command_call, command_ask, command_load, command_bench, command_failover;
 extern const struct command command_wait, command_assert, command_check, command_trace, command_run,
     command_sim, command_lab, command_completion, command_version, command_help, command_supervise,
     command_names, command_chaos_guard, command_review;

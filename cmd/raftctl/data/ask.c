@@ -28,6 +28,8 @@ enum { TIMEOUT_MS = 30000 };
 
 const struct option_row ask_change_options[] = {CLIENT_OPTIONS, {.kind = OPTION_END}};
 
+const struct option_row ask_call_options[] = {CLIENT_OPTIONS, RAW_OPTION, {.kind = OPTION_END}};
+
 const struct option_row ask_read_options[] = {
     CLIENT_OPTIONS,
     STALE_OPTION,
@@ -246,6 +248,13 @@ static void check_app(const struct call *call)
     const char *needed = call->command->app; /* NULL: any app */
     if (needed == NULL || strcmp(app, needed) == 0) {
         return;
+    }
+
+    if (strcmp(needed, RAFT_SPEC_APP_EMBEDDED) == 0) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s runs the app %s, but this command requires a program that was started "
+              "with up --embedded",
+              call->paths.name, app);
     }
 
     /* The recipe of a server may lack any verb, so none is named. */
@@ -531,7 +540,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         end_program(code == EXIT_FALSE && !asking->is_never_false ? EXIT_REFUSED : code);
     }
 
-    if (answer->result.bytes == 0) {
+    if (answer->result.bytes == 0 && raft_view_kind(call->view) != RAFT_KIND_EMBEDDED) {
         fatal(call, EXIT_FALSE, "n%u sent an empty response", answer->node);
     }
 }

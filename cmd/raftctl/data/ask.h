@@ -16,6 +16,7 @@
 
 /* The options of commands that change data, and of those that also read. */
 extern const struct option_row ask_change_options[];
+extern const struct option_row ask_call_options[]; /* with --raw */
 extern const struct option_row ask_read_options[];
 extern const struct option_row ask_value_options[]; /* with --raw */
 extern const struct option_row ask_get_options[];   /* also with --prefix and --keys-only */
@@ -48,7 +49,8 @@ void ask_check_recipe(struct call *call, const char *verb);
 /* Prepares a change or a read (--stale: a stale one). */
 void ask_open(struct call *call, bool changes, struct asking *asking);
 
-/* Sends a command. answer->result has at least one byte, and is valid until the next request. */
+/* Sends a command. answer->result is valid until the next request. It has at least one byte, unless
+ * the app is embedded. */
 void ask(struct call *call, struct asking *asking, struct raft_span command,
          struct raft_client_answer *answer);
 

@@ -180,6 +180,7 @@ static void raise_file_limit(const struct call *call, struct bench *bench)
 static void open_workers(struct call *call, struct bench *bench)
 {
     bool has_text = raft_view_can(call->view, RAFT_CAN_STORE_TEXT);
+    const struct raft_span own_command = workload_own_command(call);
     raise_file_limit(call, bench);
     client_pool_open(call, &bench->pool, bench->count, bench);
     client_pool_reserve(&bench->pool, bench->count_max);
@@ -192,7 +193,8 @@ static void open_workers(struct call *call, struct bench *bench)
         worker->workload = (struct workload){.app = bench->app,
                                              .name = worker->name,
                                              .value = {bench->value, bench->plan.value_bytes},
-                                             .target = bench->plan.target};
+                                             .target = bench->plan.target,
+                                             .own_command = own_command};
         worker->changes = 1; /* make_first_change() uses the number 1. */
     }
 }

@@ -33,7 +33,8 @@ const struct command command_load = {
     .usage = "",
     .details = "Writes continuously until you press Ctrl-C, `--for` expires or the cluster\n"
                "stops. Depending on the app, it writes the key `load`, credits 1, or enqueues\n"
-               "and dequeues a message on the topic `load`.\n"
+               "and dequeues a message on the topic `load`. Embedded nodes get the command of\n"
+               "`up --write`.\n"
                "\n"
                "`load` sends one write at a time, with a timeout of 2 s, and warns if it cannot\n"
                "reach the requested rate. For concurrent writes, use `bench --rate`.\n"
@@ -64,6 +65,7 @@ struct load_tally {
 static volatile sig_atomic_t caught_signal;
 static struct raft_client *_Atomic writing_client;
 static struct down_watcher *watcher;
+static struct raft_span own_command; /* see struct workload */
 
 /* Has the user ended the load, by a signal or by `down`? */
 static bool is_ended(void)
@@ -101,8 +103,8 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
 
     /* Some programs accept only numbers as keys. */
     const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
-    struct workload workload = {call->view->cluster.app, name, ask_span(value), asking->client,
-                                asking->target};
+    struct workload workload = {call->view->cluster.app, name,           ask_span(value),
+                                asking->client,          asking->target, own_command};
     workload.target.timeout_ms = ANSWER_MS;
     if (number == 1 && workload.target.hint == 0) {
         workload.target.hint = call->view->leader;
@@ -261,6 +263,7 @@ static int run_load(struct call *call)
     struct asking asking;
     ask_open(call, true, &asking);
     ask_check_recipe(call, "put");
+    own_command = workload_own_command(call);
 
     writing_client = asking.client;
     catch_once(SIGINT);

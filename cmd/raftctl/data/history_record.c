@@ -117,7 +117,10 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     raft_json_add_string(json, "call", record->name);
     raft_json_add_string(json, "cluster", call->view->name);
 
-    if (path == NULL || path[0] == 0 || may_be_stale(call, asking) || !add_command(json, command)) {
+    /* The bytes for an embedded app may only look like one of our commands. */
+    bool is_known = raft_view_kind(call->view) != RAFT_KIND_EMBEDDED;
+    if (path == NULL || path[0] == 0 || !is_known || may_be_stale(call, asking) ||
+        !add_command(json, command)) {
         raft_json_free(&json);
         return;
     }

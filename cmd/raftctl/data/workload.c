@@ -19,9 +19,30 @@ static enum app_verb choose_verb(enum app_kind app, uint64_t number)
     return number == 1 ? APP_CREATE : APP_GET;
 }
 
+struct raft_span workload_own_command(const struct call *call)
+{
+    static struct raft_spec spec;
+    if (raft_view_kind(call->view) != RAFT_KIND_EMBEDDED) {
+        return ask_span("");
+    }
+
+    must(call_spec(call, &spec));
+    if (spec.write[0] == 0) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s has no command to write; run raftctl down, then up --write COMMAND (the "
+              "data is kept)",
+              call->paths.name);
+    }
+    return ask_span(spec.write);
+}
+
 struct raft_span workload_encode(const struct workload *workload, uint64_t number, void *buffer,
                                  size_t bytes)
 {
+    if (workload->own_command.bytes > 0) {
+        return workload->own_command;
+    }
+
     enum app_kind app = APP_KV;
     (void)app_find(workload->app, &app); /* Any other app gets the commands of kv. */
     const struct app_command command = {.verb = choose_verb(app, number),

@@ -10,13 +10,20 @@
 
 #include "client/client.h"
 
+struct call;
+
 struct workload {
     const char *app;        /* of the cluster */
     const char *name;       /* of the key or topic; the bank has neither */
     struct raft_span value; /* to put there */
     struct raft_client *client;
     struct raft_client_target target;
+    struct raft_span own_command; /* replaces all changes, unless it is empty */
 };
+
+/* Returns the command of `up --write`, which is empty unless the nodes are embedded. Ends the
+ * program if they are, and there is no such command. Only the main thread may call it. */
+struct raft_span workload_own_command(const struct call *call);
 
 /* In place of a number: a command that reads the key, the balance or the list of topics. */
 enum { WORKLOAD_READ = 0 };

@@ -68,7 +68,7 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
         append(text, FAILOVER_TEXT, " (%u up)", view->up);
     }
 
-    if (raft_spec_is_foreign(spec)) {
+    if (raft_spec_kind(spec) != RAFT_KIND_BUILT_IN) {
         raft_text_escape((struct raft_span){summary.program, strlen(summary.program)}, words,
                          sizeof words);
         append(text, FAILOVER_TEXT, " of %s", words);

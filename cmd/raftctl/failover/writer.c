@@ -20,6 +20,7 @@ enum { HELD_ANSWER_MS = 50 };
 void failover_writer_open(struct call *call, struct failover_writer *writer)
 {
     *writer = (struct failover_writer){.shm = call->shm,
+                                       .own_command = workload_own_command(call),
                                        .opened = raft_shm_wall(call->shm),
                                        .is_server = raft_view_has_servers(call->view)};
     memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
@@ -56,9 +57,10 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
 
     snprintf(key, sizeof key, "%" PRIu64, write.key);
     snprintf(value, sizeof value, "%" PRIu64, write.value);
-    const struct workload workload = {writer->app,
-                                      strcmp(writer->app, "kv") == 0 ? key : "failover",
-                                      ask_span(value), thread->client, target};
+    const struct workload workload = {
+        writer->app,     strcmp(writer->app, "kv") == 0 ? key : "failover",
+        ask_span(value), thread->client,
+        target,          writer->own_command};
 
     struct failover_span span = {.begun = raft_shm_wall(writer->shm)};
     workload_send(&workload, failover_writer_count(writer) + 1, buffer, sizeof buffer, &answer);

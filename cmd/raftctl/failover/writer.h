@@ -21,6 +21,7 @@
 struct failover_writer {
     const struct raft_shm *shm;
     char app[16];
+    struct raft_span own_command; /* see struct workload */
     uint64_t opened;
     bool is_server;
     raft_id leader; /* the one that this round hits */

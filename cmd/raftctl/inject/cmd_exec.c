@@ -172,6 +172,17 @@ static int pass_end(const struct call *call, struct raft_foreground_end end)
     return WEXITSTATUS(end.status);
 }
 
+/* The relay does not know the ports that an embedding program opens, so no fault would apply. */
+static void refuse_embedded(const struct call *call)
+{
+    if (raft_view_kind(call->view) == RAFT_KIND_EMBEDDED) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s runs embedded nodes, whose own ports exec cannot intercept; use: raftctl "
+              "proxy %s",
+              call->paths.name, call->argv[0]);
+    }
+}
+
 static int run_exec(struct call *call)
 {
     struct raft_foreground command;
@@ -179,6 +190,7 @@ static int run_exec(struct call *call)
 
     check_arguments(call);
     uint32_t slot = named_client_register(call);
+    refuse_embedded(call);
     if (setenv(CLIENT_VARIABLE, call->argv[0], 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set " CLIENT_VARIABLE ": %s", strerror(errno));
     }

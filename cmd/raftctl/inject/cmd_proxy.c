@@ -143,7 +143,7 @@ static int run_proxy(struct call *call)
         forward_node(call, relay, &addresses, &spec->nodes[index]);
     }
 
-    if (!raft_spec_has_servers(&addresses.spec)) {
+    if (!raft_spec_has_recipe(&addresses.spec)) {
         say(call,
             "followers redirect requests to the leader's own address, which bypasses this proxy. "
             "If the client follows redirects, use: raftctl exec %s -- COMMAND",

@@ -51,6 +51,7 @@ char *sim_from(struct call *call, const char *cluster)
         fatal(call, EXIT_USAGE, "%s", message);
     }
 
+    call_refuse_embedded(call);
     must(call_open(call, false));
     must(call_own_nodes(call));
     check_cluster(call);

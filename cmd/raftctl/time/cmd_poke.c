@@ -61,6 +61,7 @@ static int run_poke(struct call *call)
         append(what, sizeof what, " %s", call->argv[i]);
     }
 
+    call_refuse_embedded(call);
     must(call_open_node(call, &id));
     parked_find(call, call->argv[0], false, &nodes); /* Fails unless the node is frozen. */
 

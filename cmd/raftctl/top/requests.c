@@ -362,7 +362,9 @@ static void request_write(struct top_model *model, struct top_request *request)
     model->writes++;
     unsigned long long commit = model->view.commit;
 
-    if (strcmp(app, "bank") == 0) {
+    if (raft_view_kind(&model->view) == RAFT_KIND_EMBEDDED) {
+        snprintf(request->text, sizeof request->text, "call"); /* the command of `up --write` */
+    } else if (strcmp(app, "bank") == 0) {
         snprintf(request->text, sizeof request->text, "bank credit %u", model->writes);
     } else if (strcmp(app, "queue") == 0) {
         snprintf(request->text, sizeof request->text, "queue create top%u-%llu", model->writes,

@@ -350,7 +350,10 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
                                  "%llu, according to the messages"
                                : "n%u applied entry %llu of term %llu, n%u that of term %llu",
              known->id, (ull)known->index, (ull)known->term, applied->id, (ull)applied->term);
-    } else if (known->digest != applied->digest) {
+    } else if (known->digest ==
+               0) { /* The first node has no digest, so this one takes its place. */
+        *known = *applied;
+    } else if (applied->digest != 0 && known->digest != applied->digest) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
              live->is_inferred ? "n%u and n%u have different commands as the committed entry "
                                  "%llu, according to the messages"

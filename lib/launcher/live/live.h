@@ -106,7 +106,7 @@ struct raft_live_applied {
     raft_id id;
     raft_index index;
     raft_term term;
-    uint64_t digest;
+    uint64_t digest; /* 0 = the app does not compare its state */
     raft_term present;
 };
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied);

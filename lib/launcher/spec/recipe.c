@@ -463,7 +463,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
     recipe->reads_traffic = recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 &&
-                            raft_spec_runs_program(spec);
+                            raft_spec_runs_program(spec) && !spec->is_embedded;
 
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;

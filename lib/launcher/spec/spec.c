@@ -3,9 +3,11 @@
 #include "spec/spec.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "app/apps.h"
+#include "base/assert.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "spec/paths.h"
@@ -271,9 +273,45 @@ static const char *find_server_problem(const struct raft_spec *spec)
     return NULL;
 }
 
-/* Finds a setting that this kind of node cannot have. Built-in nodes can have all. */
+/* Does the recipe say more than how to start a program? One that is malformed is reported later. */
+static bool describes_server(const struct raft_spec *spec)
+{
+    char unused[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool is_more =
+        raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK &&
+        (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO ||
+         recipe->put.source != RAFT_RECIPE_NONE || recipe->get.source != RAFT_RECIPE_NONE ||
+         recipe->cas.source != RAFT_RECIPE_NONE || recipe->setup.count > 0 ||
+         recipe->after_start.count > 0 || recipe->env.count > 0);
+    free(recipe);
+    return is_more;
+}
+
+static const char *find_embedded_problem(const struct raft_spec *spec)
+{
+    if (spec->program[0] == 0) {
+        return "embedded: needs a program, as in: raftctl up 3 --embedded -- ./PROGRAM";
+    }
+    if (strcmp(spec->app, RAFT_SPEC_APP_EMBEDDED) != 0) {
+        return "app: an embedded node runs the app of its program; omit it";
+    }
+    if (describes_server(spec)) {
+        return "embedded: raftctl talks to the node itself, so omit probe, wire, put, get, cas, "
+               "setup, after_start and env";
+    }
+    return NULL;
+}
+
+/* Finds a setting that this kind of node cannot have. */
 static const char *find_kind_problem(const struct raft_spec *spec)
 {
+    if (raft_spec_kind(spec) == RAFT_KIND_EMBEDDED) {
+        return find_embedded_problem(spec);
+    }
+    if (spec->write[0] != 0) {
+        return "write: only embedded nodes need a command; add --embedded, or omit it";
+    }
     if (raft_spec_has_servers(spec)) {
         return find_server_problem(spec);
     }
@@ -289,7 +327,7 @@ static const char *find_settings_problem(const struct raft_spec *spec)
     if (spec->nodes_count < 1 || spec->nodes_count > RAFT_NODES_MAX) {
         return "nodes: expected 1 to 63 nodes";
     }
-    if (!raft_app_exists(spec->app)) {
+    if (!spec->is_embedded && !raft_app_exists(spec->app)) {
         return "app: expected one of " RAFT_APP_NAMES;
     }
 

@@ -59,6 +59,8 @@ enum {
     RAFT_SPEC_SNAPSHOT_MAX = 1000000000,
     RAFT_SPEC_APPEND_MAX = 512 /* entries in a message; the default too */
 };
+enum { RAFT_SPEC_WRITE_BYTES = 1024 };
+#define RAFT_SPEC_APP_EMBEDDED "embedded" /* stands for the app of a user's program */
 #define RAFT_TIMING_CUSTOM "custom" /* the name of a timing that was given as two times */
 
 /* Links with faults from the start of the cluster (spec_faults.h). */
@@ -96,7 +98,9 @@ struct raft_spec {
     char proto[PATH_MAX];                        /* the .proto file of a server; "" = not given */
     bool program_real_time;                      /* it uses the real clock; freeze is off */
     char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
-    char recipe[RAFT_SPEC_RECIPE_BYTES]; /* the nodes are servers with ports; "" = they are not */
+    char recipe[RAFT_SPEC_RECIPE_BYTES]; /* for nodes with ports of their own; "" = none */
+    bool is_embedded;                    /* the program embeds a node of our library */
+    char write[RAFT_SPEC_WRITE_BYTES];   /* the command with which raftctl loads it; "" = none */
     bool has_own_ports; /* a person chose the ports: they are changed only on request */
     uint64_t file;      /* digest of the cluster file; 0 = made without one */
     bool edited;        /* a user has changed a node or its folder: Raft's guarantees may be lost */
@@ -145,6 +149,8 @@ struct raft_spec_options {
     const char *program;               /* a line of program.h; NULL = from the file, or none */
     const char *program_folder;        /* NULL = from the file, or one for each node */
     const char *recipe;                /* JSON (recipe.h); NULL = from the file, or none */
+    bool is_embedded;                  /* true overrides the file */
+    const char *write;                 /* NULL = from the file, or none */
     struct raft_spec_sockets *sockets; /* NULL = the ports are not kept reserved */
 };
 
@@ -202,6 +208,9 @@ static inline uint32_t raft_spec_snapshot_every(const struct raft_spec *spec)
 
 static inline enum raft_kind raft_spec_kind(const struct raft_spec *spec)
 {
+    if (spec->is_embedded) {
+        return RAFT_KIND_EMBEDDED;
+    }
     if (spec->recipe[0] != 0) {
         return spec->program[0] != 0 ? RAFT_KIND_SERVER : RAFT_KIND_CONNECTED;
     }
@@ -217,6 +226,11 @@ static inline bool raft_spec_is_foreign(const struct raft_spec *spec)
 static inline bool raft_spec_runs_program(const struct raft_spec *spec)
 {
     return raft_kinds[raft_spec_kind(spec)].runs_program;
+}
+
+static inline bool raft_spec_has_recipe(const struct raft_spec *spec)
+{
+    return raft_kinds[raft_spec_kind(spec)].has_recipe;
 }
 
 static inline bool raft_spec_has_servers(const struct raft_spec *spec)

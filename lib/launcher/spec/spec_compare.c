@@ -139,6 +139,14 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
         hash = raft_hash_u64(hash, RAFT_SPEC_GIVEN_FAST_FAILOVER);
     }
 
+    if (spec->is_embedded) {
+        hash = raft_hash_u64(hash, RAFT_SPEC_GIVEN_EMBEDDED);
+    }
+
+    if (spec->write[0] != 0) {
+        hash = hash_text(hash, spec->write);
+    }
+
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 
@@ -147,10 +155,11 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
 static bool differs_in_settings(const struct raft_spec_file *file, const struct raft_spec *stored,
                                 uint32_t compared, char *text, size_t bytes)
 {
-    /* `up` can change http_open and disk_faults, and the name of a cluster is chosen where it is
-     * made. The timing is compared below. */
+    /* `up` can change http_open, disk_faults and write, and the name of a cluster is chosen where
+     * it is made. The timing is compared below. */
     static const uint32_t ignored = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_DISK_FAULTS |
-                                    RAFT_SPEC_GIVEN_HTTP_OPEN | RAFT_SPEC_GIVEN_TIMING;
+                                    RAFT_SPEC_GIVEN_HTTP_OPEN | RAFT_SPEC_GIVEN_WRITE |
+                                    RAFT_SPEC_GIVEN_TIMING;
     /* A file in the format of the course (config.json) implies these settings (spec_file.h). */
     static const uint32_t given_by_course = RAFT_SPEC_GIVEN_APP | RAFT_SPEC_GIVEN_TIMING |
                                             RAFT_SPEC_GIVEN_PRE_VOTE | RAFT_SPEC_GIVEN_CHECK_QUORUM;

@@ -40,6 +40,11 @@ static bool has_text(const char *text)
 }
 
 /* A command may have several lines, but no other control character. */
+static bool is_app(const char *text)
+{
+    return raft_app_exists(text) || strcmp(text, RAFT_SPEC_APP_EMBEDDED) == 0;
+}
+
 static bool is_command(const char *text)
 {
     bool has_word = false;
@@ -87,7 +92,7 @@ static const struct raft_fields_row rows[] = {
     {"cluster", RAFT_FIELD_HEX, IN_STORE, ALWAYS_STORED, SPEC(cluster), .wanted = "a number"},
     {"stores", RAFT_FIELD_HEX, IN_STORE, SPEC(stores)},
     {"app", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_APP, SPEC(app),
-     .is_fine = raft_app_exists, .is_lower = true, .wanted = "an app: one of " RAFT_APP_NAMES},
+     .is_fine = is_app, .is_lower = true, .wanted = "an app: one of " RAFT_APP_NAMES},
     {"timing", RAFT_FIELD_TEXT, IN_ALL, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_TIMING,
      SPEC(timing), .is_fine = has_text, .is_lower = true, .wanted = RAFT_TIMING_WANTED},
     {"election_timeout_ms", RAFT_FIELD_CUSTOM, IN_FILE, .given = RAFT_SPEC_GIVEN_TIMING,
@@ -141,6 +146,9 @@ static const struct raft_fields_row rows[] = {
      .wanted = "a directory"},
     {"program_real_time", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_real_time)},
+    {"embedded", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_EMBEDDED, SPEC(is_embedded)},
+    {"write", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_WRITE, SPEC(write),
+     .wanted = "a command for the program's app, of at most 1023 bytes"},
     {"run", RAFT_FIELD_TEXT, IN_FILE, .given = RAFT_SPEC_GIVEN_PROGRAM | RAFT_SPEC_GIVEN_RECIPE,
      SPEC(program), .is_fine = is_command,
      .wanted = "the command line of a server, of at most 4095 bytes"},

@@ -204,7 +204,7 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     struct raft_recipe *recipe = raft_calloc(1, sizeof *recipe);
     bool is_server =
         (file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 || raft_recipe_marks_server(file->spec.program);
-    if (is_server && !fields->failed) {
+    if ((is_server || file->spec.is_embedded) && !fields->failed) {
         raft_spec_take_recipe(fields, root, recipe);
     }
     resolve_program(fields, root, recipe);

@@ -80,7 +80,8 @@ static void choose_transport(const struct raft_spec_options *options, struct raf
     }
 }
 
-/* A command line that contains {port} starts a server: it gets an empty recipe (recipe.h). */
+/* A command line that contains {port} starts a server, unless it is embedded. Both get an empty
+ * recipe (recipe.h). */
 static void choose_program(const struct raft_spec_options *options, struct raft_spec *spec)
 {
     if (options->program != NULL) {
@@ -93,7 +94,12 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
         snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
     }
 
-    if (spec->recipe[0] == 0 && raft_recipe_marks_server(spec->program)) {
+    if (options->write != NULL) {
+        snprintf(spec->write, sizeof spec->write, "%s", options->write);
+    }
+
+    bool needs_recipe = spec->is_embedded || raft_recipe_marks_server(spec->program);
+    if (spec->recipe[0] == 0 && needs_recipe) {
         snprintf(spec->recipe, sizeof spec->recipe, "{}");
     }
 
@@ -135,7 +141,8 @@ static void choose_app(const struct raft_spec_options *options, struct raft_spec
     if (options->app != NULL) {
         snprintf(spec->app, sizeof spec->app, "%s", options->app);
     } else if (spec->app[0] == 0) {
-        snprintf(spec->app, sizeof spec->app, "%s", APP_DEFAULT);
+        snprintf(spec->app, sizeof spec->app, "%s",
+                 spec->is_embedded ? RAFT_SPEC_APP_EMBEDDED : APP_DEFAULT);
     }
 }
 
@@ -202,6 +209,7 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
         return RAFT_INVALID;
     }
 
+    spec->is_embedded |= options->is_embedded;
     choose_nodes(options, spec);
     choose_app(options, spec);
     choose_program(options, spec); /* after the nodes: it gives each one a server's host */

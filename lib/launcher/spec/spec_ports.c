@@ -168,7 +168,7 @@ uint16_t raft_spec_base_port(const struct raft_spec *spec)
     const struct raft_spec_node *node = &spec->nodes[0];
     bool is_http = spec->transport == RAFT_TRANSPORT_TCP && node->http.port != 0;
     uint16_t own_port = is_http ? node->http.port : node->endpoint.port;
-    return raft_spec_has_servers(spec) ? node->server.ports[0] : own_port;
+    return raft_spec_has_recipe(spec) ? node->server.ports[0] : own_port;
 }
 
 /* Returns a free port for a server: `given`, or any if that is 0. Returns 0 if there is none. */
@@ -278,7 +278,7 @@ static enum raft_error reserve_given_ports(struct raft_spec *spec,
     char reason[128] = "";
     for (uint32_t i = 0; error == RAFT_OK && i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
-        if (ports->base_port != 0 && !raft_spec_has_servers(spec)) {
+        if (ports->base_port != 0 && !raft_spec_has_recipe(spec)) {
             set_ports_from_base(spec, ports, i);
         }
 
@@ -316,7 +316,7 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
         spec->has_own_ports |= node->endpoint.port != 0 || node->http.port != 0;
     }
 
-    if (raft_spec_has_servers(spec)) {
+    if (raft_spec_has_recipe(spec)) {
         error = give_server_ports(spec, ports->base_port, message, message_bytes);
     }
 
@@ -366,6 +366,22 @@ uint32_t raft_spec_free_slot(const struct raft_spec *spec)
     }
 }
 
+/* Gives the program of the newest node as many free ports as that of the first one has. */
+static enum raft_error give_ports_like_first(struct raft_spec *spec, char *message,
+                                             size_t message_bytes)
+{
+    const struct raft_spec_server *first = &spec->nodes[0].server;
+    struct raft_spec_node *node = &spec->nodes[spec->nodes_count - 1];
+    memcpy(node->server.host, first->host, sizeof first->host);
+
+    enum raft_error error = RAFT_OK;
+    for (uint32_t k = 0; error == RAFT_OK && k < RAFT_SPEC_SERVER_PORTS && first->ports[k] != 0;
+         k++) {
+        error = give_server_port(spec, node, k, 0, message, message_bytes);
+    }
+    return error;
+}
+
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                               struct raft_spec_sockets *sockets, char *message,
                               size_t message_bytes)
@@ -387,7 +403,7 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
     spec->nodes[spec->nodes_count++] = node;
     spec->next_id++;
     *id = node.id;
-    return RAFT_OK;
+    return spec->is_embedded ? give_ports_like_first(spec, message, message_bytes) : RAFT_OK;
 }
 
 void raft_spec_remove(struct raft_spec *spec, raft_id id)

@@ -56,8 +56,16 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
         return summary;
     }
 
-    if (!raft_spec_is_foreign(&spec)) {
+    struct raft_words words = {.count = 0};
+    if (raft_spec_kind(&spec) == RAFT_KIND_BUILT_IN) {
         raft_text_format(summary.program, sizeof summary.program, RAFT_SUMMARY_OWN);
+    } else if (raft_words_split(spec.program, &(struct raft_words_rules){0}, &words, why,
+                                sizeof why)) {
+        raft_summary_program((const char *const *)words.words, words.count, summary.program);
+    }
+    raft_words_finish(&words);
+
+    if (!raft_spec_is_foreign(&spec)) {
         raft_text_format(
             summary.timing, sizeof summary.timing,
             "election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64 " ms, %s",
@@ -68,12 +76,6 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
         }
         return summary;
     }
-
-    struct raft_words words = {.count = 0};
-    if (raft_words_split(spec.program, &(struct raft_words_rules){0}, &words, why, sizeof why)) {
-        raft_summary_program((const char *const *)words.words, words.count, summary.program);
-    }
-    raft_words_finish(&words);
 
     /* Other programs have their own timers, of which raftctl's default says nothing. */
     if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0) {

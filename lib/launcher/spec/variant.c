@@ -14,7 +14,8 @@
 #include "spec/timing.h"
 
 /* The kinds of nodes, as bits. */
-enum { OWN = 1 << RAFT_KIND_BUILT_IN, PROGRAMS = 1 << RAFT_KIND_STDIO };
+enum { EMBEDDED = 1 << RAFT_KIND_EMBEDDED, OWN = 1 << RAFT_KIND_BUILT_IN | EMBEDDED };
+enum { PROGRAMS = 1 << RAFT_KIND_STDIO };
 enum { SERVERS = 1 << RAFT_KIND_SERVER | 1 << RAFT_KIND_CONNECTED };
 enum { NO_NODES = 0, ALL_NODES = OWN | PROGRAMS | SERVERS };
 
@@ -41,7 +42,9 @@ static const struct {
     {"snapshot_every", OWN | PROGRAMS},
     {"program", OWN | PROGRAMS},
     {"program_fields", PROGRAMS | SERVERS},
-    {"program_folder", PROGRAMS | SERVERS},
+    {"program_folder", EMBEDDED | PROGRAMS | SERVERS},
+    {"embedded", NO_NODES},
+    {"write", EMBEDDED},
     {"program_real_time", PROGRAMS | SERVERS},
 };
 
@@ -296,6 +299,11 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->program_real_time = false;
     spec->recipe[0] = 0;
     spec->proto[0] = 0;
+    spec->write[0] = 0;
+    if (spec->is_embedded) {
+        spec->is_embedded = false;
+        snprintf(spec->app, sizeof spec->app, "kv");
+    }
 
     if (server == NULL) {
         return;

@@ -355,7 +355,10 @@ static enum raft_lag compare_record(const struct raft_view *view, const struct r
         return RAFT_LAG_APPLIED;
     }
 
-    return record->digest != leader->node.digest ? RAFT_LAG_DIGEST : RAFT_LAG_NONE;
+    /* An embedded app returns the digest 0 to turn the comparison off. */
+    bool is_compared = raft_view_kind(view) != RAFT_KIND_EMBEDDED ||
+                       (record->digest != 0 && leader->node.digest != 0);
+    return is_compared && record->digest != leader->node.digest ? RAFT_LAG_DIGEST : RAFT_LAG_NONE;
 }
 
 enum raft_lag raft_condition_find_lag(const struct raft_view *view,

@@ -67,8 +67,8 @@ bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *
         return false;
     }
 
-    /* A node that reports its own state has no adapter. */
-    if (raft_view_can(view, RAFT_CAN_REPORT)) {
+    /* A node that reports its own state has no adapter, unless a program embeds it. */
+    if (raft_view_can(view, RAFT_CAN_REPORT) && raft_view_kind(view) != RAFT_KIND_EMBEDDED) {
         return raft_process_read_usage(pid, usage);
     }
 

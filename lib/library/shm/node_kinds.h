@@ -38,7 +38,8 @@ enum raft_ability {
     RAFT_CAN_USE_TIMING = 1 << 17,    /* the timeouts of the cluster apply to them */
     RAFT_CAN_SHOW_AT_ONCE = 1 << 18,  /* a new role or leader shows without waiting for a probe */
     RAFT_CAN_TAKE_COMMANDS = 1 << 19, /* else put, get and cas each need a step of the recipe */
-    RAFT_CAN_ALL = 2 * RAFT_CAN_TAKE_COMMANDS - 1,
+    RAFT_CAN_CHOOSE_APP = 1 << 20,    /* else our Raft runs the app of a user's program */
+    RAFT_CAN_ALL = 2 * RAFT_CAN_CHOOSE_APP - 1,
 
     RAFT_PROGRAM_LACKS = RAFT_CAN_MANAGE | RAFT_CAN_BREAK_INSIDE | RAFT_CAN_FREEZE |
                          RAFT_CAN_DEDUPLICATE | RAFT_CAN_STORE_TEXT | RAFT_CAN_SHOW_VALUE |
@@ -47,7 +48,13 @@ enum raft_ability {
     RAFT_SERVER_LACKS = RAFT_CONNECTED_LACKS & ~RAFT_CAN_CONTROL
 };
 
-enum raft_kind { RAFT_KIND_BUILT_IN, RAFT_KIND_STDIO, RAFT_KIND_SERVER, RAFT_KIND_CONNECTED };
+enum raft_kind {
+    RAFT_KIND_BUILT_IN,
+    RAFT_KIND_EMBEDDED,
+    RAFT_KIND_STDIO,
+    RAFT_KIND_SERVER,
+    RAFT_KIND_CONNECTED
+};
 
 static const struct {
     const char *plural;     /* for messages */
@@ -55,15 +62,18 @@ static const struct {
     uint32_t lacks;         /* a recipe can add some of these abilities: raft_recipe_lacks() */
     bool is_foreign;        /* raftctl observes the node's Raft from outside */
     bool runs_program;      /* the executable runs a command line of the user */
-    bool is_server;         /* the node has its own ports and protocol, which a recipe describes */
+    bool has_recipe;        /* the node has ports of its own, and placeholders stand for them */
+    bool is_server;         /* its Raft has its own protocol, and the recipe reads its state */
 } raft_kinds[] = {
     [RAFT_KIND_BUILT_IN] = {"built-in nodes", "raftnode", .lacks = 0},
+    [RAFT_KIND_EMBEDDED] = {"embedded nodes", "raftadapter", RAFT_CAN_CHOOSE_APP,
+                            .runs_program = true, .has_recipe = true},
     [RAFT_KIND_STDIO] = {"stdio nodes", "raftadapter", RAFT_PROGRAM_LACKS, .is_foreign = true,
                          .runs_program = true},
     [RAFT_KIND_SERVER] = {"socket servers", "raftserver", RAFT_SERVER_LACKS, .is_foreign = true,
-                          .runs_program = true, .is_server = true},
+                          .runs_program = true, .has_recipe = true, .is_server = true},
     [RAFT_KIND_CONNECTED] = {"socket servers", "raftserver", RAFT_CONNECTED_LACKS,
-                             .is_foreign = true, .is_server = true},
+                             .is_foreign = true, .has_recipe = true, .is_server = true},
 };
 
 static inline enum raft_kind raft_kind_of(uint32_t lacks)
@@ -74,7 +84,10 @@ static inline enum raft_kind raft_kind_of(uint32_t lacks)
     if ((lacks & RAFT_CAN_USE_TRANSPORT) != 0) {
         return RAFT_KIND_SERVER;
     }
-    return (lacks & RAFT_CAN_SHOW_LOG) != 0 ? RAFT_KIND_STDIO : RAFT_KIND_BUILT_IN;
+    if ((lacks & RAFT_CAN_SHOW_LOG) != 0) {
+        return RAFT_KIND_STDIO;
+    }
+    return (lacks & RAFT_CAN_CHOOSE_APP) != 0 ? RAFT_KIND_EMBEDDED : RAFT_KIND_BUILT_IN;
 }
 
 /* Returns the kind of a table's nodes. Without a cluster record, they count as built-in. */

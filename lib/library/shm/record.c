@@ -194,7 +194,8 @@ static uint32_t complete_lacks(const struct raft_shm_cluster *record)
 {
     const uint32_t of_programs = RAFT_CAN_SHOW_LOG | RAFT_CAN_REPORT | RAFT_CAN_REDIRECT;
     const uint32_t of_servers = RAFT_CAN_USE_TRANSPORT | RAFT_CAN_USE_TIMING |
-                                RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_TAKE_COMMANDS;
+                                RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_TAKE_COMMANDS |
+                                RAFT_CAN_CHOOSE_APP;
     uint32_t lacks = record->lacks;
     if (record->has_program == 0 || (lacks & (of_programs | of_servers)) != 0) {
         return lacks;

@@ -63,6 +63,11 @@ static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
         return raft_traffic_stop(flow, "it is encrypted with TLS");
     }
 
+    /* Our own packets begin with this magic, which follows a length on TCP (comms/comms.h). */
+    if (memmem(first, CHOICE_BYTES, "RFT1", 4) != NULL) {
+        return raft_traffic_stop(flow, "it comes from raftctl's library, so use up --embedded");
+    }
+
     /* A server of HTTP/2 begins with a SETTINGS frame: 3 bytes of length, the type 4, no flags and
      * the stream 0. A client begins with "PRI * HTTP/2.0". */
     bool is_settings = flow->side == RAFT_TRAFFIC_ACCEPTOR && memcmp(first, "\0\0", 2) == 0 &&

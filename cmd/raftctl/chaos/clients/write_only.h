@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The client of `chaos` for a recipe that has a put and no get. Its answers prove nothing, but
- * without writes the logs of many servers stay empty, and no mistake with a log can show.
+ * The client of `chaos` for a recipe that has a put and no get, and for an embedded app with a
+ * command to write. Its answers prove nothing, but without writes the logs of many servers stay
+ * empty, and no mistake with a log can show.
  */
 #ifndef RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
 #define RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
@@ -12,12 +13,17 @@
 struct chaos_puts {
     bool is_used;
     struct raft_target nodes;
+    char own_command[RAFT_SPEC_WRITE_BYTES]; /* for an embedded app; "" = new keys are put */
     struct client_pool pool;
     _Atomic uint64_t acked;
 };
 
 /* Starts a thread for each node, which writes new keys only to it. */
 void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct chaos_puts *puts);
+
+/* If the cluster has a command of `up --write`, starts a thread that submits it. */
+void chaos_puts_start_own(struct call *call, struct chaos_puts *puts);
+
 void chaos_puts_stop(struct chaos_puts *puts); /* They need not have been started. */
 
 #endif

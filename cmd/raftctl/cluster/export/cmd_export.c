@@ -253,7 +253,7 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
         read_cluster(plan);
     }
 
-    if (raft_spec_is_foreign(&plan->spec)) {
+    if (raft_spec_kind(&plan->spec) != RAFT_KIND_BUILT_IN) {
         fatal(plan->call, EXIT_USAGE, "cluster %s runs %s, but only built-in nodes can be exported",
               plan->spec.name, raft_kinds[raft_spec_kind(&plan->spec)].plural);
     }

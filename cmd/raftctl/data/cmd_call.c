@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * call, ask: one command or question for the app of an embedded node. raftctl does not know that
+ * app, so it passes the bytes on as they are.
+ */
+#include "common/print.h"
+#include "data/ask.h"
+#include "data/workload.h"
+
+static int run_request(struct call *call);
+
+const struct command command_call = {
+    .name = "call",
+    .group = GROUP_DATA,
+    .summary = "send a command to an embedded app",
+    .usage = "[COMMAND]",
+    .details = "Passes COMMAND to the `apply` function of a program that was started with\n"
+               "`up --embedded`, and prints the result. If COMMAND is `-`, it is read from stdin.\n"
+               "The default is the command of `up --write`.\n"
+               "\n"
+               "The command is applied at most once, even if it is resent. The exit codes are\n"
+               "those of `put`. A result that reports an error of your app is still a success.\n"
+               "\n"
+               "Examples:\n"
+               "  raftctl call inc\n"
+               "  raftctl call 'move 7 n2' --via n2  # contact n2 first",
+    .options = ask_call_options,
+    .app = RAFT_SPEC_APP_EMBEDDED,
+    .args_max = 1,
+    .run = run_request,
+};
+
+const struct command command_ask = {
+    .name = "ask",
+    .group = GROUP_DATA,
+    .summary = "send a question to an embedded app",
+    .usage = "QUESTION",
+    .details =
+        "Passes QUESTION to the `query` function of a program that was started with\n"
+        "`up --embedded`, and prints the answer. If QUESTION is `-`, it is read from stdin.\n"
+        "The read is linearizable unless you pass `--stale`.\n"
+        "\n"
+        "Examples:\n"
+        "  raftctl ask get\n"
+        "  raftctl ask get --stale --at n2  # read the local state on n2",
+    .options = ask_value_options,
+    .app = RAFT_SPEC_APP_EMBEDDED,
+    .args_min = 1,
+    .args_max = 1,
+    .run = run_request,
+};
+
+static void print_json(const struct call *call, const struct raft_client_answer *answer,
+                       struct raft_span result)
+{
+    struct raft_json *json = new_object("raftctl.call/1", NULL);
+    raft_json_add_string(json, "verb", call->command->name);
+    ask_add_bytes(json, "result", result);
+    ask_add_place(call, answer, json);
+    print_object(json);
+}
+
+static int run_request(struct call *call)
+{
+    static char input[RAFT_COMMAND_BYTES_MAX + 1];
+    bool is_command = call->command == &command_call;
+    bool is_raw = options_given(&call->options, "raw");
+    if (call->json && is_raw) {
+        fatal(call, EXIT_USAGE, "--raw and --json cannot be used together");
+    }
+
+    /* Stdin is read first, so that the cluster's state is fresh when the request leaves. */
+    struct raft_span request = {.bytes = 0};
+    if (call->argc > 0) {
+        request = ask_input(call, call->argv[0], input, sizeof input);
+        ask_check(call, is_command ? "command" : "question", request, 0, RAFT_COMMAND_BYTES_MAX);
+    }
+
+    struct asking asking;
+    ask_open(call, is_command, &asking);
+    asking.is_never_false = is_command;
+    if (call->argc == 0) {
+        request = workload_own_command(call);
+    }
+
+    struct raft_client_answer answer;
+    ask(call, &asking, request, &answer);
+
+    const struct raft_span result = answer.result.bytes > 0 ? answer.result : ask_span("");
+    if (call->json) {
+        print_json(call, &answer, result);
+    } else {
+        print_value(result, is_raw);
+    }
+
+    int code = ask_check_output(call, &asking, EXIT_DONE);
+    ask_close(&asking);
+    return code;
+}
