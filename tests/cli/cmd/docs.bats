@@ -281,6 +281,14 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output 'ok: 3'
 }
 
+@test "the bats tests of raftctl-node(3) pass" {
+  install_libraries
+  read_program raftctl-node.3 EXAMPLES > count.c
+  type_commands "$(shell_blocks raftctl-node.3 | grep '^cc count')"
+  read_program raftctl-node.3 TESTING > count.bats
+  run -0 bats count.bats
+}
+
 @test "page: raftctl(3)" {
   install_libraries
   cp "$ROOT/clusters/embed/counter.c" .
