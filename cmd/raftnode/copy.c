@@ -211,8 +211,11 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
         error = RAFT_CORRUPT; /* a data.mdb without its journal */
     }
-    bool is_empty = is_copied && lseek(to, 0, SEEK_CUR) == 0;
-    if (error != RAFT_OK && (is_empty || error == RAFT_CORRUPT || error == RAFT_NOT_FOUND)) {
+
+    /* If the copy has failed, nothing is known about the backup. */
+    bool is_incomplete =
+        error == RAFT_CORRUPT || error == RAFT_NOT_FOUND || lseek(to, 0, SEEK_CUR) == 0;
+    if (is_copied && error != RAFT_OK && is_incomplete) {
         error = raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
                                "%s is not a complete backup. If it is an archive, "
                                "unpack it and pass the directory",

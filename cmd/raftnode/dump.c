@@ -8,8 +8,10 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "copy.h"
 #include "log/log.h"
 #include "parts.h"
@@ -85,6 +87,11 @@ static enum raft_error open_backup(const struct node_options *options, struct co
     enum raft_error error = copy_open_file(copy, options->dump, temporary);
     if (error == RAFT_OK) {
         error = copy_log(copy, temporary);
+    }
+
+    if (error != RAFT_OK && access(temporary, W_OK | X_OK) != 0) {
+        raft_text_append(copy->message, sizeof copy->message,
+                         "; set TMPDIR to a directory that you can write to");
     }
 
     if (error == RAFT_OK && !options->json && !options->lost) {

@@ -306,6 +306,15 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_equal "$(stat -c %u:%g theirs/n1 theirs/n1/* | sort -u)" 12345:54321
 }
 
+@test "backup: --dump blames a missing TMPDIR, and not the backup" {
+  raftnode --data "$DATA" --backup good
+  TMPDIR=$PWD/missing run raftnode --dump good
+  assert_failure
+  assert_not_equal "$status" 65
+  assert_output --partial "$PWD/missing"
+  assert_output --partial TMPDIR
+}
+
 @test "backup: a backup to stdout uses TMPDIR, or the data directory if TMPDIR is unusable" {
   TMPDIR=$PWD/missing raftnode --data "$DATA" --backup - > fallback 2> errors
   assert grep -q 'missing.*using the data directory instead' errors
