@@ -37,6 +37,11 @@ for query in queries:
         assert label in printed[selectors[-1][0]], f"{selectors[-1][0]} has no label {label}: {query}"
     for name in re.findall(r"rate\((\w+)", query):
         assert types[name] == "counter", f"rate of a gauge: {query}"
+
+panels = json.load(open(sys.argv[1]))["panels"]
+assert len({panel["id"] for panel in panels}) == len(panels), "two panels share an id"
+for panel in panels:  # A query over the time range would show the last values of a dead cluster.
+    assert panel["type"] != "stat" or all(target.get("instant") for target in panel["targets"]), panel["title"]
 print(len(queries), "queries")
 END
 }
