@@ -133,6 +133,9 @@ size_t raft_http_parameter(const struct raft_http_call *call, const char *name, 
 /* Returns whether each query parameter has one of these names. The list ends with NULL. */
 bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names);
 
+/* Returns the first of these names that the query has, with or without a value; NULL = none. */
+const char *raft_http_find_parameter(const struct raft_http_call *call, const char *const *names);
+
 /* Appends to the answer's body. */
 void raft_http_write(struct raft_http_call *call, const void *data, size_t bytes);
 void raft_http_print(struct raft_http_call *call, const char *format, ...)

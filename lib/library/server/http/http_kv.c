@@ -6,6 +6,7 @@
 
 #include "app/kv.h"
 #include "base/assert.h"
+#include "base/text.h"
 #include "server/http/http.h"
 
 enum { COMMAND_HEAD_BYTES_MAX = 64 }; /* of an encoded command, without its key and value */
@@ -55,9 +56,33 @@ static void answer_update(struct raft_http_call *call, struct raft_span bytes)
     }
 }
 
+/* etcd and Consul express conditions, locks and expiry as parameters. A write that ignored one
+ * would overwrite what its client meant to protect. Returns false if it has refused the call. */
+static bool check_parameters(struct raft_http_call *call)
+{
+    static const char *const names[] = {"cas",       "acquire", "release", "prevExist", "prevValue",
+                                        "prevIndex", "ttl",     "refresh", NULL};
+    const char *name = raft_http_find_parameter(call, names);
+    if (name == NULL) {
+        return true;
+    }
+
+    char reason[128];
+    raft_text_format(
+        reason, sizeof reason,
+        "the parameter %s is not supported: writes over HTTP have no conditions, locks or expiry",
+        name);
+    raft_http_refuse(call, 400, reason);
+    return false;
+}
+
 static void run(struct raft_http_call *call)
 {
     enum raft_kv_op op = (enum raft_kv_op)call->route->op;
+    if (op != RAFT_KV_GET && !check_parameters(call)) {
+        return;
+    }
+
     const struct raft_span value = op == RAFT_KV_PUT ? call->body : (struct raft_span){0};
     if (value.bytes > RAFT_KV_VALUE_BYTES_MAX) {
         raft_http_refuse(call, 413, "a value has at most 1 MiB");

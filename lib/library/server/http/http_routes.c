@@ -123,24 +123,45 @@ size_t raft_http_parameter(const struct raft_http_call *call, const char *name, 
     return bytes;
 }
 
+/* Returns the name in the list that a parameter of so many bytes has, or NULL. */
+static const char *find_name(const char *parameter, size_t bytes, const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        const char *rest = skip_prefix(parameter, *names);
+        if (rest != NULL && (*rest == '=' || rest == parameter + bytes)) {
+            return *names;
+        }
+    }
+    return NULL;
+}
+
 bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names)
 {
     const char *at = call->target + strcspn(call->target, "?#");
     while (*at != '\0' && *at != '#') {
         size_t bytes = strcspn(++at, "&#");
-        bool is_known = bytes == 0;
-        for (size_t i = 0; !is_known && names[i] != NULL; i++) {
-            const char *rest = skip_prefix(at, names[i]);
-            is_known = rest != NULL && (*rest == '=' || rest == at + bytes);
-        }
-
-        if (!is_known) {
+        if (bytes > 0 && find_name(at, bytes, names) == NULL) {
             return false;
         }
         at += bytes;
     }
 
     return true;
+}
+
+const char *raft_http_find_parameter(const struct raft_http_call *call, const char *const *names)
+{
+    const char *at = call->target + strcspn(call->target, "?#");
+    while (*at != '\0' && *at != '#') {
+        size_t bytes = strcspn(++at, "&#");
+        const char *name = find_name(at, bytes, names);
+        if (name != NULL) {
+            return name;
+        }
+        at += bytes;
+    }
+
+    return NULL;
 }
 
 /* Refuses an update with an unsupported header, and then returns false. Ignoring the header would

@@ -33,6 +33,23 @@ static void test_an_update_with_another_meaning_is_refused(void **state)
     forget(&answer);
 }
 
+static void test_an_update_with_a_condition_in_its_query_is_refused(void **state)
+{
+    static const char *const paths[] = {
+        "/kv/a?cas=0",           "/kv/a?acquire=s",  "/kv/a?release=s",
+        "/kv/a?prevExist=false", "/kv/a?prevValue=", "/kv/a?prevIndex=3",
+        "/kv/a?x=1&ttl=5",       "/kv/a?refresh",    "/kv/a?%63as=0"};
+    (void)state;
+    serve();
+    check_code("PUT", "/kv/a?case=1&x=ttl", "first", 204);
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        check_code("PUT", paths[i], "second", 400);
+        check_code("DELETE", paths[i], "", 400);
+        check_call("GET", paths[i], "", 200, "first");
+    }
+    check_code("DELETE", "/kv/a?recurse", "", 204);
+}
+
 /* All requests use one connection, so an answer with a wrong length breaks the next one. */
 static void test_a_read_meets_its_conditions(void **state)
 {
@@ -138,6 +155,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(test_an_update_with_another_meaning_is_refused, make_plain),
+        WITH(test_an_update_with_a_condition_in_its_query_is_refused, make_plain),
         WITH(test_a_read_meets_its_conditions, make_plain),
         WITH(test_a_path_may_be_percent_encoded, make_plain),
         WITH(test_a_client_can_ask_for_the_end_of_the_connection, make_plain),
