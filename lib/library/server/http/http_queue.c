@@ -26,6 +26,7 @@ const struct raft_http_route raft_http_queue_routes[] = {
     {RAFT_HTTP_PUT, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_CREATE},
     {RAFT_HTTP_GET, "/topic", "queue", RAFT_HTTP_STYLE_SUCCESS, list_topics, 0},
     {RAFT_HTTP_PUT, "/message", "queue", RAFT_HTTP_STYLE_SUCCESS, submit_body, RAFT_QUEUE_PUT},
+    {RAFT_HTTP_POST, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, RAFT_QUEUE_GET},
     {RAFT_HTTP_GET, "/message/", "queue", RAFT_HTTP_STYLE_SUCCESS, get_message, RAFT_QUEUE_GET},
     {RAFT_HTTP_GET, "/force-view-state-machine", "queue", RAFT_HTTP_STYLE_ERROR, view_queues, 0},
     {0},
@@ -125,8 +126,8 @@ static void submit_body(struct raft_http_call *call)
     raft_json_free(&body);
 }
 
-/* This GET removes a message. So it refuses conditional headers such as If-Match: a 304 or 412
- * after the command has run would lose the message. */
+/* Removes a message, even as a GET. So it refuses conditional headers such as If-Match: a 304 or
+ * 412 after the command has run would lose the message. */
 static void get_message(struct raft_http_call *call)
 {
     if (raft_http_evaluate_conditions(&call->connection->reader) != 200) {

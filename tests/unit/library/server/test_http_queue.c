@@ -69,6 +69,17 @@ static void test_messages_keep_their_order(void **state)
     check_call("GET", "/message/u", "", 200, "{\"success\": true, \"message\": \"1\"}");
 }
 
+static void test_a_post_takes_a_message(void **state)
+{
+    (void)state;
+    serve();
+    check_call("PUT", "/topic", "{\"topic\": \"t\"}", 200, YES);
+    check_call("PUT", "/message", "{\"topic\": \"t\", \"message\": \"1\"}", 200, YES);
+    check_call("POST", "/message/t", "", 200, "{\"success\": true, \"message\": \"1\"}");
+    check_call("POST", "/message/t", "", 404, NO);
+    check_call("POST", "/message/u", "", 404, NO);
+}
+
 static void test_a_false_condition_takes_no_message(void **state)
 {
     static const char *const headers[] = {"If-None-Match: *\r\n", "If-Match: \"one\"\r\n"};
@@ -218,7 +229,7 @@ static void test_other_methods_and_other_apps_are_refused(void **state)
     check_allowed("POST", "/topic", "GET, PUT");
     check_allowed("DELETE", "/topic", "GET, PUT");
     check_allowed("GET", "/message", "PUT");
-    check_allowed("PUT", "/message/t", "GET");
+    check_allowed("PUT", "/message/t", "GET, POST");
     check_allowed("PUT", "/force-view-state-machine", "GET");
     check_code("GET", "/topic/", "", 404);
     check_code("GET", "/topics", "", 404);
@@ -479,6 +490,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH(test_topics_are_listed_as_created, make_queue),
         WITH(test_messages_keep_their_order, make_queue),
+        WITH(test_a_post_takes_a_message, make_queue),
         WITH(test_a_false_condition_takes_no_message, make_queue),
         WITH(test_names_and_messages_are_any_text, make_queue),
         WITH(test_a_topic_has_512_bytes_and_a_message_1_MiB, make_queue),
