@@ -331,9 +331,10 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
     raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
 
-    raft_children_stop(supervisor, UINT64_MAX, timeout > 0 ? (uint64_t)timeout : 0);
+    /* The nodes read this flag when they get the signal (server/handover.c). */
     supervisor->record.going_down = 1;
     raft_shm_cluster_write(supervisor->shm, &supervisor->record);
+    raft_children_stop(supervisor, UINT64_MAX, timeout > 0 ? (uint64_t)timeout : 0);
     return NULL;
 }
 

@@ -149,8 +149,8 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 /* Starts a node. NULL: it cannot start, and why says what is wrong, where, and what to do. */
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);
 
-/* Ends the node, and frees it. A leader first finishes its commands and hands over, which can take
- * a few seconds. Commands that remain get RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED. */
+/* Ends the node, and frees it. A leader first finishes its commands and hands over, and waits at
+ * most 4 s for that. Commands that remain get RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED. */
 void raftctl_close(struct raftctl_node *node);
 
 /* Runs a command, on any node: if this one does not lead, the leader gets the command. *bytes is

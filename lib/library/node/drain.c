@@ -2,13 +2,10 @@
 /* Drains the pending commands of a leader that is leaving. */
 #include "node/drain.h"
 
-#include "node/internal.h"
+#include <sys/param.h>
 
-/* The core allows a transfer at least one election timeout, so the target gets the other half. */
-static raft_time find_time_limit(const struct raft_native *node)
-{
-    return node->options.core.election_timeout / 2;
-}
+#include "base/units.h"
+#include "node/internal.h"
 
 static bool must_wait(const struct raft_native *node)
 {
@@ -17,14 +14,49 @@ static bool must_wait(const struct raft_native *node)
 
 static void forget_transfer(struct raft_drain *drain)
 {
-    drain->deadline = 0;
+    drain->is_holding = false;
     drain->has_held = false;
 }
 
-raft_time raft_node_drain_for_stop(struct raft_node *base)
+static void tell_core(struct raft_native *node, raft_time until)
+{
+    raft_node_step(node,
+                   &(struct raft_event){.type = RAFT_EVENT_TRANSFER_HELD, .held.until = until});
+}
+
+/* If its own disk blocks the leader, the pending commands may need a successor in order to finish.
+ */
+static void hurry_if_blocking(struct raft_native *node)
+{
+    if (raft_is_disk_blocking(node->core)) {
+        raft_time soon = node->now + node->options.core.election_timeout / 2;
+        node->drain.deadline = MIN(node->drain.deadline, soon);
+    }
+}
+
+static void begin_holding(struct raft_native *node)
+{
+    node->drain.is_holding = true;
+    node->drain.deadline = node->now + (raft_time)RAFT_DRAIN_MS * US_PER_MS;
+    hurry_if_blocking(node);
+    tell_core(node, node->drain.deadline);
+}
+
+/* A leader that has lost its majority cannot commit any more, but its TimeoutNow is valid for the
+ * rest of the term, and saves the others an election timeout. */
+static void note_role(struct raft_drain *drain, raft_term term)
+{
+    if (drain->has_held && drain->held.send.message.term == term) {
+        drain->deadline = 0;
+    } else {
+        forget_transfer(drain);
+    }
+}
+
+bool raft_node_drain_for_stop(struct raft_node *base)
 {
     if (base->kind != &raft_native_kind) {
-        return 0;
+        return false;
     }
 
     /* The gathered commands were submitted before the stop. */
@@ -32,7 +64,7 @@ raft_time raft_node_drain_for_stop(struct raft_node *base)
     raft_node_propose(node);
 
     node->drain.is_stopping = true;
-    return find_time_limit(node);
+    return true;
 }
 
 void raft_node_drain_expire(struct raft_node *base)
@@ -45,10 +77,9 @@ void raft_node_drain_expire(struct raft_node *base)
 bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_drain *drain = &node->drain;
-
     if (effect->type == RAFT_EFFECT_SEND && effect->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW) {
         drain->held = *effect;
-        drain->has_held = must_wait(node);
+        drain->has_held = drain->is_holding && must_wait(node);
         return drain->has_held;
     }
 
@@ -61,10 +92,10 @@ bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effec
             forget_transfer(drain);
         }
     } else if (effect->type == RAFT_EFFECT_ROLE) {
-        forget_transfer(drain);
+        note_role(drain, effect->role.term);
     } else if (effect->type == RAFT_EFFECT_TRACE) {
-        if (effect->trace.code == RAFT_TRACE_TRANSFER_STARTED) {
-            drain->deadline = node->now + find_time_limit(node);
+        if (effect->trace.code == RAFT_TRACE_TRANSFER_STARTED && node->clients.pending_count > 0) {
+            begin_holding(node);
         } else if (effect->trace.code == RAFT_TRACE_TRANSFER_ABORTED) {
             forget_transfer(drain);
         }
@@ -75,16 +106,26 @@ bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effec
 
 void raft_node_drain_run(struct raft_native *node)
 {
-    if (node->drain.has_held && !must_wait(node)) {
-        const struct raft_effect held = node->drain.held;
-        forget_transfer(&node->drain);
-        raft_node_execute(node, &held);
+    if (!node->drain.is_holding) {
+        return;
     }
+
+    hurry_if_blocking(node);
+    if (must_wait(node)) {
+        return;
+    }
+
+    const struct raft_drain ended = node->drain;
+    forget_transfer(&node->drain);
+    if (ended.has_held) {
+        raft_node_execute(node, &ended.held);
+    }
+    tell_core(node, node->now);
 }
 
 raft_time raft_node_drain_due(const struct raft_native *node)
 {
-    return node->drain.has_held ? node->drain.deadline : UINT64_MAX;
+    return node->drain.is_holding ? node->drain.deadline : UINT64_MAX;
 }
 
 bool raft_node_drain_refuses(const struct raft_native *node)

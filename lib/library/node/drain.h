@@ -5,8 +5,8 @@
  * such a command takes from a queue would be lost.
  *
  * - During a transfer, the core refuses new commands. The node holds TimeoutNow back until no
- *   command is pending, for at most half an election timeout. To Raft this is only a delayed
- *   message, and it also covers the transfers that the core starts itself, as for a full disk.
+ *   command is pending, for at most RAFT_DRAIN_MS. To Raft this is only a delayed message. A leader
+ *   whose own disk blocks the cluster waits for only half an election timeout.
  * - A leader that is no longer a voter refuses new commands. It steps down when that configuration
  *   is committed, and all the commands that it has accepted precede the configuration.
  * - A leader whose process is stopping refuses new commands. Its host waits for the pending ones.
@@ -16,19 +16,21 @@
 
 #include "node/native.h"
 
+enum { RAFT_DRAIN_MS = 4000 }; /* the longest wait for pending commands and their responses */
+
 struct raft_drain {
     bool is_stopping;        /* the process is about to exit */
     bool is_demoted;         /* this node has no vote in the newest configuration */
-    raft_time deadline;      /* TimeoutNow is not held beyond this time; 0 = it is not held */
+    bool is_holding;         /* a transfer waits for pending commands */
+    raft_time deadline;      /* of that wait */
     bool has_held;           /* `held` is valid */
     struct raft_effect held; /* sends the newest TimeoutNow */
 };
 
 /* The next two functions are for the host. They ignore other kinds of nodes (kind.h). */
 
-/* Makes the node refuse commands whenever it leads. Returns how long the host should wait for the
- * pending commands. */
-raft_time raft_node_drain_for_stop(struct raft_node *base);
+/* Makes the node refuse commands whenever it leads. Returns false for another kind of node. */
+bool raft_node_drain_for_stop(struct raft_node *base);
 
 /* Lets the current transfer proceed even if commands are pending. */
 void raft_node_drain_expire(struct raft_node *base);

@@ -207,7 +207,8 @@ void raft_node_step(struct raft_native *node, struct raft_event *event)
                                below. */
         ASSERT(event->type == RAFT_EVENT_SENT || event->type == RAFT_EVENT_PERSISTED ||
                event->type == RAFT_EVENT_DIFFERS || event->type == RAFT_EVENT_READ ||
-               event->type == RAFT_EVENT_SNAPSHOT_RECEIVED);
+               event->type == RAFT_EVENT_SNAPSHOT_RECEIVED ||
+               event->type == RAFT_EVENT_TRANSFER_HELD);
         if (node->queue_count == node->queue_room) {
             node->queue = raft_array_grow_ring(node->queue, &node->queue_room, node->queue_head,
                                                sizeof *node->queue);

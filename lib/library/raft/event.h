@@ -60,7 +60,8 @@ struct raft_edit {
     X(REPLACED, "replaced")                                                                        \
     X(DIFFERS, "differs")                                                                          \
     X(SPACE_LOW, "space_low")                                                                      \
-    X(TIMING, "timing")
+    X(TIMING, "timing")                                                                            \
+    X(TRANSFER_HELD, "transfer_held")
 
 enum raft_event_type {
 #define X(name, text) RAFT_EVENT_##name,
@@ -170,6 +171,9 @@ struct raft_event {
             bool self;
             uint64_t peers; /* leader: bit i = peer i of raft_status_peers() */
         } differs;
+        struct { /* the host holds TimeoutNow back, so the transfer must not time out meanwhile */
+            raft_time until; /* at the latest; replaces the time of an earlier event */
+        } held;
     };
     enum raft_standing standing;
 };

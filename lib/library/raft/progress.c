@@ -202,7 +202,7 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
         peer->moved = r->now;
     }
 
-    peer->flight[slot] = (struct raft_flight){.last = last, .bytes = bytes};
+    peer->flight[slot] = (struct raft_flight){.last = last, .sent = r->now, .bytes = bytes};
     peer->flight_count++;
     peer->flight_bytes += bytes;
 
@@ -316,6 +316,7 @@ static void drop_peer(struct raft *r, uint32_t slot)
 static void free_flight(struct raft *r, struct raft_peer *peer, raft_index index)
 {
     while (peer->flight_count > 0 && peer->flight[peer->flight_head].last <= index) {
+        peer->ack_delay = r->now - peer->flight[peer->flight_head].sent;
         peer->flight_bytes -= peer->flight[peer->flight_head].bytes;
         peer->flight_head = (peer->flight_head + 1) % r->limits.inflight_max;
         peer->flight_count--;

@@ -155,6 +155,14 @@ bool raft_can_install(const struct raft *raft, const struct raft_snapshot *snaps
  * that were silent for so long do not count. */
 bool raft_has_peer_behind(const struct raft *raft, raft_time silence);
 
+/* Whether this leader's disk is full or hangs, and the other voters could go on without it. */
+bool raft_is_disk_blocking(const struct raft *raft);
+
+/* Returns the best of these peers to become the next leader; 0 = none of them may lead. A peer is
+ * silent if it was last heard `silence` or longer before `now`. */
+raft_id raft_choose_successor(const struct raft_peer_status *peers, uint32_t count, raft_time now,
+                              raft_time silence);
+
 /* Finds the configuration in force at an index. Returns false if the core no longer knows it. */
 bool raft_config_at(const struct raft *raft, raft_index index, struct raft_config_at *found);
 

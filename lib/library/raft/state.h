@@ -34,7 +34,8 @@ enum { RAFT_EFFECTS_MAX = 4 * RAFT_NODES_MAX + 32 + RAFT_READS_MAX };
 /* An append in flight. */
 struct raft_flight {
     raft_index last; /* its last entry */
-    uint32_t bytes;  /* payload of its entries */
+    raft_time sent;
+    uint32_t bytes; /* payload of its entries */
 };
 
 /* What a leader knows of one other member. */
@@ -70,6 +71,7 @@ struct raft_peer {
     bool caught_up;             /* joining: its last round was short enough */
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
+    raft_time ack_delay;        /* of its newest acknowledged append, which includes its write */
     struct raft_flight *flight; /* appends in flight: a ring of inflight_max */
     uint32_t flight_head;       /* the oldest */
     uint32_t flight_count;
@@ -100,6 +102,7 @@ struct raft_leader {
     raft_id transferee;         /* 0 = no transfer */
     bool for_disk;              /* the transfer was started because our disk is full or hangs */
     raft_time transfer_at;      /* when the transfer is given up */
+    raft_time transfer_held_at; /* nor is it given up before this time: see raft_transfer_hold() */
     bool timeout_now_sent;      /* to the transferee */
     bool timeout_now_ever;      /* to any node in this term */
     uint64_t round;             /* number of the first request of the newest heartbeats */
@@ -280,6 +283,7 @@ void raft_force_restart_leader(struct raft *r);
 
 /* transfer.c */
 void raft_transfer_start(struct raft *r, raft_id to);
+void raft_transfer_hold(struct raft *r, raft_time until);
 void raft_transfer_proceed(struct raft *r);
 void raft_transfer_resign(struct raft *r);
 void raft_transfer_abort(struct raft *r);

@@ -95,6 +95,9 @@ static void dispatch(struct raft *r, const struct raft_event *event)
     case RAFT_EVENT_TRANSFER:
         raft_transfer_start(r, event->transfer.to);
         break;
+    case RAFT_EVENT_TRANSFER_HELD:
+        raft_transfer_hold(r, event->held.until);
+        break;
     case RAFT_EVENT_CAMPAIGN:
         campaign(r);
         break;

@@ -4,6 +4,8 @@
  * returns with a time event. A test can pause them by name: a paused timer keeps its deadline, but
  * does not fire.
  */
+#include <sys/param.h>
+
 #include "raft/state.h"
 
 static void list_timers(const struct raft *r, raft_time at[RAFT_TIMER_COUNT]);
@@ -98,7 +100,7 @@ static void list_timers(const struct raft *r, raft_time at[RAFT_TIMER_COUNT])
             at[RAFT_TIMER_HEARTBEAT] = r->as_leader.heartbeat_at;
         }
         if (r->as_leader.transferee != 0) {
-            at[RAFT_TIMER_TRANSFER] = r->as_leader.transfer_at;
+            at[RAFT_TIMER_TRANSFER] = MAX(r->as_leader.transfer_at, r->as_leader.transfer_held_at);
         }
         break;
     }

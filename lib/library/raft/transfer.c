@@ -2,20 +2,21 @@
  *
  * Leadership transfer (Raft thesis 3.10): the leader accepts no proposals, brings the target's log
  * up to date and sends it TimeoutNow. After an election timeout it gives up and accepts proposals
- * again. That timeout restarts when the target has caught up.
+ * again. That timeout restarts when the target has caught up, and is longer for a slow target.
  */
+#include <sys/param.h>
+
 #include "raft/state.h"
 
-enum { ALL_DISKS_HANG = 4 * RAFT_DISK_HANGS }; /* election timeouts, see is_disk_blocking() */
+enum { ALL_DISKS_HANG = 4 * RAFT_DISK_HANGS }; /* election timeouts, see raft_is_disk_blocking() */
+enum { TAKEOVER_US_MAX = 4000000 };            /* see find_takeover_time() */
 
 static void begin(struct raft *r, raft_id target);
 static enum raft_refusal check_transfer(struct raft *r, raft_id to);
 static raft_id choose_target(const struct raft *r);
-static bool is_disk_blocking(const struct raft *r);
+static raft_time find_takeover_time(struct raft *r, raft_time least);
 static void send_timeout_now(struct raft *r, raft_id to);
 static bool is_voter(const struct raft_peer *peer);
-static bool is_better(const struct raft *r, const struct raft_peer *one,
-                      const struct raft_peer *other);
 
 /* Starts a transfer. to 0 chooses the target. */
 void raft_transfer_start(struct raft *r, raft_id to)
@@ -36,7 +37,7 @@ void raft_transfer_start(struct raft *r, raft_id to)
  * reads and checks again with each heartbeat. */
 void raft_transfer_for_disk(struct raft *r)
 {
-    if (r->role != RAFT_ROLE_LEADER || r->as_leader.transferee != 0 || !is_disk_blocking(r)) {
+    if (!raft_is_disk_blocking(r) || r->as_leader.transferee != 0) {
         return;
     }
 
@@ -49,8 +50,8 @@ void raft_transfer_for_disk(struct raft *r)
         raft_effect_trace(r, RAFT_TRACE_DISK_HANGS, 0, (r->now - r->persists.moved) / 1000, 0);
     }
 
-    begin(r, target);
     r->as_leader.for_disk = true;
+    begin(r, target);
 }
 
 /* A leader whose state machine differs from the majority's accepts no proposals. It hands over when
@@ -82,12 +83,15 @@ void raft_transfer_note_differs(struct raft *r, const struct raft_event *event)
     raft_transfer_for_state(r);
 }
 
-/* Whether our disk is full or hangs, and the other voters could go on without us. A hanging disk
- * blocks the cluster: commits stop when persists_max writes wait, and old entries cannot be read
- * for peers. If no peer has stored an entry that our disk lacks, all disks may be slow, so we wait
- * longer. */
-static bool is_disk_blocking(const struct raft *r)
+/* A hanging disk blocks the cluster: commits stop when persists_max writes wait, and old entries
+ * cannot be read for peers. If no peer has stored an entry that our disk lacks, all disks may be
+ * slow, so we wait longer. */
+bool raft_is_disk_blocking(const struct raft *r)
 {
+    if (r->role != RAFT_ROLE_LEADER) {
+        return false;
+    }
+
     bool other_disk_works = raft_quorum_acks(r, r->persists.durable + 1) > 0;
     bool hangs = raft_persist_hangs(r, other_disk_works ? RAFT_DISK_HANGS : ALL_DISKS_HANG);
     return (r->space != RAFT_SPACE_ENOUGH || hangs) && raft_quorum_has_room(r);
@@ -98,7 +102,7 @@ static bool is_disk_blocking(const struct raft *r)
 void raft_transfer_expire(struct raft *r)
 {
     /* A transfer for a disk that is not full was started because the disk hangs. */
-    bool hangs = r->as_leader.for_disk && r->space == RAFT_SPACE_ENOUGH && is_disk_blocking(r);
+    bool hangs = r->as_leader.for_disk && r->space == RAFT_SPACE_ENOUGH && raft_is_disk_blocking(r);
     raft_transfer_abort(r);
     if (hangs) {
         raft_role_step_down(r, r->term, RAFT_STEP_DOWN_DISK_HANGS);
@@ -110,12 +114,36 @@ static void begin(struct raft *r, raft_id target)
     raft_effect_trace(r, RAFT_TRACE_TRANSFER_STARTED, target, 0, 0);
 
     r->as_leader.transferee = target;
-    r->as_leader.transfer_at = r->now + r->options.election_timeout;
+    r->as_leader.transfer_at = r->now + find_takeover_time(r, r->options.election_timeout);
+    r->as_leader.transfer_held_at = 0;
     r->as_leader.timeout_now_sent = false;
 
     raft_role_report_substate(r);
     raft_replicate_peer(r, raft_peer_find(r, target));
     raft_transfer_proceed(r);
+}
+
+/* Returns how long to wait for the target. It stores its vote before anybody learns of its
+ * campaign, which takes about as long as storing entries. A leader that cannot write must not wait
+ * longer, because it may have to step down. */
+static raft_time find_takeover_time(struct raft *r, raft_time least)
+{
+    const struct raft_peer *target = raft_peer_find(r, r->as_leader.transferee);
+    if (target == NULL || r->as_leader.for_disk) {
+        return least;
+    }
+
+    raft_time time = MIN(2 * target->ack_delay, TAKEOVER_US_MAX);
+    return MAX(time, least);
+}
+
+/* The target has at least half an election timeout from when the host lets TimeoutNow go. */
+void raft_transfer_hold(struct raft *r, raft_time until)
+{
+    if (r->role == RAFT_ROLE_LEADER && r->as_leader.transferee != 0) {
+        r->as_leader.transfer_held_at =
+            until + find_takeover_time(r, r->options.election_timeout / 2);
+    }
 }
 
 /* Sends TimeoutNow once the target has all entries. Heartbeats repeat it, as it may be lost. */
@@ -129,7 +157,7 @@ void raft_transfer_proceed(struct raft *r)
     /* TimeoutNow cannot be recalled. If we gave up while it is in flight, the target would depose
      * us just after we had accepted new proposals, and their outcome would be unknown. */
     if (!r->as_leader.timeout_now_sent) {
-        r->as_leader.transfer_at = r->now + r->options.election_timeout;
+        r->as_leader.transfer_at = r->now + find_takeover_time(r, r->options.election_timeout);
     }
 
     r->as_leader.timeout_now_sent = true;
@@ -196,26 +224,19 @@ static bool is_voter(const struct raft_peer *peer)
     return peer != NULL && (peer->flags & RAFT_MEMBER_VOTER) != 0;
 }
 
-/* Returns the voter with the newest log; one that was heard recently and has space comes first.
- * A voter whose state differs is left out. */
 static raft_id choose_target(const struct raft *r)
 {
-    const struct raft_peer *best = NULL;
-    for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
-        if (is_voter(&r->peers[i]) && !r->peers[i].differs &&
-            (best == NULL || is_better(r, &r->peers[i], best))) {
-            best = &r->peers[i];
-        }
-    }
-
-    return best == NULL ? 0 : best->id;
+    struct raft_peer_status peers[RAFT_NODES_MAX];
+    uint32_t count = raft_status_peers(r, peers);
+    return raft_choose_successor(peers, count, r->now, r->options.election_timeout);
 }
 
-static bool is_better(const struct raft *r, const struct raft_peer *one,
-                      const struct raft_peer *other)
+/* A peer that was heard recently comes first, then one with space, then the newer log. */
+static bool is_better(const struct raft_peer_status *one, const struct raft_peer_status *other,
+                      raft_time now, raft_time silence)
 {
-    bool is_one_alive = r->now - one->heard < r->options.election_timeout;
-    bool is_other_alive = r->now - other->heard < r->options.election_timeout;
+    bool is_one_alive = one->heard + silence > now;
+    bool is_other_alive = other->heard + silence > now;
 
     if (is_one_alive != is_other_alive) {
         return is_one_alive;
@@ -226,4 +247,18 @@ static bool is_better(const struct raft *r, const struct raft_peer *one,
     }
 
     return one->match > other->match;
+}
+
+raft_id raft_choose_successor(const struct raft_peer_status *peers, uint32_t count, raft_time now,
+                              raft_time silence)
+{
+    const struct raft_peer_status *best = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        bool may_lead = (peers[i].flags & RAFT_MEMBER_VOTER) != 0 && !peers[i].differs;
+        if (may_lead && (best == NULL || is_better(&peers[i], best, now, silence))) {
+            best = &peers[i];
+        }
+    }
+
+    return best == NULL ? 0 : best->id;
 }

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * A node that is asked to stop first answers the commands that it has accepted (node/drain.h). A
- * leader then hands over, so that clients can keep writing. In real time, the first phase takes at
- * most DRAIN_MS_MAX, and the second at most RAFT_HANDOVER_MS.
+ * A node that is asked to stop goes through three phases, and skips those with nothing to wait for:
+ *
+ *     draining --> transferring --> sending --> exit
+ *
+ * A leader starts its transfer at once, but the node holds it back while it drains (node/drain.h).
+ * In real time, all phases together take at most RAFT_DRAIN_MS, and the wait for the successor at
+ * most RAFT_HANDOVER_MS.
  */
 #include <sys/param.h>
 
@@ -12,11 +16,10 @@
 #include "server/internal.h"
 #include "shm/limits.h"
 
-enum { DRAIN_MS_MAX = 3000 };
-_Static_assert(2 * (DRAIN_MS_MAX + RAFT_HANDOVER_MS) <= RAFT_STOP_MS, "it ends before SIGKILL");
+_Static_assert(2 * RAFT_DRAIN_MS <= RAFT_STOP_MS, "it ends before SIGKILL");
 
-/* A connection that has sent its response does not wake the loop, so a draining server polls. */
-enum { DRAIN_POLL_NS = 5 * NS_PER_MS };
+/* A connection that has sent its response does not wake the loop, so a leaving server polls. */
+enum { POLL_NS = 5 * NS_PER_MS };
 
 /* Whether a node runs and is not about to end. Without a supervisor, assumes that it does. */
 static bool is_staying(const struct raft_server *server, raft_id id)
@@ -30,96 +33,113 @@ static bool is_staying(const struct raft_server *server, raft_id id)
     return true;
 }
 
-/* Returns the voter with the newest log among those that keep running; 0 = none. Prefers voters
- * that were heard recently and have disk space. Skips those whose app state differs. */
-static raft_id choose_successor(const struct raft_server *server)
+/* When the whole cluster goes down, it loses its majority at once, so a long wait is useless. */
+static uint64_t find_limit_ns(const struct raft_server *server)
+{
+    uint64_t limit_ns = (uint64_t)RAFT_DRAIN_MS * NS_PER_MS;
+
+    struct raft_shm_cluster cluster;
+    if (raft_shm_cluster_read(server->options.shm, &cluster) && cluster.going_down != 0) {
+        limit_ns -= (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS; /* There is no successor either. */
+        return MIN(limit_ns, server->options.node.core.election_timeout / 2 * NS_PER_US);
+    }
+    return limit_ns;
+}
+
+/* Starts a transfer to a node that keeps running. Returns that node, or 0 if there is none. */
+static raft_id start_transfer(struct raft_server *server)
 {
     struct raft_node_status status;
-    raft_id best = 0;
-    uint64_t best_rank = 0;
-
     raft_node_status(server->node, &status);
-    for (uint32_t i = 0; i < status.core.peers_count; i++) {
-        const struct raft_peer_status *peer = &status.core.peers[i];
-        bool is_ready =
-            !peer->full && peer->heard + server->options.node.core.election_timeout > server->now;
 
-        /* Rank 0 is for a peer that is full or silent. It is chosen only if there is no better
-         * one. */
-        uint64_t rank = is_ready ? peer->match + 1 : 0;
-        if ((peer->flags & RAFT_MEMBER_VOTER) != 0 && !peer->differs &&
-            (best == 0 || rank > best_rank) && is_staying(server, peer->id)) {
-            best = peer->id;
-            best_rank = rank;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < status.core.peers_count; i++) {
+        if (is_staying(server, status.core.peers[i].id)) {
+            status.core.peers[count++] = status.core.peers[i];
         }
     }
 
-    return best;
+    raft_id to = raft_choose_successor(status.core.peers, count, server->now,
+                                       server->options.node.core.election_timeout);
+    return to != 0 && raft_node_transfer(server->node, to, NULL) == RAFT_REFUSAL_NONE ? to : 0;
 }
 
-static uint64_t find_transfer_deadline(uint64_t now)
+static bool awaits_successor(const struct raft_server *server, const struct raft_status *status)
 {
-    return now + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
-}
-
-static bool is_leaving(const struct raft_server *server)
-{
-    return server->handover.to != 0 || server->handover.drain_deadline != 0 ||
-           server->handover.is_flushing;
-}
-
-static bool has_delayed_packets(const struct raft_server *server)
-{
-    return raft_comms_fault_due(server->comms) != UINT64_MAX;
-}
-
-static bool has_open_requests(const struct raft_server *server)
-{
-    struct raft_node_status status;
-    raft_node_status(server->node, &status);
-    return status.clients > 0 || raft_http_is_sending(server->http);
-}
-
-static void begin_drain(struct raft_server *server)
-{
-    /* A frozen node cannot commit anything. */
-    if (raft_gate_is_closed(server->gate)) {
-        return;
-    }
-
-    uint64_t limit_ns = raft_node_drain_for_stop(server->node) * NS_PER_US;
-    if (limit_ns > 0 && has_open_requests(server)) {
-        limit_ns = MIN(limit_ns, (uint64_t)DRAIN_MS_MAX * NS_PER_MS);
-        server->handover.drain_deadline = raft_clock_ns() + limit_ns;
-    }
-}
-
-static void hand_over(struct raft_server *server)
-{
-    /* A frozen node handles no messages, so it cannot hand over. */
-    if (raft_gate_is_closed(server->gate)) {
-        return;
-    }
-
     /* A removed leader has sent TimeoutNow already. But an injected delay keeps the packet in this
      * process, so exiting would lose it, which a real slow link would not. */
-    if (raft_node_is_removed(server->node) && has_delayed_packets(server)) {
-        server->handover.is_flushing = true;
-        server->handover.deadline = find_transfer_deadline(raft_clock_ns());
-        return;
+    if (raft_node_is_removed(server->node)) {
+        return raft_comms_fault_due(server->comms) != UINT64_MAX;
     }
 
-    raft_id to = choose_successor(server);
-    if (to != 0 && raft_node_transfer(server->node, to, NULL) == RAFT_REFUSAL_NONE) {
-        server->handover.to = to;
-        server->handover.deadline = find_transfer_deadline(raft_clock_ns());
+    if (server->handover.to == 0 || !is_staying(server, server->handover.to)) {
+        return false;
     }
+    return status->transferee != 0 || status->leader == 0;
+}
+
+/* Moves past the phases that are over. Returns how long the server may sleep before it checks
+ * again, and leaves the phase RAFT_HANDOVER_NONE if it must stop. */
+static uint64_t advance(struct raft_server *server)
+{
+    uint64_t now = raft_clock_ns();
+    bool has_time = now < server->handover.deadline;
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
+
+    if (server->handover.phase == RAFT_HANDOVER_DRAINING) {
+        if (status.clients > 0 && has_time) {
+            return POLL_NS;
+        }
+
+        server->handover.phase = RAFT_HANDOVER_TRANSFERRING;
+        server->handover.transfer_deadline = now + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
+
+        /* The node gives up its commands, and needs another turn to send TimeoutNow. */
+        if (status.clients > 0) {
+            raft_node_drain_expire(server->node);
+            return 0;
+        }
+    }
+
+    if (server->handover.phase == RAFT_HANDOVER_TRANSFERRING) {
+        if (has_time && now < server->handover.transfer_deadline &&
+            awaits_successor(server, &status.core)) {
+            return POLL_NS;
+        }
+        server->handover.phase = RAFT_HANDOVER_SENDING;
+    }
+
+    if (has_time && raft_http_is_sending(server->http)) {
+        return POLL_NS;
+    }
+
+    server->handover.phase = RAFT_HANDOVER_NONE;
+    return 0;
 }
 
 /* Returns true if the server must run on for a while, false if it must stop now. */
+static bool begin_leaving(struct raft_server *server, bool hands_over)
+{
+    /* A frozen node handles no messages, so it can neither commit nor hand over. */
+    if (raft_gate_is_closed(server->gate)) {
+        return false;
+    }
+
+    uint64_t now = raft_clock_ns();
+    bool drains = raft_node_drain_for_stop(server->node);
+    server->handover.phase = drains ? RAFT_HANDOVER_DRAINING : RAFT_HANDOVER_TRANSFERRING;
+    server->handover.to = hands_over ? start_transfer(server) : 0;
+    server->handover.deadline = now + find_limit_ns(server);
+    server->handover.transfer_deadline = now + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
+
+    (void)advance(server); /* The next turn decides how long to sleep. */
+    return server->handover.phase != RAFT_HANDOVER_NONE;
+}
+
 bool raft_handover_on_signal(struct raft_server *server)
 {
-    if (is_leaving(server)) {
+    if (server->handover.phase != RAFT_HANDOVER_NONE) {
         return false; /* A second signal stops the server at once. */
     }
 
@@ -129,71 +149,30 @@ bool raft_handover_on_signal(struct raft_server *server)
     bool ends_later = server->node->kind->terminate != NULL && !raft_gate_is_closed(server->gate) &&
                       server->node->kind->terminate(server->node);
 
-    begin_drain(server);
-    hand_over(server);
+    bool runs_on = ends_later || begin_leaving(server, true);
     raft_server_turn_end(server);
-    return is_leaving(server) || ends_later;
+    return runs_on;
 }
 
 /* The program has called raft_server_quit(). Only a server with `forward` (embed.h) hands over,
  * as raftctl_close() promises; the others only drain. */
 void raft_handover_on_quit(struct raft_server *server)
 {
-    if (is_leaving(server)) {
-        return;
-    }
-
-    begin_drain(server);
-    if (server->options.node.forwards) {
-        hand_over(server);
-    }
-
-    if (!is_leaving(server)) {
+    if (server->handover.phase == RAFT_HANDOVER_NONE &&
+        !begin_leaving(server, server->options.node.forwards)) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
     }
 }
 
-/* There is nothing more to wait for if a leader is known after the transfer, or if there is no
- * successor that keeps running. */
-static bool is_transfer_over(const struct raft_server *server)
-{
-    if (server->handover.is_flushing) {
-        return !has_delayed_packets(server);
-    }
-
-    if (server->handover.to == 0 || !is_staying(server, server->handover.to)) {
-        return true;
-    }
-
-    struct raft_node_status status;
-    raft_node_status(server->node, &status);
-    return status.core.transferee == 0 && status.core.leader != 0;
-}
-
-/* Stops the server when the handover is over. Returns sleep_ns, shortened to its deadline. */
 uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
 {
-    if (!is_leaving(server) || server->stopping) {
+    if (server->handover.phase == RAFT_HANDOVER_NONE || server->stopping) {
         return sleep_ns;
     }
 
-    uint64_t now = raft_clock_ns();
-    if (now < server->handover.drain_deadline && has_open_requests(server)) {
-        return MIN(sleep_ns, DRAIN_POLL_NS);
-    }
-
-    /* The drain has just ended. The next turn sends TimeoutNow if the node still holds it. */
-    if (server->handover.drain_deadline != 0) {
-        raft_node_drain_expire(server->node);
-        server->handover.drain_deadline = 0;
-        server->handover.deadline = find_transfer_deadline(now);
-        sleep_ns = 0;
-    }
-
-    if (now >= server->handover.deadline || is_transfer_over(server)) {
+    uint64_t pause_ns = advance(server);
+    if (server->handover.phase == RAFT_HANDOVER_NONE) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
-        return sleep_ns;
     }
-
-    return MIN(sleep_ns, server->handover.deadline - now);
+    return MIN(sleep_ns, pause_ns);
 }

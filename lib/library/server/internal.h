@@ -237,6 +237,14 @@ uint64_t raft_parking_end(struct raft_server *server);
 
 /* -- server.c -----------------------------------------------------------------------------------*/
 
+/* The phases of a server that is asked to stop, in their order (handover.c). */
+enum raft_handover_phase {
+    RAFT_HANDOVER_NONE,         /* it is not leaving */
+    RAFT_HANDOVER_DRAINING,     /* until its accepted commands are applied */
+    RAFT_HANDOVER_TRANSFERRING, /* until another node leads */
+    RAFT_HANDOVER_SENDING       /* until its responses are sent */
+};
+
 struct raft_server {
     struct raft_server_options options;
     struct raft_faults faults;
@@ -294,10 +302,10 @@ struct raft_server {
     bool has_requests;       /* of HTTP or the control socket, since the last round */
     uint32_t backlog;        /* rounds in a row that left datagrams unread */
     struct {
-        raft_id to;              /* the next leader, before this process ends; 0 = none */
-        uint64_t deadline;       /* raft_clock_ns() */
-        uint64_t drain_deadline; /* likewise, for the accepted requests; 0 = not draining */
-        bool is_flushing;        /* it was removed, and waits for its delayed packets to leave */
+        enum raft_handover_phase phase;
+        raft_id to;                 /* the next leader; 0 = none */
+        uint64_t deadline;          /* of all phases, by raft_clock_ns() */
+        uint64_t transfer_deadline; /* likewise, of the phase RAFT_HANDOVER_TRANSFERRING */
     } handover;
     bool lacks_key; /* the server has opened its transport without a key */
     bool started;

@@ -384,7 +384,9 @@ bool raft_http_is_sending(const struct raft_http *http)
 {
     for (const struct raft_http_connection *connection = LIST_FIRST(&http->connections);
          connection != NULL; connection = LIST_NEXT(connection, link)) {
-        if (!connection->has_left && evbuffer_get_length(connection->out) > 0) {
+        bool has_more_pieces = connection->phase == RAFT_HTTP_ANSWERING && connection->call != NULL;
+        if (!connection->has_left &&
+            (has_more_pieces || evbuffer_get_length(connection->out) > 0)) {
             return true;
         }
     }

@@ -70,6 +70,30 @@ static void the_host_can_end_the_drain_early(void **state)
     assert_true(has_sent_timeout_now(f));
 }
 
+/* The app stands for one that keeps its state on the same disk, and so cannot apply. */
+static void a_leader_with_a_full_disk_waits_half_an_election_timeout(void **state)
+{
+    struct fixture *f = *state;
+    commit_without_applying(f);
+    const struct raft_message *append =
+        &find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_APPEND)->message;
+    receive(f, &(struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY,
+                                      .from = 3,
+                                      .to = 1,
+                                      .term = append->term,
+                                      .id = append->id,
+                                      .append_reply = {.ok = true, .index = 1, .last = 1}});
+    raft_node_set_space(f->node, RAFT_SPACE_GONE);
+
+    raft_node_advance(f->node, T / 2 - 1);
+    raft_node_run(f->node);
+    assert_false(has_sent_timeout_now(f));
+
+    raft_node_advance(f->node, T / 2);
+    raft_node_run(f->node);
+    assert_true(has_sent_timeout_now(f));
+}
+
 static void a_former_leader_answers_its_committed_commands(void **state)
 {
     struct fixture *f = *state;
@@ -93,7 +117,7 @@ static void a_stopping_leader_commits_only_earlier_commands(void **state)
     lead_and_settle(f);
     raft_node_gather(f->node);
     raft_node_submit(f->node, put_command("early"), note_outcome, f);
-    assert_int_equal(raft_node_drain_for_stop(f->node), T / 2);
+    assert_true(raft_node_drain_for_stop(f->node));
 
     raft_node_submit(f->node, put_command("late"), note_outcome, f);
     raft_node_release(f->node);
@@ -116,6 +140,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_transfer_waits_until_committed_commands_are_applied,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_host_can_end_the_drain_early, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_leader_with_a_full_disk_waits_half_an_election_timeout,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_former_leader_answers_its_committed_commands, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_stopping_leader_commits_only_earlier_commands, set_up,

@@ -157,11 +157,12 @@ static void the_best_voter_takes_over(void **state)
         given.core.peers[i % 2].id = 5;
         given.core.peers[1 - i % 2] =
             (struct raft_peer_status){.id = 4, .match = 10, .heard = NOW, .flags = VOTER};
-        server->handover.to = 0;
+        server->handover.phase = RAFT_HANDOVER_NONE;
         raft_handover_on_quit(server);
         assert_int_equal(transferee, rows[i / 2].expected);
     }
     server->handover.deadline = UINT64_MAX;
+    server->handover.transfer_deadline = UINT64_MAX;
     assert_int_equal(raft_handover_turn(server, 5), 5); /* an election */
     given.core.leader = ID;
     given.core.transferee = 4;

@@ -459,15 +459,17 @@ static void leadership_goes_only_to_a_node_that_stays(void **state)
     raft_shm_freeze_slots(world.shm, 1 << SLOT);
     assert_false(raft_handover_on_signal(server));
     raft_shm_freeze_slots(world.shm, 0);
+    stub.status.core.transferee = 7;
     assert_true(raft_handover_on_signal(server));
     assert_false(raft_handover_on_signal(server)); /* A second signal ends it at once. */
     check_calls("transfer to n7; ");
-    stub.status.core.transferee = 7;
-    server->handover.deadline = 1;
+    server->handover.transfer_deadline = 1;
     (void)raft_handover_turn(server, 5);
     assert_true(server->stopping);
     server->stopping = false;
+    server->handover.phase = RAFT_HANDOVER_TRANSFERRING;
     server->handover.deadline = UINT64_MAX;
+    server->handover.transfer_deadline = UINT64_MAX;
     raft_shm_service_write(world.shm, 1, &(struct raft_shm_service){.id = 7});
     (void)raft_handover_turn(server, 5);
     assert_true(server->stopping);
