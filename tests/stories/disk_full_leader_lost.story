@@ -50,6 +50,7 @@ run for 500ms
 [  114.000] n2 commit 1 -> 2, applied 2
 [  117.000] n3 commit index moved to 2
 [  117.000] n3 commit 1 -> 2, applied 2
+[  227.000] n1 snapshot taken of entry 2 -> the log begins at 1
 expect n3 follower leader=n1
 crash n1,n2
 [  612.000] n1 crashes

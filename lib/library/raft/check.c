@@ -234,7 +234,8 @@ static const char *check_peer(const struct raft *r, const struct raft_peer *peer
     FAIL_IF(peer->state != RAFT_PROGRESS_REPLICATE && peer->flight_count > 0,
             "a peer that is not in replicate has appends in flight");
     FAIL_IF(peer->state == RAFT_PROGRESS_SNAPSHOT &&
-                (peer->batch != 0 || raft_peer_can_append(r, peer->match + 1)),
+                (peer->batch != 0 ||
+                 (peer->match >= r->snapshot.index && raft_peer_can_append(r, peer->match + 1))),
             "a peer is offered a snapshot that it does not need");
     FAIL_IF(peer->known_commit > r->commit, "the commit index sent to a peer is too high");
 

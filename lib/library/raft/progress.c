@@ -156,7 +156,8 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
 
     free_flight(r, peer, index);
 
-    if (peer->state == RAFT_PROGRESS_SNAPSHOT && raft_peer_can_append(r, peer->match + 1)) {
+    if (peer->state == RAFT_PROGRESS_SNAPSHOT &&
+        !raft_peer_needs_snapshot(r, peer, peer->match + 1)) {
         raft_peer_probe(r, peer, peer->match + 1);
     }
 
@@ -225,6 +226,17 @@ bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer)
 bool raft_peer_can_append(const struct raft *r, raft_index next)
 {
     return next > r->first || (next == r->first && raft_terms_knows(&r->log_terms, next - 1));
+}
+
+/* Whether a peer gets the snapshot in place of the entries from next on. A full peer gets no
+ * entries unless a commit needs it, so those that the log keeps before the snapshot are of no use
+ * to it. */
+bool raft_peer_needs_snapshot(const struct raft *r, const struct raft_peer *peer, raft_index next)
+{
+    if (!raft_peer_can_append(r, next)) {
+        return true;
+    }
+    return peer->full && next <= r->snapshot.index && !raft_quorum_needs_peer(r, peer);
 }
 
 /* Request `number` was sent: measures its round trip, unless another measurement is running. */

@@ -13,7 +13,7 @@
  * A heartbeat is such a request without entries. It does not set peer->batch.
  *
  * A peer whose disk is full gets entries only if a commit needs it. It keeps its reserve for the
- * entries that free space, or for the next snapshot.
+ * entries that free space, or for a snapshot, which it is offered as soon as one is ahead of it.
  *
  * peer->waiting stops entries until the next reply or tick. An id minus first_id is the number of a
  * request within this leadership; `round` is that of the first of the newest heartbeats.
@@ -200,13 +200,14 @@ static void tick_probe(struct raft *r, struct raft_peer *peer)
 
 static bool is_spared(const struct raft *r, const struct raft_peer *peer)
 {
-    return peer->full && raft_peer_can_append(r, peer->next) && !raft_quorum_needs_peer(r, peer);
+    return peer->full && !raft_peer_needs_snapshot(r, peer, peer->next) &&
+           !raft_quorum_needs_peer(r, peer);
 }
 
-/* Requests a batch from peer->next on. If these entries are discarded, turns to the snapshot. */
+/* Requests a batch from peer->next on. If the peer cannot get them, turns to the snapshot. */
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
-    if (!raft_peer_can_append(r, peer->next)) {
+    if (raft_peer_needs_snapshot(r, peer, peer->next)) {
         if (!probe_before_snapshot(r, peer)) {
             raft_peer_snapshot(r, peer);
             offer_snapshot(r, peer);

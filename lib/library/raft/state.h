@@ -234,6 +234,7 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
 void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uint32_t bytes);
 bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer);
 bool raft_peer_can_append(const struct raft *r, raft_index next);
+bool raft_peer_needs_snapshot(const struct raft *r, const struct raft_peer *peer, raft_index next);
 void raft_peer_start_timing(const struct raft *r, struct raft_peer *peer, uint64_t number);
 void raft_peer_answered(const struct raft *r, struct raft_peer *peer, uint64_t number);
 bool raft_peer_is_stuck(const struct raft *r, const struct raft_peer *peer);

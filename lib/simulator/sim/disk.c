@@ -239,6 +239,10 @@ static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raf
 static enum raft_error finish_store(struct raft_sim_disk *disk,
                                     const struct raft_operation *operation)
 {
+    if (disk->image_bytes_max != 0 && operation->snapshot.bytes > disk->image_bytes_max) {
+        return RAFT_FULL;
+    }
+
     if (operation->first == 0) { /* A snapshot from the leader: the next write stores it. */
         return disk->full ? RAFT_FULL : RAFT_OK;
     }

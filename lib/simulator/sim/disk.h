@@ -22,10 +22,11 @@ struct raft_sim_disk {
     raft_time held_until; /* if it is held; UINT64_MAX = until it is released */
     bool held;            /* no operation finishes */
     bool full;
-    bool broken;         /* the next write fails */
-    bool rotten;         /* a bit has flipped: the next read finds it */
-    bool full_told;      /* the node knows that it is full */
-    raft_index snapshot; /* index of the stored snapshot, 0 = none */
+    bool broken;              /* the next write fails */
+    bool rotten;              /* a bit has flipped: the next read finds it */
+    bool full_told;           /* the node knows that it is full */
+    uint64_t image_bytes_max; /* a larger snapshot finds no room; 0 = no limit */
+    raft_index snapshot;      /* index of the stored snapshot, 0 = none */
 };
 
 void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_id id);

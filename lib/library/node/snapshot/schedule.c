@@ -17,11 +17,13 @@ enum {
     TRAILING_BYTES = 4 * 1024 * 1024, /* limit of the entries that stay before a snapshot, */
     TRAILING_SHARE = 8,               /* unless 1/8 of the new entries is more */
     SILENT_TIMEOUTS = 10,             /* election timeouts; then a peer is not waited for */
-    RETRY_TIMEOUTS_MAX = 256,         /* election timeouts; the longest pause before a retry */
+    PAUSE_BYTES_PER_US = 32,          /* see is_due_for_peer() */
+    PAUSE_DOUBLINGS_MAX = 8,
 };
 
 static bool has_shrunk(const struct raft_native *node);
 static bool may_free_space(const struct raft_native *node);
+static bool is_due_for_peer(const struct raft_native *node);
 static bool is_stored_in_use(const struct raft_native *node);
 static uint64_t find_bytes_min(const struct raft_native *node);
 static uint64_t find_bytes_max(const struct raft_native *node);
@@ -35,12 +37,12 @@ raft_index raft_node_snapshot_newest(const struct raft_native *node)
 /* Returns whether a new snapshot can begin. `newest` is the index of the last one. */
 static bool may_begin(const struct raft_native *node, raft_index newest)
 {
-    if (!raft_node_has_state(node) || node->taking.storing) {
+    if (!raft_node_has_state(node) || node->taking.storing || node->applied == newest) {
         return false;
     }
 
-    /* It needs a new entry, also after a snapshot that found no room. */
-    return node->applied != newest && node->applied != node->taking.snapshot.index;
+    /* A snapshot that found no room is repeated without a new entry only for a full peer. */
+    return node->applied != node->taking.snapshot.index || is_due_for_peer(node);
 }
 
 static bool has_long_log(const struct raft_native *node, uint64_t entries)
@@ -69,7 +71,7 @@ bool raft_node_snapshot_is_due(const struct raft_native *node)
     }
 
     uint64_t entries = node->applied - newest;
-    if (!has_long_log(node, entries) && !has_shrunk(node)) {
+    if (!has_long_log(node, entries) && !has_shrunk(node) && !is_due_for_peer(node)) {
         return false;
     }
 
@@ -129,85 +131,59 @@ static bool may_free_space(const struct raft_native *node)
 }
 
 /* Returns whether a peer answers, but lags behind because its disk is full. */
-static bool is_stuck_full(const struct raft_native *node, const struct raft_peer_status *peer)
+static bool has_full_peer(const struct raft_native *node)
 {
-    return peer->full && peer->match < node->applied &&
-           node->now - peer->heard < node->options.core.election_timeout;
-}
-
-void raft_node_snapshot_back_off(struct raft_native *node)
-{
-    struct raft_node_taking *taking = &node->taking;
-    raft_time timeout = node->options.core.election_timeout;
-    taking->retry_pause = MIN(MAX(2 * taking->retry_pause, timeout), RETRY_TIMEOUTS_MAX * timeout);
-    taking->retry_at = node->now + taking->retry_pause;
-}
-
-/* Returns whether the last snapshot found no room, and may fit if it is repeated. */
-static bool is_retry_due(const struct raft_native *node)
-{
-    return node->taking.retry_at != 0 && node->now >= node->taking.retry_at &&
-           node->space == RAFT_SPACE_ENOUGH && raft_node_has_state(node);
-}
-
-bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node)
-{
-    raft_index newest = raft_node_snapshot_newest(node);
-    bool is_behind = false;
-    bool lacks_offer = false;     /* The log still has the entry that a full peer needs next. */
-    bool misses_snapshot = false; /* The newest snapshot covers that entry too. */
-
     struct raft_peer_status peers[RAFT_NODES_MAX];
     uint32_t count = raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
-        if (!is_stuck_full(node, &peers[i])) {
-            continue;
-        }
-
-        is_behind = true;
-        if (peers[i].next >= node->first) {
-            lacks_offer = true;
-            misses_snapshot |= peers[i].next <= newest;
+        bool answers = node->now - peers[i].heard < node->options.core.election_timeout;
+        if (peers[i].full && peers[i].match < node->applied && answers) {
+            return true;
         }
     }
+    return false;
+}
 
-    if (!is_behind) {
+void raft_node_snapshot_watch_peers(struct raft_native *node)
+{
+    struct raft_node_full_peer *peer = &node->full_peer;
+    if (!has_full_peer(node)) {
+        *peer = (struct raft_node_full_peer){.is_waiting = false};
+    } else if (!peer->is_waiting) {
+        *peer = (struct raft_node_full_peer){.is_waiting = true, .since = node->now};
+    }
+}
+
+/* A full peer gets no entries, and the leader cannot know what would fit on its disk. So while the
+ * peer waits, the leader keeps bringing its snapshot up to date, and the core offers it.
+ *
+ * A pause that grows with the size of a snapshot limits the cost. It doubles with each snapshot,
+ * unless the state has become smaller, which makes it likely that the next one helps. */
+static bool is_due_for_peer(const struct raft_native *node)
+{
+    const struct raft_node_full_peer *peer = &node->full_peer;
+    if (!peer->is_waiting) {
         return false;
     }
 
-    /* The next regular snapshot of a large state is far away, so the peer cannot wait for it. */
-    bool is_large = node->stored.bytes > SMALL_IMAGE_BYTES;
-    bool has_unstored = node->taking.snapshot.index > newest;
-    if (is_large && has_unstored && is_retry_due(node)) {
-        return true;
+    raft_time pause =
+        node->options.core.election_timeout + node->taking.snapshot.bytes / PAUSE_BYTES_PER_US;
+    if (raft_node_measure_state(node) >= node->taking.state_bytes) {
+        pause <<= MIN(peer->snapshots, PAUSE_DOUBLINGS_MAX);
     }
 
-    if (!may_begin(node, newest)) {
-        return false;
-    }
-
-    if (has_shrunk_for_space(node)) {
-        return true;
-    }
-
-    /* The state may have shrunk before the stored snapshot, while the peer was down or another node
-     * led. The core does not offer that snapshot as long as the log has the peer's next entry. */
-    if (is_large && !has_unstored && misses_snapshot) {
-        return true;
-    }
-
-    /* The state is small, and the log is not. */
-    uint64_t bytes = raft_app_state_bytes(node->ports.app);
-    return lacks_offer && bytes <= SMALL_IMAGE_BYTES && node->taking.bytes >= FULL_DISK_BYTES;
+    /* The pause begins anew while the stored snapshot is being fetched. */
+    return node->now - MAX(peer->since, node->served_at) >= pause;
 }
 
 /* Whether a peer fetches the stored snapshot, or catches up with the entries after it. If a newer
- * one replaced them, it would have to begin anew. */
+ * one replaced them, it would have to begin anew. A full peer that still waits has no use for it.
+ */
 static bool is_stored_in_use(const struct raft_native *node)
 {
     raft_time silence = SILENT_TIMEOUTS * node->options.core.election_timeout;
-    return (node->served_at != 0 && node->now - node->served_at < silence) ||
-           raft_has_peer_behind(node->core, silence);
+    bool is_served = node->served_at != 0 && node->now - node->served_at < silence;
+    return (is_served && !is_due_for_peer(node)) || raft_has_peer_behind(node->core, silence);
 }
 
 /* Returns how many bytes of entries must be applied before the next snapshot: 50 to 100 % of the
@@ -246,8 +222,6 @@ uint64_t raft_node_snapshot_trailing(const struct raft_native *node)
         keep = MIN(keep, entries); /* Older entries may be far larger than this average. */
     }
 
-    uint64_t bytes_max =
-        bytes / TRAILING_SHARE > TRAILING_BYTES ? bytes / TRAILING_SHARE : TRAILING_BYTES;
-    uint64_t keep_max = bytes > bytes_max ? entries * bytes_max / bytes : keep;
-    return keep < keep_max ? keep : keep_max;
+    uint64_t bytes_max = MAX(bytes / TRAILING_SHARE, TRAILING_BYTES);
+    return bytes == 0 ? keep : MIN(keep, entries * bytes_max / bytes);
 }

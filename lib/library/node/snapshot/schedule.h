@@ -13,19 +13,15 @@ raft_index raft_node_snapshot_newest(const struct raft_native *node);
 /* Returns about the size of an image of the present state, or RAFT_APP_BYTES_UNKNOWN. */
 uint64_t raft_node_measure_state(const struct raft_native *node);
 
-/* A snapshot is due if the stored one is damaged, on a full disk, after enough entries or bytes, or
- * if the state has shrunk. */
+/* A snapshot is due if the stored one is damaged, on a full disk, after enough entries or bytes, if
+ * the state has shrunk, or for a peer whose disk is full. */
 bool raft_node_snapshot_is_due(const struct raft_native *node);
 
-/* A peer whose disk is full gets no entries, so it learns only from a snapshot that the state has
- * shrunk. The leader takes one for it, and keeps no entries. */
-bool raft_node_snapshot_is_due_for_peer(const struct raft_native *node);
+/* Notes in node->full_peer whether such a peer waits. Call it regularly. */
+void raft_node_snapshot_watch_peers(struct raft_native *node);
 
 /* Returns how many entries stay in the log before a snapshot: more if it replaces many, because a
  * peer takes longer to fetch it. Their bytes are limited too, estimated by the average entry. */
 uint64_t raft_node_snapshot_trailing(const struct raft_native *node);
-
-/* Schedules the retry of a snapshot that found no room. The pause doubles with each failure. */
-void raft_node_snapshot_back_off(struct raft_native *node);
 
 #endif

@@ -93,17 +93,14 @@ void raft_node_snapshot_run(struct raft_native *node)
 
     raft_node_fetch_run(node);
 
-    /* Followers note the largest size too, because they may lead when a full peer needs it. */
+    /* A full disk compares the state with its largest size since the last snapshot. */
     if (raft_node_has_state(node)) {
         uint64_t app_bytes = raft_app_state_bytes(node->ports.app);
         node->taking.app_bytes = MAX(node->taking.app_bytes, app_bytes);
     }
 
+    raft_node_snapshot_watch_peers(node);
     if (!node->taking.collecting) {
-        if (raft_node_snapshot_is_due_for_peer(node)) {
-            (void)begin_snapshot(node, 0); /* The next call retries. */
-        }
-
         raft_node_snapshot_consider(node); /* It may have waited for a peer. */
         return;
     }
@@ -129,10 +126,8 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
 
     taking->storing = false;
     raft_node_image_discard(node, &taking->buffer);
-
-    if (error == RAFT_FULL) {
-        raft_node_snapshot_back_off(node);
-    }
+    node->full_peer.since = node->now;
+    node->full_peer.snapshots++;
 
     /* There was no room, or a leader's newer snapshot came meanwhile. */
     if (error != RAFT_OK || node->first > taking->first) {
@@ -140,7 +135,6 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
         return;
     }
 
-    taking->retry_pause = 0;
     node->stored = taking->snapshot;
     raft_node_durable_app_stored(node);
     node->first = taking->first;
@@ -262,7 +256,6 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .first = choose_first(node, keep),
         .state_bytes = raft_node_measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
-        .retry_pause = taking->retry_pause,
     };
 
     raft_image_buffer_init(&taking->buffer);
@@ -317,6 +310,8 @@ static bool collect_piece(struct raft_native *node, size_t bytes_max)
                taking->buffer.bytes);
         taking->abandoned = node->applied; /* The next one is due after as many entries again. */
         taking->bytes = 0;
+        node->full_peer.since = node->now;
+        node->full_peer.snapshots++;
         raft_node_snapshot_stop(node);
     }
     return true;

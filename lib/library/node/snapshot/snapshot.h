@@ -42,9 +42,14 @@ struct raft_node_taking {
     uint64_t state_bytes;          /* of app and sessions when it began */
     uint64_t app_bytes;            /* of the app alone: the most since it began */
     bool is_due_for_space;         /* the disk has become full since it began */
-    raft_index abandoned;  /* the last snapshot was abandoned at this index; 0 = it was not */
-    raft_time retry_at;    /* it found no room, and may be repeated at this time; 0 = no retry */
-    raft_time retry_pause; /* before the last retry; 0 after a snapshot was stored */
+    raft_index abandoned; /* the last snapshot was abandoned at this index; 0 = it was not */
+};
+
+/* A leader's peers that lag behind because their disks are full (schedule.c). */
+struct raft_node_full_peer {
+    bool is_waiting;    /* there is such a peer */
+    raft_time since;    /* when it began to wait, or the newest snapshot after that ended */
+    uint32_t snapshots; /* that have ended while it waited, stored or not */
 };
 
 /* A chunk that is being read for a peer. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A peer whose disk is full gets no entries. Its leader takes a snapshot for it when that can fit.
+ * A peer whose disk is full gets no entries. Its leader offers it a snapshot, and retries one that
+ * found no room. test_sim_full_follower.c shows that the peer then catches up.
  */
 #include "unit/library/node/node_loop_fixture.h"
 
@@ -57,35 +58,6 @@ static void begin_leader(struct fixture *f)
     lead_and_settle(f);
 }
 
-static void a_small_state_after_a_large_log_is_offered_as_a_snapshot(void **state)
-{
-    struct fixture *f = *state;
-    begin_leader(f);
-    commit(f, 1, 30000);
-    commit(f, 2, 30000);
-    commit(f, 3, 30000);
-    assert_int_equal(stored_first, 0);
-    report_full_disk(f, 3);
-    commit(f, 4, 1);
-    assert_int_equal(stored_first, 6);
-}
-
-static void a_state_that_has_halved_is_offered_again(void **state)
-{
-    struct fixture *f = *state;
-    begin_leader(f);
-    commit(f, 1, 40000);
-    report_full_disk(f, 3);
-    commit(f, 2, 40000);
-    assert_int_equal(stored_first, 4);
-    raft_node_stored(f->node, RAFT_OK);
-
-    commit(f, 3, 30000);
-    assert_int_equal(stored_first, 4);
-    commit(f, 4, 1);
-    assert_int_equal(stored_first, 6);
-}
-
 /* Stores a large snapshot of entry 3, and keeps the entries before it. */
 static void begin_with_large_snapshot(struct fixture *f)
 {
@@ -119,33 +91,20 @@ static void a_snapshot_without_room_is_retried_with_backoff(void **state)
 {
     struct fixture *f = *state;
     begin_with_large_snapshot(f);
-    commit(f, 3, 500000);
-    report_full_disk(f, 3);
-    run_until_idle(f);
-    assert_int_equal(stored_first, 5);
+    commit(f, 3, 900000);
+    raft_time first = await_snapshot(f, 0, 20 * T);
+    assert_in_range(first, T, 3 * T);
 
     raft_node_stored(f->node, RAFT_FULL);
-    assert_int_equal(await_snapshot(f, 0, 20 * T), T);
+    raft_time second = await_snapshot(f, first, 20 * T);
+    assert_in_range(second - first, 2 * T, 4 * T);
+
     raft_node_stored(f->node, RAFT_FULL);
-    assert_int_equal(await_snapshot(f, T, 20 * T), 3 * T);
-    assert_int_equal(stored_first, 5);
+    raft_time third = await_snapshot(f, second, 20 * T);
+    assert_in_range(third - second, 4 * T, 8 * T);
 
     raft_node_stored(f->node, RAFT_OK);
-    assert_int_equal(await_snapshot(f, 3 * T, 20 * T), 0);
-}
-
-static void a_leader_with_a_full_disk_retries_when_it_has_space(void **state)
-{
-    struct fixture *f = *state;
-    begin_with_large_snapshot(f);
-    commit(f, 3, 900000);
-    raft_node_set_space(f->node, RAFT_SPACE_LOW);
-    run_until_idle(f);
-    raft_node_stored(f->node, RAFT_FULL);
-    assert_int_equal(await_snapshot(f, 0, 5 * T), 0);
-
-    raft_node_set_space(f->node, RAFT_SPACE_ENOUGH);
-    assert_int_not_equal(await_snapshot(f, 5 * T, 6 * T), 0);
+    assert_int_equal(await_snapshot(f, third, 100 * T), 0);
 }
 
 /* The peer was down during the last snapshot, so the log still has the entries that it lacks. */
@@ -153,16 +112,12 @@ static void trailing_entries_do_not_hide_a_snapshot(void **state)
 {
     struct fixture *f = *state;
     begin_with_large_snapshot(f);
-    commit(f, 3, 900000);
-    assert_int_equal(stored_first, 0);
+    assert_int_equal(await_snapshot(f, 0, T), 0);
 
-    report_full_disk(f, 3);
-    run_until_idle(f);
-    assert_int_equal(stored_first, 5);
-
-    raft_node_stored(f->node, RAFT_OK);
-    commit(f, 4, 900000);
-    assert_int_equal(stored_first, 5);
+    const struct raft_packet *offer = find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_SNAPSHOT);
+    assert_non_null(offer);
+    assert_int_equal(offer->to, 3);
+    assert_int_equal(offer->message.snapshot.index, 3);
 }
 
 int main(void)
@@ -170,13 +125,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_snapshot_without_room_is_retried_with_backoff, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(a_leader_with_a_full_disk_retries_when_it_has_space, set_up,
-                                        tear_down),
         cmocka_unit_test_setup_teardown(trailing_entries_do_not_hide_a_snapshot, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_small_state_after_a_large_log_is_offered_as_a_snapshot,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_state_that_has_halved_is_offered_again, set_up,
-                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
