@@ -13,7 +13,7 @@
 
 enum { OPEN_MAX = 256, TEXT_BYTES = 256 };
 
-struct client_request {
+struct server_request {
     const char *verb;
     const struct raft_recipe_step *step;
     const struct raft_probe_rules *rules;
@@ -21,14 +21,14 @@ struct client_request {
     void *context;
 };
 
-static void finish_with_text(const struct client_request *request, enum raft_reply_status status,
+static void finish_with_text(const struct server_request *request, enum raft_reply_status status,
                              const char *text)
 {
     request->done(request->context, status, 0, (struct raft_span){text, strlen(text)});
 }
 
 /* A result of the key-value app is a status byte and a value. */
-static void finish_with_result(const struct client_request *request, enum raft_kv_status status,
+static void finish_with_result(const struct server_request *request, enum raft_kv_status status,
                                struct raft_span value)
 {
     uint8_t *result = raft_malloc(value.bytes + 1);
@@ -40,7 +40,7 @@ static void finish_with_result(const struct client_request *request, enum raft_k
 }
 
 /* Returns false if the answer has no value. */
-static bool finish_get(const struct raft_guest_node *node, const struct client_request *request,
+static bool finish_get(const struct raft_guest_node *node, const struct server_request *request,
                        struct raft_probe_answer *answer)
 {
     size_t bytes = 0;
@@ -58,7 +58,7 @@ static void take_answer(struct raft_guest_node *node, void *context,
                         struct raft_probe_answer *answer)
 {
     static const struct raft_span no_value = {"", 0};
-    struct client_request *request = context;
+    struct server_request *request = context;
     const struct raft_recipe *recipe = raft_guest_recipe_of(node);
     enum raft_probe_outcome outcome =
         raft_probe_judge(recipe, request->step, request->rules, answer);
@@ -86,7 +86,7 @@ static void take_answer(struct raft_guest_node *node, void *context,
 
 /* Chooses the step for a command. Returns why it is not sent, or NULL. */
 static const char *choose_step(const struct raft_guest_node *node, enum raft_kv_op op,
-                               struct client_request *request)
+                               struct server_request *request)
 {
     const struct raft_guest_server *server = node->guest->server;
     const struct raft_guest_abilities *abilities = &server->abilities;
@@ -130,7 +130,7 @@ void raft_guest_submit(struct raft_node *base, const struct raft_session_name *n
                        struct raft_span command, raft_node_done done, void *context)
 {
     struct raft_guest_node *node = (struct raft_guest_node *)base;
-    struct client_request wanted = {.done = done, .context = context};
+    struct server_request wanted = {.done = done, .context = context};
     struct raft_kv_command kv;
     (void)name; /* Servers have no sessions. */
 
@@ -143,7 +143,7 @@ void raft_guest_submit(struct raft_node *base, const struct raft_session_name *n
         return;
     }
 
-    struct client_request *request = raft_malloc(sizeof *request);
+    struct server_request *request = raft_malloc(sizeof *request);
     *request = wanted;
     const struct raft_guest_question question = {.step = request->step,
                                                  .rules = request->rules,
