@@ -37,7 +37,7 @@ static int open_for_writing(const struct raft_shm *shm)
 {
     char path[32];
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", shm->fd);
-    return open(path, O_WRONLY | O_CLOEXEC);
+    return shm->fd >= 0 ? open(path, O_WRONLY | O_CLOEXEC) : -1;
 }
 
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
