@@ -334,6 +334,22 @@ static void read_missed_keys(struct raft_story *story, raft_time time)
     asked->has_missed_write = false;
 }
 
+/* Returns the leader of the highest term among those that are still active; 0 = none. A probe may
+ * show no term, so the term alone cannot rule out a former leader that is frozen. */
+static raft_id find_active_leader(struct raft_sim *sim)
+{
+    const struct raft_sim_process *leader = NULL;
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        const struct raft_sim_process *process = raft_sim_process(sim, id);
+        bool is_active = process->node != NULL && process->facts->role == RAFT_ROLE_LEADER &&
+                         raft_story_leads(sim, id);
+        if (is_active && (leader == NULL || process->facts->term >= leader->facts->term)) {
+            leader = process;
+        }
+    }
+    return leader != NULL ? leader->id : 0;
+}
+
 /* Without requests, the nodes must show one leader that still sends appends after an election
  * timeout. A deposed leader may send some before it learns of its successor. */
 static void demand_leader(struct raft_story *story, raft_time time)
@@ -345,7 +361,7 @@ static void demand_leader(struct raft_story *story, raft_time time)
     raft_term term = 0;
 
     do {
-        raft_id present = raft_sim_leader(sim);
+        raft_id present = find_active_leader(sim);
         const struct raft_sim_process *process =
             present != 0 ? raft_sim_process(sim, present) : NULL;
         if (process == NULL || present != leader || process->facts->term != term) {

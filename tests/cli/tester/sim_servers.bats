@@ -118,6 +118,15 @@ fails_until_fixed() {
   assert_output --partial 'port 5000'
 }
 
+@test "sim: a frozen leader does not hide its successor from a probe without terms" {
+  edit ''
+  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+    "probe: {file: log, role: 'became (\w+)'}" > my.yaml
+  subject=(-f my.yaml)
+  story 'elect n3' 'freeze n3' 'verify'
+  play 0
+}
+
 @test "sim: setup runs before the first request, and its values are kept" {
   choose_subject tcp-python
   sed "s,tcp_raft.py,'$subjects_folder/tcp_raft.py',; s,{key},{setup.word}{key},g" "${subject[1]}" > my.yaml
