@@ -513,7 +513,7 @@ static void wait_all(void)
     void *result;
     pthread_create(&thread, NULL, write_large, &p.opener);
 
-    char *large = malloc(LARGE);
+    char *large = malloc(LARGE + 10);
     SHOW(recv(p.acceptor, large, 1000, MSG_WAITALL | MSG_PEEK));
     SHOW(recv(p.acceptor, large, LARGE - 10, MSG_WAITALL));
     SHOW(recv(p.acceptor, large + LARGE - 10, 20, MSG_WAITALL));
