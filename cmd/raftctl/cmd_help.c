@@ -159,7 +159,7 @@ static void print_overview(void)
         }
     }
     fputs(overview, stdout);
-    print_wrapped(names, (int)strlen("Also: "));
+    print_wrapped(names, 2); /* A small indent keeps the overview on one screen. */
     printf("More: help COMMAND, help guide, or help all for every command and manual page\n");
 }
 

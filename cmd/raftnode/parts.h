@@ -22,7 +22,7 @@ struct parts {
     struct raft_server_parts open;                /* the server takes its log, udp and app */
     struct raft_server *server;
     struct raft_server_plan plan; /* the settings of the server */
-    char message[640]; /* describes an error */
+    char message[640];            /* describes an error */
 };
 
 /* Opens what one kind of node needs. Sets parts->open.options.log and parts->open.maker. */

@@ -15,8 +15,8 @@ const struct command command_call = {
     .summary = "send a command to an embedded app",
     .usage = "[COMMAND]",
     .details = "Passes COMMAND to the `apply` function of a program that was started with\n"
-               "`up --embedded`, and prints the result. If COMMAND is `-`, it is read from stdin.\n"
-               "The default is the command of `up --write`.\n"
+               "`up --embedded`, and prints the result. If COMMAND is `-`, it is read from\n"
+               "stdin. The default is the command of `up --write`.\n"
                "\n"
                "The command is applied at most once, even if it is resent. The exit codes are\n"
                "those of `put`. A result that reports an error of your app is still a success.\n"
@@ -35,14 +35,13 @@ const struct command command_ask = {
     .group = GROUP_DATA,
     .summary = "send a question to an embedded app",
     .usage = "QUESTION",
-    .details =
-        "Passes QUESTION to the `query` function of a program that was started with\n"
-        "`up --embedded`, and prints the answer. If QUESTION is `-`, it is read from stdin.\n"
-        "The read is linearizable unless you pass `--stale`.\n"
-        "\n"
-        "Examples:\n"
-        "  raftctl ask get\n"
-        "  raftctl ask get --stale --at n2  # read the local state on n2",
+    .details = "Passes QUESTION to the `query` function of a program that was started with\n"
+               "`up --embedded`, and prints the answer. If QUESTION is `-`, it is read from\n"
+               "stdin. The read is linearizable unless you pass `--stale`.\n"
+               "\n"
+               "Examples:\n"
+               "  raftctl ask get\n"
+               "  raftctl ask get --stale --at n2  # read the local state on n2",
     .options = ask_value_options,
     .app = RAFT_SPEC_APP_EMBEDDED,
     .args_min = 1,

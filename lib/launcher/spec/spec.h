@@ -61,7 +61,7 @@ enum {
 };
 enum { RAFT_SPEC_WRITE_BYTES = 1024 };
 #define RAFT_SPEC_APP_EMBEDDED "embedded" /* stands for the app of a user's program */
-#define RAFT_TIMING_CUSTOM "custom" /* the name of a timing that was given as two times */
+#define RAFT_TIMING_CUSTOM     "custom"   /* the name of a timing that was given as two times */
 
 /* Links with faults from the start of the cluster (spec_faults.h). */
 enum { RAFT_SPEC_FAULTS_MAX = 16, RAFT_SPEC_LINKS_BYTES = 64 };

@@ -228,8 +228,8 @@ static void free_node(struct raftctl_node **node)
 {
     raft_server_free(&(*node)->server); /* answers the remaining requests */
     raft_wrapper_free(&(*node)->wrapper);
-    (*node)->answers.is_closed = true;  /* No other thread may use the node any more. */
-    raftctl_dispatch(*node);            /* runs the last callbacks, and frees a closed node */
+    (*node)->answers.is_closed = true; /* No other thread may use the node any more. */
+    raftctl_dispatch(*node);           /* runs the last callbacks, and frees a closed node */
     *node = NULL;
 }
 

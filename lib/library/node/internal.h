@@ -117,10 +117,10 @@ struct raft_native {
     bool apply_waits;     /* until raft_node_resume() */
     bool apply_yielded;   /* a slice is done; continue when the loop is free */
 
-    bool is_ahead;        /* the app's state is newer than `applied`: from a snapshot or on disk */
+    bool is_ahead;         /* the app's state is newer than `applied`: from a snapshot or on disk */
     bool digests_app_only; /* see digest.h */
-    bool is_app_durable;  /* the app keeps its state on disk */
-    raft_index app_index; /* the last entry in that state at the start */
+    bool is_app_durable;   /* the app keeps its state on disk */
+    raft_index app_index;  /* the last entry in that state at the start */
 
     struct raft_snapshot stored;  /* the newest durable one */
     struct raft_config_at loaded; /* the configuration of the snapshot found at the start */
