@@ -122,6 +122,9 @@ void end_program(int code)
         explain_lookalike(program.argc, program.argv);
         record_mistake(code);
     }
+    if (code == EXIT_NO_COMMAND || code == EXIT_NOT_PERMITTED) {
+        record_mistake(code); /* For example, `exec` could not start its command. */
+    }
     if (code == EXIT_VIOLATED && program.call != NULL) {
         test_review_expect(program.call);
     }

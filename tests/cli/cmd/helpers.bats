@@ -101,6 +101,18 @@ END
   assert_equal "${#lines[@]}" 5
 }
 
+@test "a client that exec cannot start is shown after the test, but not one that fails by itself" {
+  write_tests my.bats << 'END'
+setup() { cluster_up 1; }
+teardown() { cluster_down --strict; }
+ATtest "typo" { raftctl exec app -- ./missing 3>&- & wait $! || true; }
+ATtest "fails" { raftctl exec app -- sh -c 'exit 127' || true; }
+END
+  run -0 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --index 1 --partial '# raftctl exec app -- ./missing: rejected with exit code 127: '
+  assert_equal "${#lines[@]}" 4
+}
+
 @test "strict mode fails a test or a file whatever follows it in the teardown" {
   write_tests my.bats << 'END'
 make_mistake() { cluster_up 1; raftctl assert up n1 --hold 10; }
