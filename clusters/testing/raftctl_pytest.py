@@ -30,6 +30,7 @@ import secrets
 import shutil
 import signal
 import subprocess
+import time
 import warnings
 from collections.abc import Iterator
 from pathlib import Path
@@ -46,6 +47,16 @@ def _warn(message: str, stacklevel: int) -> None:
     with warnings.catch_warnings():
         warnings.simplefilter("always")
         warnings.warn(message, stacklevel=stacklevel + 1)
+
+
+def _await_start(process: subprocess.Popen[Any]) -> None:
+    """Waits until a command blocks or exits. By then, it has checked its arguments."""
+    deadline = time.monotonic() + 5
+    while process.poll() is None and time.monotonic() < deadline:
+        state = Path(f"/proc/{process.pid}/stat").read_bytes().rpartition(b")")[2].split()[0]
+        if state not in (b"R", b"D"):
+            return
+        time.sleep(0.005)
 
 
 class Cluster:
@@ -195,6 +206,7 @@ class Cluster:
     def stop_commands(self) -> None:
         """Stops the commands that start() has started."""
         for process in self._started:
+            _await_start(process)  # Otherwise, a mistyped command could end without a complaint.
             process.terminate()
             process.send_signal(signal.SIGCONT)  # A paused client gets SIGTERM only when it runs.
             try:

@@ -116,7 +116,7 @@ def test_unsafe(cluster, expects):
 
 def test_typo(cluster):
     cluster.strict = True
-    cluster.start("load", "--rte", 50).wait()
+    cluster.start("load", "--rte", 50)
 END
   run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
   assert_output --regexp '3 passed, [0-9]+ warnings, 1 error'
