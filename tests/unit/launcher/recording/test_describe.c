@@ -174,9 +174,9 @@ static void an_act_of_the_user_names_its_nodes(void **state)
 static void each_fault_of_a_step_gets_a_sentence(void **state)
 {
     (void)state;
-    add(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_FAULT, .text = "hang n2"));
-    add(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_FAULT, .has_ended = 1, .text = "hang n2"));
-    expect(FACT(NETWORK, 2, .disk = RAFT_FACT_DISK_LOSS, .text = "a write is lost"),
+    add(FACT(NETWORK, 2, .device = RAFT_FACT_DISK_FAULT, .text = "hang n2"));
+    add(FACT(NETWORK, 2, .device = RAFT_FACT_DISK_FAULT, .has_ended = 1, .text = "hang n2"));
+    expect(FACT(NETWORK, 2, .device = RAFT_FACT_DISK_LOSS, .text = "a write is lost"),
            "A disk fault begins: hang n2. A disk fault ends: hang n2. On n2 a write is lost.", "");
 
     add(FACT(NETWORK, 0, .has_hidden_cuts = 1, .text = "a"));
