@@ -119,6 +119,17 @@ static const char *find_surplus(const struct options *options, int words)
     return NULL;
 }
 
+/* `sim` reads its program here too, and has no such option. */
+static bool is_embedded_given(const struct options *options)
+{
+    for (uint32_t i = 0; i < options->count; i++) {
+        if (strcmp(options->values[i].row->name, "embedded") == 0) {
+            return options->values[i].given;
+        }
+    }
+    return false;
+}
+
 static void read_words(struct up *up, int words)
 {
     const struct call *call = up->call;
@@ -134,7 +145,7 @@ static void read_words(struct up *up, int words)
     }
 
     bool has_placeholders =
-        options_given(&call->options, "embedded") || raft_recipe_marks_server(up->program);
+        is_embedded_given(&call->options) || raft_recipe_marks_server(up->program);
     if (has_placeholders &&
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
