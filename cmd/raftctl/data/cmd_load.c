@@ -93,7 +93,7 @@ static void catch_once(int number)
 
 /* Sends write `number` and counts its result. Until one write has succeeded (has_written), it sends
  * write 1 again, because that one creates the topic of a queue. */
-static void write_entry(const struct call *call, const struct asking *asking, uint64_t number,
+static void write_entry(struct call *call, const struct asking *asking, uint64_t number,
                         bool has_written, struct load_tally *tally)
 {
     char buffer[COMMAND_BYTES];
@@ -106,7 +106,12 @@ static void write_entry(const struct call *call, const struct asking *asking, ui
     struct workload workload = {call->view->cluster.app, name,           ask_span(value),
                                 asking->client,          asking->target, own_command};
     workload.target.timeout_ms = ANSWER_MS;
-    if (number == 1 && workload.target.hint == 0) {
+
+    /* The client returns to the last node that acknowledged a write. If that is a leader which was
+     * cut off and does not step down, every further write would time out there. */
+    bool has_failed = tally->stalled_us != 0;
+    if ((number == 1 || has_failed) && workload.target.hint == 0) {
+        call_refresh(call);
         workload.target.hint = call->view->leader;
     }
 
@@ -220,7 +225,7 @@ static void print_sum(const struct call *call, const struct load_tally *sum)
 }
 
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
-static struct load_tally write_entries(const struct call *call, const struct asking *asking)
+static struct load_tally write_entries(struct call *call, const struct asking *asking)
 {
     uint64_t period_us = US_PER_S / options_number(&call->options, "rate", RATE_DEFAULT);
     uint64_t for_ms = call_duration(call);

@@ -136,3 +136,23 @@ EOF
   wait $!
   grep -x 'cluster default is down' "$CLUSTER_HOME/said"
 }
+
+@test "load leaves a cut-off leader that does not step down" {
+  raftctl up 3 -d -- python3 "$CHECKOUT/clusters/own/raft.py"
+  mkfifo "$RAFTCTL_HOME/lines"
+  raftctl --json load --for 60 > "$RAFTCTL_HOME/lines" 3>&- &
+  local writer=$! line has_failed=false has_recovered=false
+  {
+    read -r line
+    raftctl partition isolate leader
+    while ! $has_recovered && read -r line; do
+      if [[ $line != *'"failed":0,'* ]]; then
+        has_failed=true
+      elif $has_failed && [[ $line != *'"written":0,'* ]]; then
+        has_recovered=true
+      fi
+    done
+  } < "$RAFTCTL_HOME/lines"
+  wait "$writer" || true # Its output is closed.
+  assert $has_recovered
+}
