@@ -47,8 +47,8 @@ void top_rates_recall(struct top_rates *rates, uint64_t ms, uint64_t commit)
 {
     if (rates->point_ms != 0 && ms > rates->point_ms && commit > rates->point_commit) {
         uint64_t columns = MAX(1, (ms - rates->point_ms + TOP_RATES_MS / 2) / TOP_RATES_MS);
-        rates->peak =
-            MAX(rates->peak, (commit - rates->point_commit) * COLUMNS_PER_SECOND / columns);
+        uint64_t rate = (commit - rates->point_commit) * COLUMNS_PER_SECOND / columns;
+        rates->recorded_peak = MAX(rates->recorded_peak, rate);
     }
 
     rates->point_ms = ms;
@@ -88,6 +88,12 @@ uint64_t top_rates_now(const struct top_rates *rates)
 
 uint64_t top_rates_peak(const struct top_rates *rates)
 {
+    /* The nodes time the record, while the columns depend on when the dashboard gets to run: a late
+     * read can put two half seconds into one. The record lacks only the present half second. */
+    if (rates->point_ms != 0) {
+        return MAX(rates->recorded_peak, top_rates_now(rates));
+    }
+
     uint64_t peak = rates->peak;
     for (uint32_t age = 0; age < TOP_RATES_COLUMNS; age++) {
         uint64_t rate = top_rates_at(rates, age);

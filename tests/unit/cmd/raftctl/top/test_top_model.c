@@ -178,6 +178,9 @@ static void test_rates(void **state)
     top_rates_recall(&rates, 2000, 0);
     top_rates_recall(&rates, 2500, 280);
     assert_int_equal(top_rates_peak(&rates), 400);
+    top_rates_add(&rates, 13500 + 1061500, 26 + 6300); /* three half seconds in one late read */
+    top_rates_add(&rates, 13500 + 1063000, 26 + 6300);
+    assert_int_equal(top_rates_peak(&rates), 400);
     tf_begin(3);
     tf_update();
     for (raft_index commit = 0; commit <= 40000; commit += 40000) { /* All nodes restart. */
