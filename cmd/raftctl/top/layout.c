@@ -205,15 +205,18 @@ static void add_lists(const struct top_model *model, int width, int free_rows,
     }
 }
 
-/* An election that the user has chosen gets the rows that it needs, right below the nodes. */
+/* An election that the user has chosen gets the rows that it needs, right below the nodes. If too
+ * few rows would remain for the nodes, it takes their place. */
 static void add_chosen_election(const struct top_model *model, int width, int bottom,
                                 struct top_layout *layout)
 {
     int rows = count_node_rows(model);
     int free_rows = bottom - layout->end;
     int wanted = MAX(top_pane_votes_rows(model, width), LIST_ROWS_MIN);
+    int spare_rows = free_rows - wanted;
+    int all_rows = rows + count_client_rows(model);
     int node_rows =
-        at_most(rows + count_client_rows(model), MAX(free_rows - wanted, CHOSEN_NODES_ROWS_MIN));
+        spare_rows >= at_most(all_rows, CHOSEN_NODES_ROWS_MIN) ? at_most(all_rows, spare_rows) : 0;
 
     add_pane(layout, TOP_PANE_NODES, width, node_rows);
     add_pane(layout, TOP_PANE_VOTES, width, at_most(wanted, free_rows - node_rows));

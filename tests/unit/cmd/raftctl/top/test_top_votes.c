@@ -34,6 +34,23 @@ static void a_lost_election_is_explained_at_most_one_key_away(void **state)
     tf_expect(80, 24, "End of its candidacy", true);
 }
 
+static void a_long_election_takes_the_place_of_the_nodes(void **state)
+{
+    (void)state;
+    lose_election(5);
+    for (raft_id id = 2; id <= 3; id++) {
+        tf_trace(id, RAFT_TRACE_TIMEOUT, 0, 612);
+        tf_trace(id, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+        tf_trace(4, RAFT_TRACE_VOTE_REFUSED, id, RAFT_VOTE_REASON_LOG);
+    }
+    tf_update();
+
+    expect_nothing('e');
+    tf_expect(80, 24, "the rest", false);
+    tf_expect(80, 24, "Nodes", false);
+    tf_expect(80, 40, "Nodes", true);
+}
+
 static void keys_step_through_the_elections_of_the_run(void **state)
 {
     (void)state;
@@ -151,6 +168,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lost_election_is_explained_at_most_one_key_away),
+        cmocka_unit_test(a_long_election_takes_the_place_of_the_nodes),
         cmocka_unit_test(keys_step_through_the_elections_of_the_run),
         cmocka_unit_test(panes_without_content_yield_their_room),
         cmocka_unit_test(a_timer_is_a_bar_that_drains),
