@@ -296,8 +296,9 @@ static void write_candidate(const struct present *present, const struct raft_can
 
     reason->kind = RAFT_REASON_VOTES;
     if (sent > 0) {
-        SAY("n%u has %u of %u %svotes for term %" PRIu64 ", %u response%s pending.", candidacy->id,
-            counted, view->quorum, pre, candidacy->term, sent, raft_plural(sent));
+        SAY("n%u has %u %svote%s for term %" PRIu64 " and needs %u; %u response%s pending.",
+            candidacy->id, counted, pre, raft_plural(counted), candidacy->term, view->quorum, sent,
+            raft_plural(sent));
     } else {
         SAY("n%u asks for %s term %" PRIu64 ": it has %u, %u needed.", candidacy->id,
             candidacy->has_requested_votes ? "votes in" : "pre-votes for", candidacy->term, counted,

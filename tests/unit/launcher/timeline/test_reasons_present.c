@@ -135,13 +135,13 @@ static void votes_are_split_when_no_candidate_can_win(void **state)
     expect(RAFT_REASON_VOTES, "n1 asks for votes in term 3: it has 1, 3 needed.");
     campaign(2);
     nodes[2].node.vote = 1;
-    expect(RAFT_REASON_VOTES, "n1 has 1 of 3 votes for term 3, 1 response pending.");
+    expect(RAFT_REASON_VOTES, "n1 has 1 vote for term 3 and needs 3; 1 response pending.");
     nodes[3].node.vote = 2;
-    expect(RAFT_REASON_VOTES, "has 1 of 3 votes"); /* n5 can decide it. */
+    expect(RAFT_REASON_VOTES, "has 1 vote for term 3 and needs 3"); /* n5 can decide it. */
     nodes[4].process = RAFT_SHM_PROCESS_DOWN;
     expect(RAFT_REASON_SPLIT, "term 3: n2 2 votes, n1 2; a leader needs 3.");
     nodes[3].node.term = 2; /* That vote is of another election. */
-    expect(RAFT_REASON_VOTES, "n1 has 1 of 3 votes");
+    expect(RAFT_REASON_VOTES, "n1 has 1 vote for term 3 and needs 3");
 }
 
 static void a_missing_quorum_is_counted(void **state)
@@ -248,9 +248,9 @@ static void a_candidate_is_described_by_its_present_round(void **state)
     nodes[1].node.term = 2; /* Its record is older than its events. */
     trace(4, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
     trace(5, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
-    expect(RAFT_REASON_VOTES, "n2 has 1 of 3 votes for term 3, 2 responses pending.");
+    expect(RAFT_REASON_VOTES, "n2 has 1 vote for term 3 and needs 3; 2 responses pending.");
     trace(2, RAFT_TRACE_VOTE_DENIED, 5, 3);
-    expect(RAFT_REASON_VOTES, ", 1 response pending.");
+    expect(RAFT_REASON_VOTES, "; 1 response pending.");
     nodes[1].process = RAFT_SHM_PROCESS_DOWN;
     elections.leader = (struct raft_elected){1, 2, {.kind = RAFT_ENDING_PROCESS}};
     expect(RAFT_REASON_TIMEOUT, "n1 led term 2 until it went down.");

@@ -255,14 +255,14 @@ static void test_answers_on_their_way(void **state)
     vote(5, 2);
     answer(1, RAFT_TRACE_VOTE_GRANTED, 2, 8);
     answer(4, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
-    expect_why("n2 has 1 of 3 votes for term 8, 3 responses pending.", "");
+    expect_why("n2 has 1 vote for term 8 and needs 3; 3 responses pending.", "");
     answer(2, RAFT_TRACE_VOTE_DENIED, 4, 8);
-    expect_why("n2 has 1 of 3 votes for term 8, 2 responses pending.", "");
+    expect_why("n2 has 1 vote for term 8 and needs 3; 2 responses pending.", "");
     tf_node(2)->node.votes_granted |= 1;
     answer(2, RAFT_TRACE_VOTE_RECEIVED, 1, 2);
-    expect_why("n2 has 2 of 3 votes for term 8, 1 response pending.", "");
+    expect_why("n2 has 2 votes for term 8 and needs 3; 1 response pending.", "");
     tf_model.view.frozen = true;
-    expect_why("n2 has 2 of 3 votes for term 8, 1 response pending.", "");
+    expect_why("n2 has 2 votes for term 8 and needs 3; 1 response pending.", "");
 }
 
 /* The votes are split only if no candidate can win any more. */
