@@ -12,6 +12,7 @@
 #include "faults/kinds.h"
 #include "faults/split.h"
 #include "raft/vote_refusal.h"
+#include "rules/causes.h"
 #include "shm/event_text.h"
 #include "shm/timers.h"
 #include "timeline/reasons.h"
@@ -331,6 +332,16 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     return json;
 }
 
+/* The causes of a wrong answer are on separate lines, and those of a broken rule share one. */
+static uint32_t count_causes(const char *causes)
+{
+    uint32_t count = 1;
+    for (const char *at = causes; *at != '\0'; at++) {
+        count += *at == '\n' || *at == ';';
+    }
+    return count;
+}
+
 static void add_failure_details(struct raft_json *json, const struct raft_json *verdict,
                                 enum raft_live_check check)
 {
@@ -353,8 +364,7 @@ static void add_failure_details(struct raft_json *json, const struct raft_json *
     char all[RAFT_SHM_NOTE_BYTES] = "";
     append(all, sizeof all, "%s\ndata files were deleted or changed while a node was running",
            causes != NULL ? causes : "");
-    bool has_room =
-        causes != NULL && strchr(causes, '\n') == strrchr(causes, '\n'); /* for a third */
+    bool has_room = causes != NULL && count_causes(causes) < RAFT_RULES_CAUSES_MAX;
     bool is_proved = raft_json_bool(verdict, "cause_is_proved", false);
     raft_json_add_string(json, "causes", has_room && !is_proved ? all : causes);
 

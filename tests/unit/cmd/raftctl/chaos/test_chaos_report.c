@@ -312,6 +312,17 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
     expect_output("UNSAFE (some of this was found before this run): ");
 }
 
+static void three_causes_on_one_line_leave_no_room_for_a_fourth(void **state)
+{
+    (void)state;
+    struct raft_view_rule full = rule;
+    full.causes = "first; second; third";
+    raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_STATE_MACHINE, "wrong", &full);
+    report(10, false);
+    expect_output("third");
+    expect_part("data files", false);
+}
+
 static void a_pass_names_a_foreign_fault(void **state)
 {
     (void)state;
@@ -410,6 +421,7 @@ int main(void)
         TEST(a_pass_claims_only_what_was_checked),
         TEST(a_short_run_is_called_short),
         TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
+        TEST(three_causes_on_one_line_leave_no_room_for_a_fourth),
         TEST(a_pass_names_a_foreign_fault),
         TEST(a_server_without_requests_is_told_what_is_missing),
         TEST(few_answers_prove_no_linearizability),
