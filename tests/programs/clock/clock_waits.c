@@ -241,8 +241,11 @@ static void read_timer(clockid_t clock, int flags, struct itimerspec value, uint
 {
     int fd = timerfd_create(clock, TFD_CLOEXEC);
     timerfd_settime(fd, flags, &value, NULL);
-    for (uint64_t fired; times > 0; times -= fired) {
-        if (read(fd, &fired, sizeof fired) != (ssize_t)sizeof fired || fired > times) {
+
+    /* A periodic timer keeps firing while its reader waits for a CPU. */
+    uint64_t most = times > 1 ? UINT64_MAX : 1;
+    for (uint64_t fired, total = 0; total < times; total += fired) {
+        if (read(fd, &fired, sizeof fired) != (ssize_t)sizeof fired || fired > most) {
             puts("timer: wrong count");
             break;
         }
