@@ -98,6 +98,14 @@ static const char *explain_no_snapshot(const struct chaos *chaos)
     if (!chaos->has_digests) {
         return "none was seen; if the program takes snapshots, make it take them more often";
     }
+
+    /* Embedded nodes have no clients. They are sent the command of up --write. */
+    if (raft_view_kind(chaos->call->view) == RAFT_KIND_EMBEDDED) {
+        return chaos->puts.is_used
+                   ? "requires a cluster created with a smaller --snapshot-every"
+                   : "requires a cluster created with --write and a small --snapshot-every";
+    }
+
     return chaos->clients == NULL
                ? "requires --clients, and a cluster created with a small --snapshot-every"
                : "requires a cluster created with a smaller --snapshot-every";

@@ -104,6 +104,7 @@ has_no_shards() { [[ $(raftctl ask owners) =~ ^[^$1]{6}$ ]]; }
   cluster_up 3 --embedded --write inc -- "${counterd[@]}"
   run -0 raftctl chaos --for 3s
   assert_output --regexp '[1-9][0-9]* commands were acknowledged'
+  refute_output --partial --clients # Embedded nodes refuse this option.
 }
 
 @test "embedded: a digest shows a divergence that the results hide" {
