@@ -276,7 +276,7 @@ static void a_daemon_gets_its_options_and_reports_why_it_did_not_start(void **st
         enum raft_error error;
         const char *message;
     } rows[] = {{"echo error $* >&3",
-                 {true, true, life, 1},
+                 {.start_all = true, .frozen = true, .sockets = life, .sockets_count = 1},
                  RAFT_IO,
                  "--cluster demo --ready-fd 3 --sockets 1 --start-all --frozen"},
                 {"echo busy $7 $8 >&3", {.frozen = true}, RAFT_BUSY, "--frozen"},
