@@ -39,7 +39,7 @@ static int64_t find_date_shift(const struct raft_node_clock *own)
 static struct raft_program_time read_stopped_time(raft_time now)
 {
     const struct raft_node_clock own = read_node_clock(now);
-    return (struct raft_program_time){.shown = raft_node_clock_shown(&own, now) * NS_PER_US,
+    return (struct raft_program_time){.shown = raft_faults_clock_shown(&own, now) * NS_PER_US,
                                       .date_shift = find_date_shift(&own)};
 }
 
@@ -91,7 +91,7 @@ struct raft_program_time adapter_read_time(void)
     bool has_drifted = own.rate_permille != RAFT_CLOCK_RATE_RIGHT || own.drift.monotonic_us != 0;
     if (has_drifted) {
         raft_time since = MAX(own.drift.at, clock.base_virtual);
-        time.shown = raft_node_clock_shown(&own, since) * NS_PER_US;
+        time.shown = raft_faults_clock_shown(&own, since) * NS_PER_US;
         time.real = find_real_time(&clock, since);
     }
     return time;

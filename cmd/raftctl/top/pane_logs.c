@@ -29,13 +29,13 @@ enum mark {
     MARK_CONFLICT
 };
 
-struct column {
+struct log_column {
     enum mark mark;
     raft_term term; /* 0 = unknown */
 };
 
 /* One row of the pane. */
-struct row {
+struct log_row {
     const struct raft_view_node *node;
     const struct raft_runs *runs;
     struct raft_conflict conflict;
@@ -63,7 +63,7 @@ static bool is_in_snapshot(const struct raft_view_node *node, raft_index index)
     return raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_STORE) && index < node->node.first;
 }
 
-static bool is_in_conflict(const struct row *row, raft_index index)
+static bool is_in_conflict(const struct log_row *row, raft_index index)
 {
     return row->conflict.first != 0 && index >= row->conflict.first;
 }
@@ -94,7 +94,7 @@ static raft_index choose_first_entry(const struct top_model *model, int room)
     return first;
 }
 
-static void draw_entries(const struct raft_view *view, const struct row *row, raft_index first,
+static void draw_entries(const struct raft_view *view, const struct log_row *row, raft_index first,
                          struct top_pen *pen)
 {
     int width = measure_label(view);
@@ -146,24 +146,26 @@ static void draw_entry_indexes(const struct top_model *model, raft_index first, 
 /* -- bars -------------------------------------------------------------------------------------- */
 
 /* Describes the entries from `first` to `last`, which belong to one run. */
-static struct column describe_column(const struct row *row, raft_index first, raft_index last)
+static struct log_column describe_column(const struct log_row *row, raft_index first,
+                                         raft_index last)
 {
     raft_term term = raft_runs_term(row->runs, first);
     if (is_in_conflict(row, first)) {
-        return (struct column){MARK_CONFLICT, term};
+        return (struct log_column){MARK_CONFLICT, term};
     }
     if (is_in_snapshot(row->node, last)) {
-        return (struct column){MARK_SNAPSHOT, term};
+        return (struct log_column){MARK_SNAPSHOT, term};
     }
     if (term == 0) {
-        return (struct column){MARK_UNKNOWN, 0};
+        return (struct log_column){MARK_UNKNOWN, 0};
     }
-    return (struct column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED, term};
+    return (struct log_column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED,
+                               term};
 }
 
 /* A short segment is widened for the label of a run that begins there. In a log whose conflict
  * merely ends there, the spare columns would show more stars than there are entries. */
-static bool is_spare(const struct top_segment *segment, int column, const struct row *row)
+static bool is_spare(const struct top_segment *segment, int column, const struct log_row *row)
 {
     raft_term before = raft_runs_term(row->runs, segment->first - 1);
     return (uint64_t)column >= segment->length && is_in_conflict(row, segment->first) &&
@@ -172,8 +174,8 @@ static bool is_spare(const struct top_segment *segment, int column, const struct
 }
 
 /* Returns the number of columns that the log reaches. */
-static int list_columns(const struct top_log_scale *scale, const struct row *row,
-                        struct column columns[TOP_FRAME_WIDTH_MAX])
+static int list_columns(const struct top_log_scale *scale, const struct log_row *row,
+                        struct log_column columns[TOP_FRAME_WIDTH_MAX])
 {
     int count = 0;
     for (uint32_t i = 0; i < scale->count; i++) {
@@ -186,14 +188,14 @@ static int list_columns(const struct top_log_scale *scale, const struct row *row
             }
 
             columns[count++] = segment->is_left_out
-                                   ? (struct column){MARK_LEFT_OUT, 0}
+                                   ? (struct log_column){MARK_LEFT_OUT, 0}
                                    : describe_column(row, first, MIN(last, row->runs->last));
         }
     }
     return count;
 }
 
-static void draw_column(const struct column *column, struct top_pen *pen)
+static void draw_column(const struct log_column *column, struct top_pen *pen)
 {
     static const uint32_t runes[][2] = {
         [MARK_UNKNOWN] = {'-', '-'},      [MARK_LEFT_OUT] = {':', U'…'},
@@ -208,7 +210,7 @@ static void draw_column(const struct column *column, struct top_pen *pen)
 }
 
 /* A label covers the first columns of its run, but never the last one. */
-static void draw_bar(const struct column *columns, int count, struct top_pen *pen)
+static void draw_bar(const struct log_column *columns, int count, struct top_pen *pen)
 {
     for (int x = 0; x < count;) {
         int end = x + 1;
@@ -324,8 +326,8 @@ static void draw_row(const struct top_model *model, const struct plan *plan,
                      const struct raft_view_node *node, struct top_pen *pen)
 {
     const struct top_log *log = &model->details.logs[node->slot];
-    const struct row row = {node, &log->runs,
-                            top_details_conflict(&model->details, &model->view, node)};
+    const struct log_row row = {node, &log->runs,
+                                top_details_conflict(&model->details, &model->view, node)};
     top_pane_name(model, node->id, pen);
     pen->x = plan->left;
 
@@ -338,7 +340,7 @@ static void draw_row(const struct top_model *model, const struct plan *plan,
     } else if (plan->first_entry != 0) {
         draw_entries(&model->view, &row, plan->first_entry, pen);
     } else {
-        struct column columns[TOP_FRAME_WIDTH_MAX];
+        struct log_column columns[TOP_FRAME_WIDTH_MAX];
         draw_bar(columns, list_columns(&plan->scale, &row, columns), pen);
     }
 

@@ -88,7 +88,7 @@ static int measure_timers(const struct raft_view *view, int room)
 }
 
 /* Which of the optional parts the rows have. */
-struct parts {
+struct row_parts {
     int timer_width; /* 0 = none */
     raft_id first_timer;
     bool has_usage;
@@ -97,7 +97,7 @@ struct parts {
 /* A short timer has its time in the place of the note, if there is none. A note that does not fit
  * beside a timer replaces it, except in slow motion. */
 static void draw_timer(const struct raft_view *view, const struct raft_view_node *node,
-                       const struct parts *parts, const char *note, struct top_pen *pen)
+                       const struct row_parts *parts, const char *note, struct top_pen *pen)
 {
     bool is_long = parts->timer_width == LONG_TIMER;
     bool has_note = note[0] != '\0';
@@ -240,7 +240,8 @@ static int measure_substates(const struct top_model *model, const struct top_box
 
 /* Draws a row from the substate on. A note that has no room at the end takes its place. */
 static void draw_details(const struct top_model *model, const struct raft_view_node *node,
-                         const struct top_box *box, const struct parts *parts, struct top_pen *pen)
+                         const struct top_box *box, const struct row_parts *parts,
+                         struct top_pen *pen)
 {
     char note[TOP_FRAME_WIDTH_MAX];
     int width = measure_substates(model, box);
@@ -317,8 +318,8 @@ static void note_longest_outage(const struct top_model *model, struct top_frame 
 }
 
 /* Writes the titles from the columns on, and decides which parts fit after the columns. */
-static struct parts draw_titles(const struct top_model *model, const struct top_box *box,
-                                struct top_pen *pen)
+static struct row_parts draw_titles(const struct top_model *model, const struct top_box *box,
+                                    struct top_pen *pen)
 {
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
         if (shows_column(model, box, &columns[i])) {
@@ -326,8 +327,8 @@ static struct parts draw_titles(const struct top_model *model, const struct top_
         }
     }
 
-    struct parts parts = {.timer_width = measure_timers(&model->view, pen->end - pen->x),
-                          .first_timer = top_timer_first(&model->view)};
+    struct row_parts parts = {.timer_width = measure_timers(&model->view, pen->end - pen->x),
+                              .first_timer = top_timer_first(&model->view)};
     if (parts.timer_width > 0) {
         char title[48];
         int length = snprintf(title, sizeof title, " timeout, n%u next ", parts.first_timer);
@@ -361,7 +362,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     top_pen_text(&pen, TOP_DIM, substates_width > 0 ? " substate " : "");
     pen.x = role_x + ROLE_WIDTH + substates_width + GAP - 1;
     pen.end++; /* for the blank after the last title */
-    const struct parts parts = draw_titles(model, box, &pen);
+    const struct row_parts parts = draw_titles(model, box, &pen);
     top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: details" : "");
 
     int row = 0;

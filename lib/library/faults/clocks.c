@@ -81,7 +81,7 @@ struct raft_node_clock raft_faults_clock(const struct raft_faults *faults, raft_
     return clock;
 }
 
-raft_time raft_node_clock_shown(const struct raft_node_clock *clock, raft_time now)
+raft_time raft_faults_clock_shown(const struct raft_node_clock *clock, raft_time now)
 {
     return MAX(now, clock->drift.at) +
            (raft_time)(clock->drift.monotonic_us + find_gain(clock, now));

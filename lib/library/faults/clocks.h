@@ -36,7 +36,7 @@ struct raft_node_clock raft_faults_clock(const struct raft_faults *faults, raft_
                                          uint32_t slot);
 
 /* Returns what the monotonic clock shows at this time of the cluster. */
-raft_time raft_node_clock_shown(const struct raft_node_clock *clock, raft_time now);
+raft_time raft_faults_clock_shown(const struct raft_node_clock *clock, raft_time now);
 
 /* Stores the drift up to this time. Call it before each change of the list. */
 void raft_faults_settle_clocks(struct raft_faults *faults, raft_time now);

@@ -44,7 +44,7 @@ static void expect_clocks(int now_s, int64_t monotonic_s, int64_t date_s)
 {
     raft_time now = (raft_time)now_s * SECOND;
     const struct raft_node_clock clock = raft_faults_clock(&faults, now, SLOT);
-    int64_t shown = (int64_t)raft_node_clock_shown(&clock, now);
+    int64_t shown = (int64_t)raft_faults_clock_shown(&clock, now);
     assert_int_equal(shown, monotonic_s * SECOND);
     assert_int_equal(shown - clock.drift.monotonic_us + clock.drift.date_us + clock.offset_us,
                      date_s * SECOND);
@@ -61,7 +61,7 @@ static void a_heal_restores_the_date_but_not_the_monotonic_clock(void **state)
     expect_clocks(21, 51, 21);
 
     const struct raft_node_clock other = raft_faults_clock(&faults, 21 * SECOND, SLOT + 1);
-    assert_int_equal(raft_node_clock_shown(&other, 21 * SECOND), 21 * SECOND);
+    assert_int_equal(raft_faults_clock_shown(&other, 21 * SECOND), 21 * SECOND);
 }
 
 static void faults_expire_without_a_change_of_the_plan(void **state)
