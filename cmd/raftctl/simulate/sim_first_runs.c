@@ -194,7 +194,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         raft_guest_is_interrupted = 0;
         run = (struct sim_run){.verdict = SIM_REFUSED,
                                .text = "the program is too slow in virtual time: the run without "
-                                       "faults did not finish within a minute, or within --for"};
+                                       "faults did not finish within a minute, or within --for\n"
+                                       "if it waits in a busy loop, add a short sleep to the loop"};
     } else if (run.counts.hash != again.counts.hash) {
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
     }
