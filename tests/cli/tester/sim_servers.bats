@@ -159,6 +159,15 @@ fails_until_fixed() {
   assert_output --regexp 'shared_folder.*chaos'
 }
 
+@test "sim: a program that embeds a node is refused" {
+  local program
+  for program in 'cat' 'cat {port}'; do
+    printf '%s\n' "program: $program" 'embedded: true' > my.yaml
+    run -11 raftctl sim -f my.yaml
+    assert_output --regexp 'embeds.*chaos'
+  done
+}
+
 @test "chaos names the sim command for a server that it accuses" {
   require_pidfd_getfd
   edit 's/ and message."vote_granted".//'

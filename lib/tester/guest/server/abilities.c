@@ -92,6 +92,9 @@ void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_r
     if (spec->program[0] == '\0') {
         raft_text_format(abilities->no_start, sizeof abilities->no_start,
                          "the recipe has no run line, so its servers run elsewhere");
+    } else if (raft_spec_kind(spec) == RAFT_KIND_EMBEDDED) {
+        raft_text_format(abilities->no_start, sizeof abilities->no_start,
+                         "the program embeds a node, which raftctl can set up only in real time");
     } else if (strstr(spec->program, "{shared_folder}") != NULL ||
                strstr(spec->recipe, "{shared_folder}") != NULL) {
         raft_text_format(abilities->no_start, sizeof abilities->no_start,
