@@ -97,8 +97,13 @@ static void check_recipe(const struct raft_spec *spec)
 {
     static struct raft_recipe recipe;
     static const char value[] = "a b\"'\r\n{id}";
-    const struct raft_recipe_words words = {
-        &recipe, spec, spec->nodes, "/n1", {"k", 1}, {value, sizeof value - 1}, {"7", 1}};
+    const struct raft_recipe_words words = {.recipe = &recipe,
+                                            .spec = spec,
+                                            .node = spec->nodes,
+                                            .folder = "/n1",
+                                            .key = {"k", 1},
+                                            .value = {value, sizeof value - 1},
+                                            .old = {"7", 1}};
     const struct raft_recipe_step *steps[] = {recipe.probes,
                                               &recipe.put,
                                               &recipe.get,

@@ -197,7 +197,10 @@ static void each_timer_of_each_process_has_one_place(void **state)
 {
     static struct raft_timer_fds timers;
     const struct raft_inside clock = {.rate = RATE(2)};
-    const struct raft_timer_fd set[] = {{7, 3, 0, 0}, {8, 3, 0, 0}, {8, 4, 0, 0}, {8, 3, 0, 600}};
+    const struct raft_timer_fd set[] = {{.pid = 7, .fd = 3},
+                                        {.pid = 8, .fd = 3},
+                                        {.pid = 8, .fd = 4},
+                                        {.pid = 8, .fd = 3, .interval = 600}};
     struct itimerspec value = {0};
     (void)state;
     for (size_t i = 0; i < sizeof set / sizeof *set; i++) {
