@@ -8,7 +8,6 @@
 
 enum { DNS_PORT = 53, LOOPBACK_NETWORK = 127, MAPPED_PREFIX = 0xffff };
 enum { SHORT_IPV6_BYTES = 24 }; /* sockaddr_in6 without its scope, as in RFC 2133 */
-#define ELSEWHERE UINT32_MAX    /* as a host: it is not on loopback */
 
 static bool is_wildcard(uint32_t host)
 {
@@ -84,14 +83,19 @@ long read_destination(const struct shim_socket *s, const void *from, int bytes, 
         return result;
     }
 
-    /* A node that cannot reach its peers might break Raft's rules for that reason alone. But
-     * programs can do without a name server, and connect a UDP socket to learn their address. */
+    /* Most programs can do without a name server. */
+    if (to->host == ELSEWHERE && to->port == DNS_PORT) {
+        return deny(ENETUNREACH, "a name server", false);
+    }
+
+    /* A node that cannot reach its peers might break Raft's rules for that reason alone. */
+    if (to->host == ELSEWHERE && sends) {
+        refuse_socket(describe_foreign(from));
+    }
+
+    /* Flask and others connect a UDP socket only to learn their own address. */
     if (to->host == ELSEWHERE) {
-        if (sends && to->port != DNS_PORT) {
-            refuse_socket(describe_foreign(from));
-        }
-        return deny(ENETUNREACH, to->port == DNS_PORT ? "a name server" : describe_foreign(from),
-                    false);
+        return 0;
     }
 
     if (to->host == RAFT_FRAME_ANY) {

@@ -19,6 +19,8 @@
 
 enum { SOCKETS = 2048, OPTIONS = 40 };
 
+#define ELSEWHERE UINT32_MAX /* as a host: it is not on loopback */
+
 enum socket_state {
     UNUSED, /* the slot */
     UNCONNECTED,

@@ -74,6 +74,10 @@ long udp_send(struct shim_socket *s, struct shim_transfer *transfer)
         return result;
     }
 
+    if (frame.to.host == ELSEWHERE) {
+        refuse_socket("a UDP socket that is connected to an address outside loopback");
+    }
+
     long bytes = transfer->left;
     if (bytes > (frame.to.host == RAFT_FRAME_IPV6 ? IPV6_BYTES_MAX : IPV4_BYTES_MAX)) {
         return -EMSGSIZE;

@@ -76,6 +76,28 @@ static void *use_thread_id(void *unused)
     return unused;
 }
 
+/* Connects a UDP socket to an address for documentation (RFC 5737), and prints its own address. It
+ * is bound to loopback, so that a real kernel would send nothing either. */
+static void ask_for_route(const char *text_to_send)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t bytes = sizeof address;
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    if (bind(fd, (const void *)&address, bytes) != 0) {
+        exit(1);
+    }
+
+    address.sin_port = htons(7000);
+    inet_pton(AF_INET, "192.0.2.1", &address.sin_addr);
+    int result = connect(fd, (const void *)&address, bytes);
+    getsockname(fd, (void *)&address, &bytes);
+    printf("%d %s\n", result, inet_ntoa(address.sin_addr));
+
+    if (text_to_send[0] != 0) {
+        send(fd, text_to_send, strlen(text_to_send), 0);
+    }
+}
+
 static void show_file(const char *name)
 {
     FILE *file = fopen(name, "r");
@@ -110,6 +132,8 @@ static void do_deed(const char *deed, const char *argument, int listener)
         const struct sockaddr_un address = {AF_UNIX, "socket"};
         socklen_t bytes = argument[0] != 0 ? sizeof address : sizeof address.sun_family;
         printf("%d\n", bind(socket(AF_UNIX, SOCK_DGRAM, 0), (const void *)&address, bytes));
+    } else if (strcmp(deed, "route") == 0) {
+        ask_for_route(argument);
     } else if (strcmp(deed, "urgent") == 0) {
         send(listener, "a", 1, MSG_OOB);
     } else if (strcmp(deed, "pointer") == 0) {

@@ -250,6 +250,7 @@ static void what_is_not_emulated_is_named(void **state)
         const char *text;
     } refusals[] = {
         {"bind", "192.0.2.1", RAFT_VIRTUAL_SOCKETS, "192.0.2.1:7000"},
+        {"route", "hello", RAFT_VIRTUAL_SOCKETS, "outside loopback"},
         {"unix", "named", RAFT_VIRTUAL_SOCKETS, "Unix socket"},
         {"urgent", "", RAFT_VIRTUAL_SOCKETS, "MSG_OOB"},
         {"pointer", "", RAFT_VIRTUAL_SOCKETS, "pointer"},
@@ -270,11 +271,9 @@ static void what_is_not_emulated_is_named(void **state)
 /* The probe does not flush its stdout, so these also show that it seems to be a terminal. */
 static void the_machine_does_not_show_through(void **state)
 {
-    static char *const deeds[][2] = {{"ids", "0 0 0 0 -1 -1\n"},
-                                     {"space", "4194304 -\n"},
-                                     {"unix", "-1\n"},
-                                     {"proc", "1 0\n"},
-                                     {"nap", "awake\n"}};
+    static char *const deeds[][2] = {{"ids", "0 0 0 0 -1 -1\n"}, {"space", "4194304 -\n"},
+                                     {"unix", "-1\n"},           {"route", "0 127.0.0.1\n"},
+                                     {"proc", "1 0\n"},          {"nap", "awake\n"}};
     (void)state;
     assert_int_equal(setenv("_", "raftctl", 1), 0);
     options.calls_max = 10000;
