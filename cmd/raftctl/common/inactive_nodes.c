@@ -57,6 +57,12 @@ void say_stopped_nodes(const struct call *call, const struct raft_target *nodes)
 void say_how_to_start(const struct call *call)
 {
     const struct raft_view *view = call->view;
+
+    /* `start` needs a supervisor. */
+    if (!view->supervised) {
+        return;
+    }
+
     bool has_down = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         has_down |= view->nodes[i].process == RAFT_SHM_PROCESS_DOWN;
