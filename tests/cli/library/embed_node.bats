@@ -252,7 +252,7 @@ run_grown() {
   mkdir "$later"
   mv "$RAFTCTL_HOME/embed" "$later"
   sed -i '/^struct .* {$/,/^};$/s/^};$/    uint64_t later;\n};/' "$later/embed/raftctl_node.h"
-  assert [ "$(grep -c later\; "$later/embed/raftctl_node.h")" -eq 2 ]
+  assert [ "$(grep -c later\; "$later/embed/raftctl_node.h")" -eq 3 ]
   sed -i '/^    if (problem != NULL) {/i problem = config->later != 0 ? "it was read" : problem;' "$later/embed/config.c"
   sed -i 's/{\.size = status->size,/&.later = 7,/' "$later/embed/members.c"
   # shellcheck disable=SC2046 # words are what pkg-config prints
