@@ -125,7 +125,8 @@ rename() {
 }
 
 @test "RAFTCTL_HOME with a ~ that no shell has replaced is refused" {
-  cd "$top"
+  mkdir "$top/empty"
+  cd "$top/empty"
   # shellcheck disable=SC2088 # the ~ stays, as in a file for systemd
   RAFTCTL_HOME='~/raft' run -2 raftctl up 1 -d
   assert_output "raftctl: up: RAFTCTL_HOME=~/raft: the shell did not expand the ~; use the full path"
