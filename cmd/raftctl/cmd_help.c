@@ -313,9 +313,9 @@ static int refuse_topic(const struct call *call, const char *topic)
     if (sections[0] == '\0' && topic[0] != '\0') {
         manual_find_word(topic, sections, sizeof sections);
 
-        /* A short word of the manual, such as "tls", is close to some command by chance. */
-        bool is_chance = sections[0] != '\0' && strlen(topic) < SEARCH_LENGTH_MIN;
-        if (nearest != NULL && !is_chance) {
+        /* A short word of the manual, such as "tls", is spelled like some command by chance. */
+        bool is_short_word = sections[0] != '\0' && strlen(topic) < SEARCH_LENGTH_MIN;
+        if (nearest != NULL && !(is_short_word && raft_text_mistakes(topic, nearest) == 1)) {
             append(advice, sizeof advice, "; did you mean %s?", nearest);
         }
     }
