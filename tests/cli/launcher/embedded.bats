@@ -1,35 +1,10 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# up --embedded, call and ask: programs on the installed library as the nodes of a cluster.
+# up --embedded: programs on the installed library as the nodes of a cluster.
 # bats file_tags=launcher,needs:cxx
 # shellcheck disable=SC1083 # The braces are placeholders of raftctl.
 load ../cli.bash
-
-setup_file() {
-  local build prefix=$BATS_FILE_TMPDIR/prefix compiler source
-  build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
-  [[ -r $build/cmake_install.cmake ]] || return 0
-  cmake --install "$build" --prefix "$prefix" > "$BATS_FILE_TMPDIR/install.log"
-  PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name raftctl-node.pc)")
-  export PKG_CONFIG_PATH
-  LD_LIBRARY_PATH=$(pkg-config --variable=libdir raftctl-node)
-  export LD_LIBRARY_PATH
-  compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
-  for source in clusters/embed/counterd tests/programs/embed/shards; do
-    # shellcheck disable=SC2046 # words are what pkg-config prints
-    "$compiler" -Wall -Wextra -Werror "$CHECKOUT/$source.c" -o "$BATS_FILE_TMPDIR/${source##*/}" \
-      $(pkg-config --cflags --libs raftctl-node) -pthread
-  done
-}
-
-setup() {
-  cluster_home
-  [[ -x $BATS_FILE_TMPDIR/shards ]] || skip "no build folder around $RAFTCTL_BIN"
-  cd "$BATS_TEST_TMPDIR" || return
-  cp "$BATS_FILE_TMPDIR"/{counterd,shards} .
-  counterd=(./counterd {id} {folder} {port} unused)
-}
-teardown() { cluster_down; }
+load ../embedded.bash
 
 # say NODE LINE: sends a line to the program's own port, and prints the answer.
 say() {

@@ -33,9 +33,10 @@ static void add_event(uint64_t second, struct raft_shm_event event)
 
 static void add_role(uint64_t second, raft_id id, enum raft_role role, raft_term term)
 {
-    add_event(second, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
-                                              .node = id,
-                                              .role = {RAFT_ROLE_CANDIDATE, role, term}});
+    add_event(second, (struct raft_shm_event){
+                          .type = RAFT_SHM_EVENT_ROLE,
+                          .node = id,
+                          .role = {.from = RAFT_ROLE_CANDIDATE, .to = role, .term = term}});
 }
 
 static void add_clock_fault(uint64_t second, bool is_made)

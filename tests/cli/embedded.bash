@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: MIT
+# Builds programs on the installed library, for the tests of embedded nodes.
+# shellcheck disable=SC1083,SC2034 # The braces are placeholders of raftctl, and the tests use counterd.
+
+setup_file() {
+  local build prefix=$BATS_FILE_TMPDIR/prefix compiler source
+  build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
+  [[ -r $build/cmake_install.cmake ]] || return 0
+  cmake --install "$build" --prefix "$prefix" > "$BATS_FILE_TMPDIR/install.log"
+  PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name raftctl-node.pc)")
+  export PKG_CONFIG_PATH
+  LD_LIBRARY_PATH=$(pkg-config --variable=libdir raftctl-node)
+  export LD_LIBRARY_PATH
+  compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
+  for source in clusters/embed/counterd tests/programs/embed/shards; do
+    # shellcheck disable=SC2046 # words are what pkg-config prints
+    "$compiler" -Wall -Wextra -Werror "$CHECKOUT/$source.c" -o "$BATS_FILE_TMPDIR/${source##*/}" \
+      $(pkg-config --cflags --libs raftctl-node) -pthread
+  done
+}
+
+setup() {
+  cluster_home
+  [[ -x $BATS_FILE_TMPDIR/shards ]] || skip "no build folder around $RAFTCTL_BIN"
+  cd "$BATS_TEST_TMPDIR" || return
+  cp "$BATS_FILE_TMPDIR"/{counterd,shards} .
+  counterd=(./counterd {id} {folder} {port} unused)
+}
+teardown() { cluster_down; }

@@ -1,0 +1,18 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# bats file_tags=launcher
+load ../cli.bash
+load ../embedded.bash
+
+@test "call takes its command from an argument, from stdin or from --write" {
+  cluster_up 1 --embedded --write inc -- "${counterd[@]}"
+  assert_equal "$(raftctl call inc)" 1
+  assert_equal "$(printf inc | raftctl call -)" 2
+  assert_equal "$(raftctl call)" 3
+}
+
+@test "call is refused on built-in nodes" {
+  cluster_up 1
+  run -2 raftctl call inc
+  assert_output --partial embedded
+}
