@@ -185,21 +185,20 @@ run until converged
 [  794.000] n3 higher term seen from n1 -> term 3
 [  794.000] n3 vote granted to n1 in term 3
 [  795.000] n2 space is back
-[  795.000] n2 snapshot taken of entry 5 -> the log begins at 1
-[  796.000] n1 vote received from n3 -> 2 so far
+[  796.000] n1 vote received from n2 -> 2 so far
 [  796.000] n1 election won with 2 of 3 votes
 [  796.000] n1 candidate -> leader (term 3)
 [  796.000] n1 appends 7 of term 3 (noop)
+[  796.000] n1 stale message dropped: vote_reply of term 3 from n3
 [  797.000] n2 appends 7 of term 3 (noop)
 [  797.000] n2 follows n1 (term 3)
 [  797.000] n3 appends 7 of term 3 (noop)
 [  797.000] n3 follows n1 (term 3)
-[  799.000] n1 stale message dropped: vote_reply of term 3 from n2
-[  799.000] n1 peer is replicated to: n3 has up to entry 7
+[  799.000] n1 peer is replicated to: n2 has up to entry 7
 [  799.000] n1 commit index moved to 7
 [  799.000] n1 commit 6 -> 7, applied 7
+[  799.000] n1 peer is replicated to: n3 has up to entry 7
+[  800.000] n2 commit index moved to 7
+[  800.000] n2 commit 6 -> 7, applied 7
 [  800.000] n3 commit index moved to 7
 [  800.000] n3 commit 6 -> 7, applied 7
-[  803.000] n1 peer is replicated to: n2 has up to entry 7
-[  804.000] n2 commit index moved to 7
-[  804.000] n2 commit 6 -> 7, applied 7

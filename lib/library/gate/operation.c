@@ -23,6 +23,16 @@ void raft_operation_push(struct raft_operations *queue, struct raft_operation *o
     queue->tail = operation;
 }
 
+void raft_operation_push_front(struct raft_operations *queue, struct raft_operation *operation)
+{
+    operation->next = queue->head;
+    if (queue->head == NULL) {
+        queue->tail = operation;
+    }
+
+    queue->head = operation;
+}
+
 struct raft_operation *raft_operation_pop(struct raft_operations *queue)
 {
     struct raft_operation *operation = queue->head;
@@ -85,6 +95,7 @@ void raft_operation_call(const struct raft_operation *operation, struct raft_wri
         writer->ops->read_image(writer, operation->number, operation->snapshot.index,
                                 operation->offset, (uint32_t)operation->bytes_max);
         break;
+    case RAFT_OPERATION_TERM_STORED:
     case RAFT_OPERATION_SPACE_GONE:
     case RAFT_OPERATION_SPACE_LOW:
     case RAFT_OPERATION_SPACE_BACK:
@@ -135,7 +146,8 @@ static void describe_outcome(const struct raft_gate_input *input, struct raft_ga
         [RAFT_OPERATION_SPACE_BACK] = "the disk has room again",
         [RAFT_OPERATION_FAILED] = "the log failed"};
 
-    if (operation->kind == RAFT_OPERATION_PERSIST) {
+    if (operation->kind == RAFT_OPERATION_PERSIST ||
+        operation->kind == RAFT_OPERATION_TERM_STORED) {
         describe_write(&operation->write, message->text, sizeof message->text);
     } else if (operation->kind == RAFT_OPERATION_READ) {
         (void)snprintf(message->text, sizeof message->text,
@@ -175,6 +187,9 @@ static void deliver(struct raft_gate_input *input)
     switch (operation->kind) {
     case RAFT_OPERATION_PERSIST:
         sink->persisted(sink->context, operation->number);
+        break;
+    case RAFT_OPERATION_TERM_STORED:
+        sink->term_stored(sink->context, operation->number);
         break;
     case RAFT_OPERATION_READ:
         sink->entries(sink->context, operation->is_for_host, operation->number, operation->error,

@@ -10,11 +10,12 @@
 #include "gate/gate.h"
 
 enum raft_operation_kind {
-    RAFT_OPERATION_PERSIST,    /* writes term, vote and entries */
-    RAFT_OPERATION_STORE,      /* writes a snapshot */
-    RAFT_OPERATION_READ,       /* reads entries */
-    RAFT_OPERATION_IMAGE,      /* reads a part of the bytes of a snapshot */
-    RAFT_OPERATION_SPACE_GONE, /* this and the next three: only an outcome */
+    RAFT_OPERATION_PERSIST,     /* writes term, vote and entries */
+    RAFT_OPERATION_STORE,       /* writes a snapshot */
+    RAFT_OPERATION_READ,        /* reads entries */
+    RAFT_OPERATION_IMAGE,       /* reads a part of the bytes of a snapshot */
+    RAFT_OPERATION_TERM_STORED, /* this and the next four: only an outcome */
+    RAFT_OPERATION_SPACE_GONE,
     RAFT_OPERATION_SPACE_LOW,
     RAFT_OPERATION_SPACE_BACK,
     RAFT_OPERATION_FAILED
@@ -24,6 +25,7 @@ enum raft_operation_kind {
 struct raft_operation_sink {
     void *context;
     void (*persisted)(void *context, uint64_t seq);
+    void (*term_stored)(void *context, uint64_t seq);
     void (*entries)(void *context, bool is_for_host, uint64_t token, enum raft_error error,
                     const struct raft_entry *entries, uint32_t count);
     void (*stored)(void *context, enum raft_error error);
@@ -38,8 +40,9 @@ struct raft_operation {
     const struct raft_operation_sink *sink;
     struct raft_operation *next;
     enum raft_operation_kind kind;
-    bool is_for_host; /* read: not for the node */
-    bool is_prepared; /* store: raft_log_prepare() has ended with `error` */
+    bool is_for_host;    /* read: not for the node */
+    bool is_prepared;    /* store: raft_log_prepare() has ended with `error` */
+    bool is_term_stored; /* persist: its term and vote were written ahead of it (waiting.h) */
     enum raft_error error;
     uint64_t number;               /* seq or token */
     struct raft_log_write write;   /* persist */
@@ -87,6 +90,7 @@ void raft_operation_deliver(struct raft_operation *operation,
 bool raft_operation_are_small(const struct raft_operations *queue);
 
 void raft_operation_push(struct raft_operations *queue, struct raft_operation *operation);
+void raft_operation_push_front(struct raft_operations *queue, struct raft_operation *operation);
 /* Returns NULL if the queue is empty. */
 struct raft_operation *raft_operation_pop(struct raft_operations *queue);
 void raft_operation_free_all(struct raft_operations *queue);

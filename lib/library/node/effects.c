@@ -123,9 +123,25 @@ void raft_node_execute(struct raft_native *node, const struct raft_effect *effec
     }
 }
 
+/* Returns whether all that a message promises is on disk. */
+static bool is_durable(const struct raft_native *node, const struct raft_effect *effect)
+{
+    if (effect->send.after <= node->durable) {
+        return true;
+    }
+
+    /* A new leader must learn that a write waits for space, or it would offer no snapshot. A reply
+     * that acknowledges none of the waiting entries needs only its term. */
+    const struct raft_message *message = &effect->send.message;
+    if (message->type != RAFT_MESSAGE_APPEND_REPLY || effect->send.after > node->term_stored) {
+        return false;
+    }
+    return !message->append_reply.ok || message->append_reply.index <= raft_durable(node->core);
+}
+
 static void execute_send(struct raft_native *node, const struct raft_effect *effect)
 {
-    if (effect->send.after <= node->durable) { /* The write that it depends on is on disk. */
+    if (is_durable(node, effect)) {
         raft_node_send_message(node, &effect->send.message);
     } else {
         /* If the outbox is full, the message is lost. */
@@ -154,6 +170,7 @@ static void execute_persist(struct raft_native *node, const struct raft_effect *
     if (effect->persist.install > 0) {
         raft_node_answer_unknown(node, 0); /* all pending commands */
         raft_node_fetch_install(node, effect);
+        raft_node_fetch_drop_replies(node);
         NOTIFY(node, installed, &node->install.snapshot, effect->persist.keep_suffix,
                node->install.is_awaited ? 0 : raft_node_digest(node));
     }

@@ -65,6 +65,7 @@ struct raft_native {
     uint64_t boots;        /* starts on this log */
     raft_index first;      /* of the log, once all submitted writes are done */
     uint64_t durable;      /* newest completed persist */
+    uint64_t term_stored;  /* newest persist whose term and vote overtook a waiting write */
     uint64_t issued;       /* newest persist */
     uint64_t events;       /* stepped so far */
     raft_term term;        /* of the newest write */

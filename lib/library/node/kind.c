@@ -366,6 +366,11 @@ void raft_node_persisted(struct raft_node *node, uint64_t seq)
     CALL(persisted, node, seq);
 }
 
+void raft_node_term_stored(struct raft_node *node, uint64_t seq)
+{
+    CALL(term_stored, node, seq);
+}
+
 void raft_node_entries(struct raft_node *node, uint64_t token, enum raft_error error,
                        const struct raft_entry *entries, uint32_t count)
 {

@@ -95,6 +95,7 @@ struct raft_node_kind {
 
     /* Results of the writer. A kind that does not use the writer gets none. */
     void (*persisted)(struct raft_node *node, uint64_t seq);
+    void (*term_stored)(struct raft_node *node, uint64_t seq);
     void (*entries)(struct raft_node *node, uint64_t token, enum raft_error error,
                     const struct raft_entry *entries, uint32_t count);
     void (*stored)(struct raft_node *node, enum raft_error error);

@@ -102,6 +102,11 @@ static void step_persisted(struct raft_node *base, uint64_t seq)
     raft_node_step(raft_native_of(base), &event);
 }
 
+static void note_term_stored(struct raft_node *base, uint64_t seq)
+{
+    raft_native_of(base)->term_stored = seq;
+}
+
 static void handle_read_entries(struct raft_node *base, uint64_t token, enum raft_error error,
                                 const struct raft_entry *entries, uint32_t count)
 {
@@ -128,6 +133,7 @@ static void step_space(struct raft_node *base, enum raft_space space)
                                                  [RAFT_SPACE_GONE] = RAFT_EVENT_SPACE_GONE};
     struct raft_native *node = raft_native_of(base);
     node->space = space;
+    raft_node_fetch_drop_replies(node);
     raft_node_step(node, &(struct raft_event){.type = types[space]});
 
     /* On a full disk only a snapshot frees space. */
@@ -340,6 +346,7 @@ const struct raft_node_kind raft_native_kind = {
     .recall_difference = recall_difference,
     .ignore_differences = ignore_differences,
     .persisted = step_persisted,
+    .term_stored = note_term_stored,
     .entries = handle_read_entries,
     .stored = raft_native_stored,
     .image = raft_native_image,

@@ -194,6 +194,8 @@ void raft_node_receive(void *node, const struct raft_packet *packet,
 /* The writer calls this and the next four functions, never from inside submit() or read(). Persist
  * seq and all earlier ones are durable. */
 void raft_node_persisted(struct raft_node *node, uint64_t seq);
+/* The term and the vote of seq are durable, although an earlier write still waits for space. */
+void raft_node_term_stored(struct raft_node *node, uint64_t seq);
 /* The result of a read; entries are borrowed. After an error, count is 0. */
 void raft_node_entries(struct raft_node *node, uint64_t token, enum raft_error error,
                        const struct raft_entry *entries, uint32_t count);

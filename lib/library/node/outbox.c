@@ -34,6 +34,11 @@ bool raft_outbox_put(struct raft_outbox *outbox, const struct raft_message *mess
     return true;
 }
 
+void raft_outbox_clear(struct raft_outbox *outbox)
+{
+    outbox->count = 0;
+}
+
 void raft_outbox_release(struct raft_outbox *outbox, uint64_t durable, raft_outbox_send send,
                          void *context)
 {

@@ -29,6 +29,9 @@ void raft_outbox_finish(struct raft_outbox *outbox);
 bool raft_outbox_put(struct raft_outbox *outbox, const struct raft_message *message,
                      uint64_t after);
 
+/* Drops all messages. */
+void raft_outbox_clear(struct raft_outbox *outbox);
+
 typedef void (*raft_outbox_send)(void *context, const struct raft_message *message);
 
 /* Passes all messages that wait for `durable` or less to send, oldest first. send must not call

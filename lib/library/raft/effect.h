@@ -165,7 +165,7 @@ struct raft_effect {
             raft_index truncate;     /* remove entries from here on; 0 = none */
             raft_index append_first; /* 0 = no entries */
             raft_index append_last;  /* the bytes are in the event */
-            bool noop;               /* the entry is the first one of a new leader */
+            bool noop;               /* the entry is empty, like the first one of a new leader */
             const struct raft_config *config; /* the entry's configuration; NULL = none */
             raft_index install;               /* the received snapshot's index; 0 = none */
             bool keep_suffix;                 /* install: keep the entries after it */

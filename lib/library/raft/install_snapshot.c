@@ -32,7 +32,7 @@ void raft_receive_snapshot(struct raft *r, const struct raft_message *message)
         raft_commit_to(r, offer->index, 0);
     }
 
-    if (offer->index > r->commit && r->space != RAFT_SPACE_GONE) {
+    if (offer->index > r->commit) {
         raft_role_set_substate(r, RAFT_SUBSTATE_INSTALLING_SNAPSHOT);
         struct raft_effect *effect = raft_effect_add(r, RAFT_EFFECT_FETCH);
         effect->fetch.from = message->from;

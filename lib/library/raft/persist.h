@@ -37,7 +37,7 @@ struct raft_persists {
     bool has_removal;    /* a removal is committed, and no persist has its commit index yet */
     bool commit_dirty;   /* step: a persist is needed for that */
     bool hard_dirty;     /* step: term or vote changed */
-    bool noop;           /* step: the new entry is a leader's first one */
+    bool noop;           /* step: the new entry is empty */
     bool config;         /* step: the new entry is the configuration in force */
     bool edited;         /* step: term and vote are set by hand */
     raft_index truncate; /* step: entries from here on are removed; 0 = none */

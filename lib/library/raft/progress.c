@@ -139,6 +139,15 @@ void raft_peer_snapshot(struct raft *r, struct raft_peer *peer)
     forget_flight(peer);
 }
 
+/* Whether a full peer has accepted the comparison before a snapshot (replicate.c). Its reply cannot
+ * name the compared entry if that one still waits for space. */
+static bool is_compared_in_memory(const struct raft *r, const struct raft_peer *peer,
+                                  uint64_t number)
+{
+    return peer->full && peer->compared == peer->probed && number >= peer->probe &&
+           raft_peer_needs_snapshot(r, peer, peer->compared);
+}
+
 /* The peer has all entries up to index, according to its reply to request `number`. Returns whether
  * match has grown. May change the state: from snapshot to probe, and from probe to replicate. */
 bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, uint64_t number)
@@ -167,6 +176,8 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
 
     if (index >= peer->probed) {
         raft_peer_replicate(r, peer);
+    } else if (is_compared_in_memory(r, peer, number)) {
+        raft_peer_snapshot(r, peer);
     } else if (moved && number == peer->probe) {
         raft_peer_probe(r, peer, peer->next); /* The peer stored only a part of the probe. */
     }

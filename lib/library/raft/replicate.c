@@ -23,6 +23,7 @@
 static uint64_t request_batch(struct raft *r, const struct raft_peer *peer, raft_index prev,
                               raft_index last);
 static bool is_spared(const struct raft *r, const struct raft_peer *peer);
+static bool may_send(const struct raft *r, const struct raft_peer *peer);
 static void send_entries(struct raft *r, struct raft_peer *peer);
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer);
 static void offer_snapshot(struct raft *r, struct raft_peer *peer);
@@ -39,7 +40,7 @@ void raft_replicate_peer(struct raft *r, struct raft_peer *peer)
         return;
     }
 
-    bool room = raft_peer_has_room(r, peer) && !is_spared(r, peer);
+    bool room = may_send(r, peer);
     switch (peer->state) {
     case RAFT_PROGRESS_PROBE:
         if (!peer->waiting) {
@@ -83,6 +84,29 @@ void raft_replicate_tick(struct raft *r)
 
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         tick_peer(r, &r->peers[i]);
+    }
+}
+
+/* A full peer may have all entries in memory, while their write waits for space. It installs only a
+ * snapshot that is ahead of its log, so the leader appends an empty entry for the next snapshot. */
+void raft_replicate_pass_full_peer(struct raft *r)
+{
+    raft_index last = r->log_terms.last;
+    if (r->role != RAFT_ROLE_LEADER || r->snapshot.index != last || r->space == RAFT_SPACE_GONE) {
+        return;
+    }
+
+    /* The entry waits like a proposal for a transfer or a busy log. */
+    if (r->as_leader.transferee != 0 || !raft_propose_has_room(r, 1)) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {
+        const struct raft_peer *peer = &r->peers[i];
+        if (peer->full && peer->match < last && peer->last == last) {
+            raft_election_append_noop(r);
+            return;
+        }
     }
 }
 
@@ -204,6 +228,16 @@ static bool is_spared(const struct raft *r, const struct raft_peer *peer)
            !raft_quorum_needs_peer(r, peer);
 }
 
+static bool may_send(const struct raft *r, const struct raft_peer *peer)
+{
+    /* The appends in flight may wait for space for ever, so they must not delay the snapshot. */
+    if (peer->full && raft_peer_needs_snapshot(r, peer, peer->next)) {
+        return true;
+    }
+
+    return raft_peer_has_room(r, peer) && !is_spared(r, peer);
+}
+
 /* Requests a batch from peer->next on. If the peer cannot get them, turns to the snapshot. */
 static void send_entries(struct raft *r, struct raft_peer *peer)
 {
@@ -247,6 +281,7 @@ static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
         raft_terms_knows(&r->log_terms, peer->next)) {
         peer->compared = peer->next;
         raft_peer_probe(r, peer, peer->next + 1);
+        peer->probe = r->next_id - r->as_leader.first_id;
     }
 
     if (peer->compared <= peer->match || peer->compared != peer->next - 1 ||

@@ -244,6 +244,7 @@ raft_time raft_peer_timeout(const struct raft *r, const struct raft_peer *peer);
 void raft_replicate_peer(struct raft *r, struct raft_peer *peer);
 void raft_replicate_all(struct raft *r);
 void raft_replicate_tick(struct raft *r);
+void raft_replicate_pass_full_peer(struct raft *r);
 void raft_replicate_heartbeats(struct raft *r);
 void raft_replicate_sent(struct raft *r, const struct raft_event *event);
 void raft_replicate_unreachable(struct raft *r, raft_id id);

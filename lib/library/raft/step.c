@@ -185,6 +185,7 @@ static void pass_time(struct raft *r)
         raft_transfer_for_disk(r);
         raft_transfer_for_state(r);
         raft_transfer_proceed(r);
+        raft_replicate_pass_full_peer(r);
         break;
     }
 }

@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/lock.h"
-#include "gate/operation.h"
+#include "gate/waiting.h"
 #include "log/log_journal.h"
 #include "log/worker.h"
 #include "server/internal.h"
@@ -241,10 +241,9 @@ static bool wait_for_space(struct raft_server_log_thread *thread)
     return !is_stopping;
 }
 
-/* Writes all persists in one transaction, and retries while the disk is full. Returns false if the
- * thread must stop. */
-static bool write_batch(struct raft_server_log_thread *thread, struct raft_operation **batch,
-                        uint32_t count)
+/* Writes all persists in one transaction. */
+static enum raft_error write_batch(struct raft_server_log_thread *thread,
+                                   struct raft_operation **batch, uint32_t count)
 {
     struct raft_log_write writes[BATCH_MAX];
     for (uint32_t i = 0; i < count; i++) {
@@ -260,13 +259,6 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
     thread->is_slow = took_ns > SLOW_NS;
     raft_unlock(&thread->mutex);
 
-    if (error == RAFT_FULL) {
-        report_space(thread, RAFT_SPACE_GONE);
-        while (error == RAFT_FULL && wait_for_space(thread)) {
-            error = write_log(thread, writes, count, &took_ns);
-        }
-    }
-
     bool is_newly_low = thread->space == RAFT_SPACE_ENOUGH && raft_log_lacks_reserve(thread->log);
 
     /* The write may have used up the reserve, or it has succeeded after the disk was full. */
@@ -275,10 +267,7 @@ static bool write_batch(struct raft_server_log_thread *thread, struct raft_opera
         thread->folder_check_ms = 0; /* The pause depends on the result. */
     }
 
-    if (error != RAFT_OK && error != RAFT_FULL) {
-        report_failure(thread, error);
-    }
-    return error == RAFT_OK;
+    return error;
 }
 
 /* The worker's task: stores the waiting images part by part. Then it puts each operation back into
@@ -325,9 +314,10 @@ static bool pass_image_to_worker(struct raft_server_log_thread *thread,
     return true;
 }
 
-/* Stores a snapshot and compacts the log. Returns false if the thread must stop. A full disk is no
- * failure, nor is a newer snapshot from a leader (RAFT_EXISTS): this one is then dropped. */
-static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_operation *operation)
+/* Stores a snapshot and compacts the log. A full disk is no failure, nor is a newer snapshot from a
+ * leader (RAFT_EXISTS): this one is then dropped. */
+static enum raft_error store_snapshot(struct raft_server_log_thread *thread,
+                                      struct raft_operation *operation)
 {
     enum raft_error *error = &operation->error;
     if (operation->first > 0 && *error == RAFT_OK) { /* first 0: only the image was to be stored */
@@ -341,52 +331,108 @@ static bool store_snapshot(struct raft_server_log_thread *thread, struct raft_op
         renew_reserve(thread);
     }
 
-    if (*error == RAFT_OK || *error == RAFT_FULL || *error == RAFT_EXISTS) {
-        return true;
-    }
-
-    report_failure(thread, *error);
-    return false;
+    return *error == RAFT_FULL || *error == RAFT_EXISTS ? RAFT_OK : *error;
 }
 
-/* Runs the operations and reports the last one, which implies the earlier ones. Returns false if
- * the thread must stop. */
-static bool run_batch(struct raft_server_log_thread *thread, struct raft_operation **batch,
-                      uint32_t count)
+/* Runs the operations and reports the last one, which implies the earlier ones. RAFT_FULL leaves
+ * them to the caller. After any other error, the thread must stop. */
+static enum raft_error run_batch(struct raft_server_log_thread *thread,
+                                 struct raft_operation **batch, uint32_t count)
 {
     bool is_store = batch[0]->kind == RAFT_OPERATION_STORE;
     if (is_store && pass_image_to_worker(thread, batch[0])) {
-        return true;
+        return RAFT_OK;
     }
 
-    bool is_ok = true;
+    enum raft_error error = RAFT_OK;
     if (is_store) {
-        is_ok = store_snapshot(thread, batch[0]);
+        error = store_snapshot(thread, batch[0]);
     } else if (batch[0]->kind == RAFT_OPERATION_PERSIST) {
-        is_ok = write_batch(thread, batch, count);
+        error = write_batch(thread, batch, count);
     } else {
         raft_operation_read(batch[0], thread->log);
+    }
+    if (error == RAFT_FULL) {
+        return error;
     }
 
     for (uint32_t i = 0; i + 1 < count; i++) {
         raft_operation_free(batch[i]);
     }
-    if (is_ok) {
+    if (error == RAFT_OK) {
         report_outcome(thread, batch[count - 1], count);
     } else {
         raft_operation_free(batch[count - 1]);
     }
 
-    return is_ok;
+    return error;
+}
+
+/* Writes the newest term and vote ahead of a write that waits for space. */
+static enum raft_error store_term(struct raft_server_log_thread *thread)
+{
+    raft_lock(&thread->mutex);
+    struct raft_operation *term = raft_waiting_make_term(&thread->requested);
+    raft_unlock(&thread->mutex);
+    if (term == NULL) {
+        return RAFT_OK;
+    }
+
+    uint64_t took_ns;
+    enum raft_error error = write_log(thread, &term->write, 1, &took_ns);
+    if (error != RAFT_OK) {
+        raft_operation_free(term);
+        return error == RAFT_FULL ? RAFT_OK : error;
+    }
+
+    raft_lock(&thread->mutex);
+    raft_waiting_note_term(&thread->requested, term);
+    raft_unlock(&thread->mutex);
+    report_outcome(thread, term, 0);
+    return RAFT_OK;
+}
+
+/* Puts a batch that has found no room back into the queue, waits, and runs the operations that may
+ * overtake it (gate/waiting.h). */
+static enum raft_error postpone_batch(struct raft_server_log_thread *thread,
+                                      struct raft_operation **batch, uint32_t count)
+{
+    raft_lock(&thread->mutex);
+    for (uint32_t i = count; i > 0; i--) {
+        raft_operation_push_front(&thread->requested, batch[i - 1]);
+    }
+    raft_unlock(&thread->mutex);
+
+    report_space(thread, RAFT_SPACE_GONE);
+    if (!wait_for_space(thread)) {
+        return RAFT_OK;
+    }
+
+    raft_lock(&thread->mutex);
+    thread->open -= raft_waiting_drop_replaced(&thread->requested);
+    struct raft_operation *store = raft_waiting_take_store(&thread->requested);
+    raft_unlock(&thread->mutex);
+
+    enum raft_error error = store != NULL ? run_batch(thread, &store, 1) : RAFT_OK;
+    return error == RAFT_OK ? store_term(thread) : error;
 }
 
 static void *run_thread(void *context)
 {
+    struct raft_server_log_thread *thread = context;
     struct raft_operation *batch[BATCH_MAX];
-    uint32_t count = 0;
-    do {
-        count = await_batch(context, batch);
-    } while (count > 0 && run_batch(context, batch, count));
+    uint32_t count;
+    while ((count = await_batch(thread, batch)) > 0) {
+        enum raft_error error = run_batch(thread, batch, count);
+        if (error == RAFT_FULL) {
+            error = postpone_batch(thread, batch, count);
+        }
+
+        if (error != RAFT_OK) {
+            report_failure(thread, error);
+            break;
+        }
+    }
     return NULL;
 }
 

@@ -267,6 +267,12 @@ static void on_persisted(void *context, uint64_t seq)
     raft_node_persisted(server->node, seq);
 }
 
+static void on_term_stored(void *context, uint64_t seq)
+{
+    struct raft_server *server = context;
+    raft_node_term_stored(server->node, seq);
+}
+
 static void on_entries_read(void *context, bool is_for_host, uint64_t token, enum raft_error error,
                             const struct raft_entry *entries, uint32_t count)
 {
@@ -351,6 +357,7 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
 
     const struct raft_server_log_sink sink = {.outcomes = {.context = server,
                                                            .persisted = on_persisted,
+                                                           .term_stored = on_term_stored,
                                                            .entries = on_entries_read,
                                                            .stored = on_snapshot_stored,
                                                            .image = on_image,

@@ -11,6 +11,7 @@
  */
 #include "base/assert.h"
 #include "faults/disks.h"
+#include "gate/waiting.h"
 #include "sim/internal.h"
 
 enum { RETRY_US = 10 * 1000 };
@@ -18,10 +19,12 @@ enum { RETRY_US = 10 * 1000 };
 static void enqueue(struct raft_operation_writer *port, struct raft_operation *operation);
 static bool is_write(const struct raft_operation *operation);
 static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *operation);
+static void overtake(struct raft_sim_disk *disk, struct raft_gate *gate);
 static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raft_log_write *write);
 static enum raft_error finish_store(struct raft_sim_disk *disk,
                                     const struct raft_operation *operation);
 static void report_persisted(void *context, uint64_t seq);
+static void report_term_stored(void *context, uint64_t seq);
 static void report_entries(void *context, bool is_for_host, uint64_t token, enum raft_error error,
                            const struct raft_entry *entries, uint32_t count);
 static void report_stored(void *context, enum raft_error error);
@@ -44,6 +47,7 @@ void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_i
 
     disk->outcomes = (struct raft_operation_sink){.context = disk,
                                                   .persisted = report_persisted,
+                                                  .term_stored = report_term_stored,
                                                   .entries = report_entries,
                                                   .stored = report_stored,
                                                   .image = report_image};
@@ -75,11 +79,11 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
         raft_operation_deliver(raft_operation_pop(&disk->operations), &disk->outcomes,
                                process->gate);
     } else { /* The disk is full. A frozen node is not told; the write is tried again. */
-        if (!raft_gate_is_closed(process->gate)) {
-            report_full(disk, true);
-        }
         raft_sim_schedule(disk->sim, disk->sim->now + RETRY_US, RAFT_SIM_EVENT_DISK, disk->id,
                           process->lives);
+        if (!raft_gate_is_closed(process->gate)) {
+            overtake(disk, process->gate);
+        }
     }
 }
 
@@ -187,7 +191,7 @@ static void enqueue(struct raft_operation_writer *port, struct raft_operation *o
 
 static bool is_write(const struct raft_operation *operation)
 {
-    return operation->kind == RAFT_OPERATION_PERSIST || operation->kind == RAFT_OPERATION_STORE;
+    return operation->kind != RAFT_OPERATION_READ && operation->kind != RAFT_OPERATION_IMAGE;
 }
 
 /* Runs the operation. Returns false when the disk is too full for a write. */
@@ -205,14 +209,51 @@ static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *ope
         return is_store;
     }
 
-    if (operation->kind == RAFT_OPERATION_PERSIST) {
-        return finish_write(disk, &operation->write) != RAFT_FULL;
-    }
-
     if (operation->kind == RAFT_OPERATION_STORE) {
         operation->error = finish_store(disk, operation);
+    } else if (is_write(operation)) {
+        return finish_write(disk, &operation->write) != RAFT_FULL;
     } else {
         raft_operation_read(operation, disk->log);
+    }
+    return true;
+}
+
+/* Tells the node that its write waits for space, or lets one operation overtake that write
+ * (gate/waiting.h). Each call gives the node at most one input, because that may crash it. */
+static void overtake(struct raft_sim_disk *disk, struct raft_gate *gate)
+{
+    if (!disk->full_told) {
+        report_full(disk, true);
+        return;
+    }
+
+    (void)raft_waiting_drop_replaced(&disk->operations);
+
+    struct raft_operation *store = raft_waiting_take_store(&disk->operations);
+    if (store != NULL) {
+        if (store->error == RAFT_OK) {
+            (void)run_operation(disk, store); /* A snapshot never waits. */
+        }
+        raft_operation_deliver(store, &disk->outcomes, gate);
+        return;
+    }
+
+    struct raft_operation *term = raft_waiting_make_term(&disk->operations);
+    if (term != NULL && run_operation(disk, term)) {
+        raft_waiting_note_term(&disk->operations, term);
+        raft_operation_deliver(term, &disk->outcomes, gate);
+    } else if (term != NULL) {
+        raft_operation_free(term);
+    }
+}
+
+static bool has_room(const struct raft_sim_disk *disk, const struct raft_log_write *write)
+{
+    for (uint32_t i = 0; i < write->count && disk->entry_bytes_max != 0; i++) {
+        if (write->entries[i].bytes > disk->entry_bytes_max) {
+            return false;
+        }
     }
     return true;
 }
@@ -220,7 +261,7 @@ static bool run_operation(struct raft_sim_disk *disk, struct raft_operation *ope
 /* Any refusal of the log but RAFT_FULL is a bug of the node. */
 static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raft_log_write *write)
 {
-    enum raft_error error = raft_log_write(disk->log, write, 1);
+    enum raft_error error = has_room(disk, write) ? raft_log_write(disk->log, write, 1) : RAFT_FULL;
 
     if (error == RAFT_OK) {
         raft_sim_report(raft_sim_process(disk->sim, disk->id),
@@ -274,6 +315,11 @@ static void report_persisted(void *context, uint64_t seq)
 {
     report_full(context, false);
     raft_node_persisted(hash_and_get_node(context, seq), seq);
+}
+
+static void report_term_stored(void *context, uint64_t seq)
+{
+    raft_node_term_stored(hash_and_get_node(context, seq), seq);
 }
 
 static void report_entries(void *context, bool is_for_host, uint64_t token, enum raft_error error,

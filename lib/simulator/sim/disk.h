@@ -26,6 +26,7 @@ struct raft_sim_disk {
     bool rotten;              /* a bit has flipped: the next read finds it */
     bool full_told;           /* the node knows that it is full */
     uint64_t image_bytes_max; /* a larger snapshot finds no room; 0 = no limit */
+    uint64_t entry_bytes_max; /* a write with a larger entry waits for space; 0 = no limit */
     raft_index snapshot;      /* index of the stored snapshot, 0 = none */
 };
 

@@ -98,6 +98,27 @@ consume() {
   assert [ "$(raftctl queue view | grep -c xxxx)" -ge 29 ]
 }
 
+@test "space: a follower catches up although the entries that it has missed do not fit on its disk" {
+  require_tmpfs
+  head -c 1000000 /dev/zero | tr '\0' x > value
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  run unshare -rm bash -ec '
+    trap "\"$0\" down" EXIT
+    "$0" up 3 -d
+    "$0" wait converged
+    "$0" stop n3
+    small=$("$0" path)/n3
+    mv "$small" old
+    mkdir "$small"
+    mount -t tmpfs -o size=3m,mode=700 tmpfs "$small"
+    cp -a old/. "$small"
+    for i in 1 2 3 4 5 6; do "$0" put "k$i" - -t 60 < value; done
+    for i in 1 2 3 4 5 6; do "$0" del "k$i" -t 60; done
+    "$0" start n3
+    "$0" wait healthy converged -t 60' "$RAFTCTL_BIN"
+  assert_success
+}
+
 @test "space: a node that reaches ulimit -v does not blame its disk" {
   ! ldd "$RAFTCTL_BIN" | grep -q '[at]san' || skip "a sanitizer needs more address space"
   cluster_up 1 --timing wan

@@ -226,6 +226,15 @@ void raft_node_fetch_install(struct raft_native *node, const struct raft_effect 
                            node->install.image.metadata);
 }
 
+/* A snapshot replaces the writes that wait for space (gate/waiting.h), so their entries must not be
+ * acknowledged. */
+void raft_node_fetch_drop_replies(struct raft_native *node)
+{
+    if (node->space == RAFT_SPACE_GONE && node->install.seq != 0) {
+        raft_outbox_clear(&node->outbox);
+    }
+}
+
 void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect *effect)
 {
     node->commit = effect->restore.index;

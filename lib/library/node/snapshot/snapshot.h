@@ -173,6 +173,7 @@ void raft_node_fetch_stored(struct raft_native *node, enum raft_error error);
 /* Loads a complete snapshot if the core will accept it; else the core does not get the event. */
 bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *event);
 void raft_node_fetch_install(struct raft_native *node, const struct raft_effect *effect);
+void raft_node_fetch_drop_replies(struct raft_native *node);
 void raft_node_fetch_restored(struct raft_native *node, const struct raft_effect *effect);
 void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq);
 

@@ -28,6 +28,7 @@ struct gate_log {
     int allowed[2]; /* a byte here lets the write finish */
     bool is_gated;
     _Atomic int error;
+    bool takes_others; /* a write without entries succeeds in spite of `error` */
     uint32_t writes_count;
     uint32_t sizes[WRITES_MAX]; /* persists in each write */
     raft_term term;             /* of the last persist written */
@@ -47,6 +48,12 @@ static inline enum raft_error write_gate(struct raft_log *log, const struct raft
     }
     atomic_fetch_add(&gate->tries, 1);
     enum raft_error error = (enum raft_error)atomic_load(&gate->error);
+    if (writes[0].count == 0 && writes[0].install == NULL) {
+        error = gate->takes_others ? RAFT_OK : RAFT_FULL;
+    } else if (writes[0].count == 0 && gate->takes_others) {
+        error = RAFT_OK;
+    }
+
     if (error == RAFT_OK) {
         gate->sizes[gate->writes_count % WRITES_MAX] = count;
         gate->writes_count++;
@@ -100,7 +107,7 @@ static const struct raft_log_ops gate_ops = {.version = RAFT_LOG_VERSION,
 
 /* The notifications to the loop, in order. */
 struct told {
-    /* Persisted, read, stored, image, gone (no space), back (space again), failed: the first
+    /* Persisted, term, read, stored, image, gone (no space), back (space again), failed: the first
      * letter. */
     char what;
     uint64_t number;
@@ -121,6 +128,12 @@ static inline void tell_persisted(void *context, uint64_t seq)
 {
     (void)context;
     tell('p', seq);
+}
+
+static inline void tell_term(void *context, uint64_t seq)
+{
+    (void)context;
+    tell('t', seq);
 }
 
 static inline void tell_entries(void *context, bool is_for_host, uint64_t token,
@@ -165,6 +178,7 @@ static inline void tell_failed(void *context, enum raft_error error)
 }
 
 static const struct raft_server_log_sink sink = {.outcomes = {.persisted = tell_persisted,
+                                                              .term_stored = tell_term,
                                                               .entries = tell_entries,
                                                               .stored = tell_stored,
                                                               .image = tell_image,

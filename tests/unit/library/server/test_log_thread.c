@@ -256,6 +256,32 @@ static void test_a_full_disk_is_retried(void **state)
     wait_for('p', 3);
 }
 
+static void test_a_term_and_a_snapshot_overtake_a_write_that_waits(void **state)
+{
+    (void)state;
+    struct raft_writer *writer = raft_server_log_writer(thread);
+    const struct raft_snapshot snapshot = {.index = 7, .term = 2, .bytes = 5};
+    gate.takes_others = true;
+    atomic_store(&gate.error, RAFT_FULL);
+    submit(1);
+    submit(2);
+    raft_server_log_start(thread);
+    wait_for('t', 2);
+    assert_int_equal(gate.term, 2);
+
+    /* The node's own snapshot must not occupy the writer. */
+    writer->ops->store(writer, &snapshot, "image", 8);
+    wait_for('s', RAFT_FULL);
+    assert_int_equal(gate.first, 0);
+
+    writer->ops->store(writer, &snapshot, "image", 0);
+    wait_for('s', RAFT_OK);
+    writer->ops->submit(
+        writer, 3, &(struct raft_log_write){.term = 2, .install = &snapshot, .image = "image"});
+    wait_for('p', 3);
+    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_RESTS);
+}
+
 static void test_any_other_error_ends_the_thread(void **state)
 {
     (void)state;
@@ -326,6 +352,7 @@ int main(void)
         TEST(test_the_thread_retries_what_the_loop_could_not_write),
         TEST(test_nothing_is_written_after_the_loop_failed),
         TEST(test_a_full_disk_is_retried),
+        TEST(test_a_term_and_a_snapshot_overtake_a_write_that_waits),
         TEST(test_any_other_error_ends_the_thread),
         TEST(test_the_thread_can_end_while_the_disk_is_full),
         TEST(test_a_thread_that_never_started_is_freed),

@@ -3,7 +3,8 @@
  * A follower with a full disk catches up once the state fits on it, without any further write.
  *
  * The last node has a small disk. It is full while its state is larger than `capacity`, and it has
- * no room for a snapshot of such a state.
+ * no room for a snapshot of such a state. In some worlds it has no reserve either, so that the
+ * write of a large value waits for space for ever.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,6 +27,7 @@ struct world {
     uint64_t capacity;
     raft_index full_at; /* its applied index when it became full; 0 = it has room */
     bool is_told;       /* its present process knows that */
+    bool has_reserve;
 };
 
 static uint64_t draw(struct world *world, uint64_t bound)
@@ -36,7 +38,7 @@ static uint64_t draw(struct world *world, uint64_t bound)
 static void update_space(struct world *world)
 {
     struct raft_node *node = raft_sim_node_for_request(world->sim, world->small);
-    if (node == NULL) {
+    if (node == NULL || !world->has_reserve) {
         return;
     }
 
@@ -122,9 +124,9 @@ static void disturb(struct world *world)
 }
 
 /* Returns the size of the state, which has filled the small disk. */
-static uint64_t begin_world(struct world *world, uint64_t seed)
+static uint64_t begin_world(struct world *world, uint64_t seed, bool has_reserve)
 {
-    *world = (struct world){.small = 5};
+    *world = (struct world){.small = 5, .has_reserve = has_reserve};
     raft_random_seed(&world->random, seed);
     world->capacity = UINT64_C(8192) << draw(world, 9);
     world->capacity += draw(world, world->capacity / 2);
@@ -135,8 +137,9 @@ static uint64_t begin_world(struct world *world, uint64_t seed)
     options.snapshot_trailing = draw(world, 2) == 0 ? 1000 : (uint32_t)draw(world, 20);
     begin_seed(seed, getenv("SEED") != NULL, &options);
     world->sim = raft_sim_create(&options);
-    raft_sim_process(world->sim, world->small)->disk.image_bytes_max =
-        world->capacity + IMAGE_HEAD_BYTES;
+    struct raft_sim_disk *disk = &raft_sim_process(world->sim, world->small)->disk;
+    disk->image_bytes_max = world->capacity + IMAGE_HEAD_BYTES;
+    disk->entry_bytes_max = has_reserve ? 0 : world->capacity / 20;
     for (raft_id id = 1; id <= world->small; id++) {
         raft_sim_start(world->sim, id);
     }
@@ -146,17 +149,24 @@ static uint64_t begin_world(struct world *world, uint64_t seed)
         bytes = write_key(world, key, world->capacity / 30 + draw(world, world->capacity / 30));
     }
     run_for(world, 2 * T);
-    assert_int_not_equal(world->full_at, 0);
+    assert_true(has_reserve ? world->full_at != 0 : disk->full_told);
     return bytes;
 }
 
-static void a_full_follower_catches_up_once_the_state_fits(void **state)
+static void assert_caught_up(struct world *world, uint64_t seed)
 {
-    (void)state;
-    const struct seeds seeds = choose_seeds(40);
+    const struct raft_sim_disk *disk = &raft_sim_process(world->sim, world->small)->disk;
+    if (world->full_at != 0 || disk->full_told || !raft_sim_is_converged(world->sim)) {
+        fail_msg("seed %llu: the follower has not caught up", (unsigned long long)seed);
+    }
+}
+
+static void fill_and_delete(bool has_reserve)
+{
+    const struct seeds seeds = choose_seeds(20);
     for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; seed++) {
         struct world world;
-        uint64_t bytes = begin_world(&world, seed);
+        uint64_t bytes = begin_world(&world, seed, has_reserve);
         for (uint64_t i = draw(&world, 10); i > 0; i--) {
             bytes = write_key(&world, KEYS + i, 1 + draw(&world, 100));
             disturb(&world);
@@ -174,18 +184,55 @@ static void a_full_follower_catches_up_once_the_state_fits(void **state)
             start_small(&world);
         }
         run_for(&world, 30 * T);
-        if (world.full_at != 0 || !raft_sim_is_converged(world.sim)) {
-            fail_msg("seed %llu: the follower has not caught up", (unsigned long long)seed);
-        }
+        assert_caught_up(&world, seed);
         raft_sim_destroy(&world.sim);
     }
+}
+
+static void a_full_follower_catches_up_once_the_state_fits(void **state)
+{
+    (void)state;
+    fill_and_delete(true);
+}
+
+static void a_follower_whose_write_waits_catches_up_too(void **state)
+{
+    (void)state;
+    fill_and_delete(false);
+}
+
+static void a_follower_catches_up_if_the_deletion_is_among_its_waiting_writes(void **state)
+{
+    (void)state;
+    struct world world = {.small = 3};
+    struct raft_sim_options options;
+    raft_sim_options_init(&options, world.small, 1);
+    world.sim = raft_sim_create(&options);
+    raft_sim_start(world.sim, 1);
+    raft_sim_start(world.sim, 2);
+    (void)write_key(&world, 0, 1);
+    start_small(&world);
+    run_for(&world, 2 * T);
+
+    /* The follower accepts both entries before its disk reports that the first has no room. */
+    struct raft_sim_disk *disk = &raft_sim_process(world.sim, world.small)->disk;
+    disk->entry_bytes_max = 1000;
+    raft_sim_disk_hold_until(disk, raft_sim_now(world.sim) + T);
+    (void)write_key(&world, 1, 2000);
+    (void)write_key(&world, 1, 0);
+    run_for(&world, T + T / 2);
+    assert_true(disk->full_told);
+
+    run_for(&world, 30 * T);
+    assert_caught_up(&world, 1);
+    raft_sim_destroy(&world.sim);
 }
 
 static void a_follower_that_stays_full_causes_few_snapshots(void **state)
 {
     (void)state;
     struct world world;
-    (void)begin_world(&world, 1);
+    (void)begin_world(&world, 1, true);
     raft_id leader = raft_sim_leader(world.sim);
     const struct raft_sim_disk *disk = &raft_sim_process(world.sim, leader)->disk;
 
@@ -206,6 +253,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_follower_catches_up_once_the_state_fits),
+        cmocka_unit_test(a_follower_whose_write_waits_catches_up_too),
+        cmocka_unit_test(a_follower_catches_up_if_the_deletion_is_among_its_waiting_writes),
         cmocka_unit_test(a_follower_that_stays_full_causes_few_snapshots),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
