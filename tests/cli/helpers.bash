@@ -8,8 +8,11 @@ setup() {
 }
 teardown() { cluster_down; }
 
-# write_unsafe_node: unsafe.py is a Raft node that counts its own vote as a majority.
-write_unsafe_node() { sed -E 's/(self\.majority =) .*/\1 1/' "$CHECKOUT/clusters/own/raft.py" > unsafe.py; }
+# write_unsafe_node: unsafe.py is a Raft node that counts its own vote as a majority. It grants no votes, because one
+# that arrives before the leader's first append would make the election look correct.
+write_unsafe_node() {
+  sed -E 's/(self\.majority =) .*/\1 1/; s/granted = \(/granted = False and (/' "$CHECKOUT/clusters/own/raft.py" > unsafe.py
+}
 
 # as_user [NAME=VALUE..] COMMAND..: runs it without the variables of our own tests.
 as_user() {
