@@ -27,6 +27,7 @@
 #include "server/wrapper.h"
 #include "shm/cause.h"
 #include "shm/limits.h"
+#include "spec/program.h"
 #include "spec/recipe.h"
 #include "traced.h"
 
@@ -210,7 +211,14 @@ static enum raft_error explain_start(struct parts *parts)
     }
 
     char end[RAFT_SHM_DETAIL];
+    char missing[128];
     raft_adapter_explain_end(wrapper.lines.tail, wrapper.code, wrapper.signal, end, sizeof end);
+    if (raft_spec_missing_file_hint(parts->spec.program, wrapper.lines.tail, missing,
+                                    sizeof missing)) {
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID, "%s; %s", end,
+                              missing);
+    }
+
     return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID, "%s%s",
                           wrapper.listener >= 0 ? "no node was opened (" NO_NODE_HINT "); " : "",
                           end);

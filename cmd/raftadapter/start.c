@@ -121,7 +121,8 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
 
     /* --disk-faults refuses a folder that the nodes share. */
     bool may_need_folder = signal == 0 && spec->program_folder[0] == 0 && !spec->disk_faults;
-    return may_need_folder ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
+    bool is_bad_source = strstr(errors, "SyntaxError: ") != NULL;
+    return may_need_folder && !is_bad_source ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
 }
 
 /* Waits for init_ok. RAFT_MALFORMED: the program has read init and then failed; try again. */

@@ -208,7 +208,9 @@ void manual_find_word(const char *word, char *text, size_t bytes)
     for (int found = 0; found < SECTIONS_MAX; found++) {
         size_t best = 0;
         for (size_t i = 1; i < manual.count; i++) {
-            best = counts[i] > counts[best] ? i : best;
+            if (counts[i] > counts[best]) {
+                best = i;
+            }
         }
         if (counts[best] == 0) {
             return;

@@ -26,7 +26,7 @@ static const char *choose_pager(void)
     return raft_spec_program_is_installed("more") ? "more" : "";
 }
 
-/* Returns false if no pager could be started. */
+/* Returns false if there is no pager, or it has failed before reading the text. */
 static bool run_pager(FILE *file)
 {
     const char *pager = choose_pager();
@@ -54,9 +54,9 @@ static bool run_pager(FILE *file)
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
 
-    /* The shell exits with these codes if it cannot find or cannot execute a command. */
-    int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
-    return code != EXIT_NO_COMMAND && code != EXIT_NOT_PERMITTED;
+    /* The pager shares the offset of the file, which shows whether it has read anything. */
+    bool has_failed = WIFEXITED(status) && WEXITSTATUS(status) != EXIT_DONE;
+    return !has_failed || lseek(fileno(file), 0, SEEK_CUR) > 0;
 }
 
 void pager_show(FILE *file)

@@ -172,8 +172,11 @@ static void add_advice(const struct node_options *options, enum raft_error error
                        "majority, see --recover in raftctl-troubleshooting(7))",
                        options->id);
     } else if (error == RAFT_FOREIGN || parts.spec.is_embedded || !is_log_readable(options)) {
-        (void)snprintf(end, room, "; restore its latest data%s%s", copy,
-                       is_alone ? " (or delete all data: raftctl down, up --fresh)" : "");
+        (void)snprintf(end, room, "; restore its latest data%s", copy);
+        if (is_alone) {
+            raft_text_append(end, room, " (or delete all data: raftctl -c %s up --fresh --force)",
+                             parts.spec.name);
+        }
     } else {
         (void)snprintf(
             end, room, "; restore its latest data%s (or run raftctl start n%u --accept-loss)%s",

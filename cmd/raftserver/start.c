@@ -19,6 +19,7 @@
 #include "probes.h"
 #include "process/family.h"
 #include "process/sockets.h"
+#include "spec/program.h"
 #include "traced.h"
 #include "traffic.h"
 #include "wire.h"
@@ -217,6 +218,11 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
         adapter_note_clock();
         lines_watch(server.ready, adapter.lines.ready);
         error = await_port(parts->message, sizeof parts->message);
+    }
+
+    if (error == RAFT_INVALID &&
+        raft_spec_missing_file_hint(parts->spec.program, adapter_errors(), why, sizeof why)) {
+        raft_text_append(parts->message, sizeof parts->message, "; %s", why);
     }
 
     if (error != RAFT_OK) {

@@ -339,7 +339,8 @@ static void print_unknown_safety(const struct chaos *chaos)
 {
     if (chaos->call->view->edited) {
         printf("INCONCLUSIVE: a node was edited by hand, so safety was not checked (to start over, "
-               "delete the data with raftctl down --wipe)\n");
+               "delete the data with raftctl -c %s down --wipe)\n",
+               chaos->call->paths.name);
     } else {
         printf("INCONCLUSIVE: the result of a check is unknown; see the table above\n");
     }

@@ -305,8 +305,8 @@ static void say_logs_are_kept(const struct up *up)
     if (up->file != NULL && up->file->has_starts && up->program[0] == 0) {
         say(up->call,
             "cluster %s keeps its logs, because the logs in the file apply only to a new cluster; "
-            "to use them, first delete the cluster with: raftctl down --wipe",
-            up->call->paths.name);
+            "to use them, first delete the cluster with: raftctl -c %s down --wipe",
+            up->call->paths.name, up->call->paths.name);
     }
 }
 

@@ -503,7 +503,7 @@ static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool mus
     if (must_move) {
         fatal(up->call, EXIT_REFUSED,
               "servers store the addresses of their peers, so the base port must remain %u, even "
-              "for a copy; to delete the data and start over, use raftctl up --fresh",
+              "for a copy; to delete the data and start over, repeat this command with --fresh",
               raft_spec_base_port(spec));
     }
 
@@ -579,7 +579,7 @@ static void refuse_difference(const struct up *up, struct raft_spec *spec)
     bool wants_more = raft_spec_kind(spec) == RAFT_KIND_BUILT_IN && up->nodes > spec->nodes_count;
     fatal(up->call, EXIT_USAGE,
           "cluster %s has %s (raftctl -c %s up %s it as it is; %s-c OTHER creates a separate "
-          "cluster; up --fresh%s deletes its data and starts over)",
+          "cluster; adding --fresh%s deletes its data and starts over)",
           name, difference, name, up->runs ? "uses" : "resumes",
           wants_more ? "member add adds a node; " : "", up->runs ? " --force" : "");
 }
@@ -592,7 +592,7 @@ static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
     if (seed != 0 && seed != spec->seed) {
         call_warn(call,
                   "cluster %s keeps its seed %llu, and %llu is ignored; to delete the data and "
-                  "start over, use up --fresh%s",
+                  "start over, repeat this command with --fresh%s",
                   call->paths.name, (unsigned long long)spec->seed, (unsigned long long)seed,
                   up->runs ? " --force" : "");
     }
@@ -604,7 +604,7 @@ static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
     if (up->file->digest != spec->file) {
         say(call,
             "cluster %s keeps the recipe that it was created with, which differs from the "
-            "installed one (up --fresh deletes its data and uses the installed recipe)",
+            "installed one (adding --fresh deletes its data and uses the installed recipe)",
             call->paths.name);
     }
 
@@ -613,7 +613,7 @@ static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
         (up->file->digest == spec->file && !is_like_stored(up, spec))) {
         call_warn(call,
                   "cluster %s keeps the flags after -- that it was created with; to delete the "
-                  "data and start over, use up --fresh --force",
+                  "data and start over, repeat this command with --fresh --force",
                   call->paths.name);
     }
 }
@@ -665,8 +665,8 @@ void up_prepare_data(struct up *up)
     if (port != 0 && port != raft_spec_base_port(&spec)) {
         const char *name = call->paths.name;
         fatal(call, EXIT_USAGE,
-              "cluster %s is running with base port %u; to change it, run raftctl -c %s down, then "
-              "up --base-port %u",
-              name, raft_spec_base_port(&spec), name, port);
+              "cluster %s is running with base port %u; to change it, run raftctl -c %s down, and "
+              "try again",
+              name, raft_spec_base_port(&spec), name);
     }
 }

@@ -192,8 +192,10 @@ static void describe_programs(const char *stored, const char *wanted, char *text
     char lab[PATH_MAX];
     if (lab_folder(stored, lab)) {
         snprintf(text, bytes, "the lab in %.90s", lab);
+    } else if (stored[0] == 0) {
+        snprintf(text, bytes, "built-in nodes");
     } else {
-        snprintf(text, bytes, "the program %.90s", stored[0] != 0 ? stored : "of raftctl");
+        snprintf(text, bytes, "the program %.90s", stored);
     }
 
     if (lab_folder(wanted, lab)) {

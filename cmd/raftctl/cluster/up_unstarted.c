@@ -105,6 +105,18 @@ static bool read_spec(const struct call *call, struct raft_spec *spec)
     return raft_spec_read(path, spec, message, sizeof message) == RAFT_OK;
 }
 
+static bool names_program(const struct up *up)
+{
+    return up->program[0] != 0 || up->file != NULL || options_given(&up->call->options, "lab");
+}
+
+/* A plain `up` retries the stored program instead, because the user may have repaired it. */
+static bool wants_built_in_instead(const struct up *up, const struct raft_spec *stored)
+{
+    bool is_described = up->nodes != 0 || options_given(&up->call->options, "app");
+    return is_described && stored->program[0] != 0;
+}
+
 void up_check_unstarted(struct up *up)
 {
     static struct raft_spec spec;
@@ -123,8 +135,7 @@ void up_check_unstarted(struct up *up)
         is_starting |= !raft_view_is_down(&call->view->nodes[i]);
     }
 
-    bool is_described =
-        up->program[0] != 0 || up->file != NULL || options_given(&call->options, "lab");
+    bool is_described = names_program(up) || wants_built_in_instead(up, &spec);
     if (!up_differs(up, &spec) && (is_starting || !is_described)) {
         return;
     }
@@ -144,6 +155,12 @@ void up_check_unstarted(struct up *up)
         }
     }
     must(remove_cluster(call));
+
+    /* The user must not take the built-in nodes for the program. */
+    if (spec.program[0] != 0 && !names_program(up)) {
+        call_warn(call, "the program of cluster %s never started, so built-in nodes replace it",
+                  call->paths.name);
+    }
 }
 
 void up_mark_unstarted(const struct up *up, int code)

@@ -571,6 +571,13 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
     return EXIT_DONE;
 }
 
+/* A search saves the command that replays its story as a comment (sim_finding.c). */
+static bool is_saved_for_program(const char *story)
+{
+    const char *command = strstr(story, "\n# raftctl sim --story ");
+    return command != NULL && memmem(command, 1 + strcspn(command + 1, "\n"), " -- ", 4) != NULL;
+}
+
 static int run_story(struct call *call, const char *path)
 {
     char *text = NULL;
@@ -578,6 +585,11 @@ static int run_story(struct call *call, const char *path)
     int code = sim_read_story(call, path, &text);
     if (code == EXIT_DONE) {
         code = play_story(call, text, strcmp(path, "-") == 0 ? "stdin" : path);
+    }
+
+    if (code == EXIT_DONE && is_saved_for_program(text)) {
+        sim_warn_always(call, "this story ran on the built-in Raft, not on the program that it was "
+                              "saved for; add -- PROGRAM, as the top of the file shows");
     }
 
     free(text);

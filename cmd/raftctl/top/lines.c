@@ -300,7 +300,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     } else if (model->mode == TOP_MODE_CUT) {
         top_pen_format(&pen, TOP_BOLD, ":partition cut n%u-n%u --add", model->selected,
                        model->cut_to);
-        top_pen_text(&pen, TOP_DIM, "  choose the peer (number or j/k), then Enter");
+        top_pen_text(&pen, TOP_DIM, "  type the peer's number, or j/k and Enter");
     } else if (prompt->state == TOP_RUN_RUNNING) {
         draw_unfinished(model, prompt->command, "running", &pen);
     } else if (prompt->state != TOP_RUN_NONE) {

@@ -127,7 +127,8 @@ static void explain_lost_store(const struct raft_supervisor *supervisor, struct 
     if (has_intact_majority(count)) {
         raft_text_format(
             text, bytes,
-            "its store is gone: put %s back, or delete all data: raftctl down, up --fresh", shown);
+            "its store is gone: put %s back, or delete all data: raftctl -c %s up --fresh --force",
+            shown, supervisor->paths.name);
     } else if (count->intact > 0) {
         raft_text_format(text, bytes,
                          "its store is gone, and only %u of %u voters have theirs: put %s back%s",
@@ -142,8 +143,8 @@ static void explain_lost_store(const struct raft_supervisor *supervisor, struct 
         raft_text_format(
             text, bytes,
             "the stores of all nodes are gone: put %s and the others back (is their disk "
-            "mounted?), or delete all data: raftctl down, up --fresh",
-            shown);
+            "mounted?), or delete all data: raftctl -c %s up --fresh --force",
+            shown, supervisor->paths.name);
     }
 }
 

@@ -79,6 +79,8 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev
 }
 
 @test "a page is still printed if the pager or the formatted text is missing" {
+  PAGER=false run -0 help_in_terminal raftctl
+  assert_output --partial NAME
   PAGER=no-such-pager run -0 help_in_terminal raftctl
   assert_line --partial "raftctl up 5 -d"
   PAGER=$CHECKOUT/LICENSE run -0 help_in_terminal raftctl # It cannot be executed.

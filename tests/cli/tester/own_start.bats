@@ -109,6 +109,20 @@ for line in map(json.loads, open("inits")):
   run -2 raftctl up 3 -d -- sh node.sh # This cluster has run.
 }
 
+@test "own nodes: a plain up retries a failed program, and a node count asks for built-in nodes" {
+  run -1 raftctl up 1 -d -- sh node.sh
+  run -1 raftctl up -d
+  assert_output --partial "node.sh does not exist"
+  run -0 raftctl up 1 -d
+  assert_output --partial "built-in nodes replace it"
+  raftctl put colour green
+
+  run -1 raftctl -c socket up 1 -d -- python3 node.py '{port}'
+  assert_output --partial "node.py does not exist"
+  run -1 raftctl -c library up 1 -d --embedded -- python3 node.py '{id}' '{folder}'
+  assert_output --partial "node.py does not exist"
+}
+
 @test "own nodes: a failed cluster is not replaced after the user has put data into it" {
   run -1 raftctl up 1 -d -- sh node.sh
   local folder

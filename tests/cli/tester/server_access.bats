@@ -97,7 +97,7 @@ END
   run -1 raftctl put a "$(printf %0600d 1)"
   assert_output --partial 'request is too large'
   run -0 raftctl up 1 -d --like etcd
-  assert_output --partial 'keeps the flags after -- that it was created with; to delete the data and start over, use up --fresh --force'
+  assert_output --partial 'keeps the flags after -- that it was created with; to delete the data and start over, repeat this command with --fresh --force'
   run -2 raftctl up 1 -d --like etcd -- --max-request-bytes 900
   assert_output --partial 'has different arguments after --'
 }
