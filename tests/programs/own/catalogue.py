@@ -53,7 +53,7 @@ CATALOGUE = {
     "voter_forgets_snapshot_term": (LAB, "NuRaft pull request 668", (
         "own := r.termAt(r.last())", "own := r.termAt(r.last()); if len(r.Log) == 1 { own = 0 }")),
     "append_before_snapshot": (LAB, "RedisLabs/raft issue 49", ("prev < r.Base || ", "")),
-    # These ten were written after the search; tests/bench/README.md has their first result.
+    # These ten were written after the search had been tuned on the others.
     "heartbeat_not_compared": (LAB, GUIDE, (
         "|| r.termAt(prev) !=", "|| len(args.Entries) > 0 && r.termAt(prev) !=")),
     "match_not_reset": (LAB, GUIDE, (
