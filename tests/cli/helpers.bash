@@ -19,3 +19,6 @@ as_user() {
   env -u RAFTCTL_SHOW_LOGS -u RAFTCTL_TEST_ARTIFACTS -u RAFTCTL_HOME -u BATS_TEST_NAME \
     -u BATS_TEST_TIMEOUT -u BATS_NO_PARALLELIZE_WITHIN_FILE "$@" 3>&-
 }
+
+# write_tests FILE: the head of `help bats`, then stdin. bats would take a line with @test for one of this file.
+write_tests() { { raftctl help bats | sed '/^setup/,$d' && sed 's/^AT/@/'; } > "$1"; }

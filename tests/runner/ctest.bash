@@ -33,7 +33,7 @@ run_ctest() {
   show_activity "$label" "$log"
   select_tests "$1" "$label"
   "$runner/measure" "$work/times" "$label" ctest "${selection[@]}" \
-    -j "$(($(nproc) + 1))" --output-on-failure >"$log" 2>&1 </dev/null || status=$?
+    -j "$(($(nproc) * 2))" --output-on-failure >"$log" 2>&1 </dev/null || status=$?
   show_activity
   awk -v label="$label" '$2 == "Test" && $3 ~ /^#/ && $NF == "sec" { print "-", $(NF - 1), label, $4 }' "$log" >>"$work/times"
   if [[ -r $dir/Testing/Temporary/LastTest.log ]]; then

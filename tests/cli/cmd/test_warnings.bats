@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# Which commands record a warning for the author of a test. helpers.bats tests how the libraries report it.
+# Which commands record a warning for the author of a test. helpers_strict.bats tests how the libraries report it.
 # bats file_tags=cmd
 load ../cli.bash
 load ../calm.bash

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Nodes are added and removed while the cluster serves clients. A node that stalls for an election timeout counts as
 # down, and the leader may then refuse a change, so the tests avoid short timeouts where that matters.
-# bats file_tags=library,quick
+# bats file_tags=library
 load ../cli.bash
 
 setup() { cluster_home; }

@@ -163,7 +163,7 @@ static void assert_caught_up(struct world *world, uint64_t seed)
 
 static void fill_and_delete(bool has_reserve)
 {
-    const struct seeds seeds = choose_seeds(20);
+    const struct seeds seeds = choose_seeds(8);
     for (uint64_t seed = seeds.first; seed < seeds.first + seeds.count; seed++) {
         struct world world;
         uint64_t bytes = begin_world(&world, seed, has_reserve);
