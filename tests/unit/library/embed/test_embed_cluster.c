@@ -96,7 +96,7 @@ static void start(uint32_t id, uint32_t founders, const char *reply)
     }
 }
 
-static void stop(uint32_t id)
+static void stop_node(uint32_t id)
 {
     raftctl_close(programs[id].node);
     programs[id].node = NULL;
@@ -105,7 +105,7 @@ static void stop(uint32_t id)
 static int stop_all(void **state)
 {
     for (uint32_t id = 1; id <= NODES; id++) {
-        stop(id);
+        stop_node(id);
     }
     digest = NULL;
     awaited_word = NULL;
@@ -152,7 +152,7 @@ static void a_new_leader_reports_who_is_silent_and_who_returns(void **state)
         start(id, NODES, "ok");
     }
     uint32_t former = await_leader();
-    stop(former);
+    stop_node(former);
 
     uint32_t other = former % NODES + 1;
     uint32_t third = other % NODES + 1;
@@ -220,7 +220,7 @@ static void a_voter_that_answers_stays_while_its_replacement_joins(void **state)
         assert_true(error == RAFTCTL_BUSY || error == RAFTCTL_NO_LEADER);
     }
 
-    stop(3);
+    stop_node(3);
     AWAIT(change_at_leader(3, NULL) == RAFTCTL_OK);
     AWAIT(change_at_leader(4, NULL) == RAFTCTL_OK);
 }
