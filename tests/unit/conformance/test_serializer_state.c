@@ -23,6 +23,24 @@ static enum raft_error decode(const struct raft_serializer *serializer, const ch
     return error;
 }
 
+/* Compares field by field, because a copy of a struct need not keep its padding. */
+static void assert_same_state(const struct raft_state *got, const struct raft_state *wanted)
+{
+    assert_int_equal(got->features, wanted->features);
+    assert_int_equal(got->known, wanted->known);
+    assert_int_equal(got->differs, wanted->differs);
+    assert_int_equal(got->equal, wanted->equal);
+    assert_memory_equal(got->digests, wanted->digests, sizeof got->digests);
+    assert_int_equal(got->former, wanted->former);
+    assert_int_equal(got->lost, wanted->lost);
+    assert_int_equal(got->removed, wanted->removed);
+    assert_int_equal(got->extent, wanted->extent);
+    assert_int_equal(got->asks, wanted->asks);
+    assert_int_equal(got->awaits, wanted->awaits);
+    assert_int_equal(got->commit, wanted->commit);
+    assert_int_equal(got->commit_of_others, wanted->commit_of_others);
+}
+
 static void check_round_trip(const struct raft_serializer *serializer)
 {
     char body[512];
@@ -30,7 +48,7 @@ static void check_round_trip(const struct raft_serializer *serializer)
     const struct raft_packet sent = make_sample(18);
     size_t bytes = serializer->ops->encode(serializer, &sent, body, sizeof body);
     assert_int_equal(decode(serializer, body, bytes, &got), RAFT_OK);
-    assert_memory_equal(&got, &sent.state, sizeof got);
+    assert_same_state(&got, &sent.state);
 }
 
 static void check_fields(const struct raft_serializer *serializer, const char *body, size_t bytes)
@@ -38,7 +56,7 @@ static void check_fields(const struct raft_serializer *serializer, const char *b
     const struct raft_state features = {.features = 5};
     struct raft_state got;
     assert_int_equal(decode(serializer, body, bytes, &got), RAFT_OK);
-    assert_memory_equal(&got, &features, sizeof got);
+    assert_same_state(&got, &features);
     for (size_t cut = 0; cut < bytes; cut++) {
         assert_int_equal(decode(serializer, body, cut, &got), RAFT_MALFORMED);
     }
