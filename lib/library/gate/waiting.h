@@ -18,8 +18,8 @@
 struct raft_operation *raft_waiting_make_term(const struct raft_operations *queue);
 void raft_waiting_note_term(struct raft_operations *queue, const struct raft_operation *term);
 
-/* Removes a snapshot from the queue and returns it; NULL if there is none. One that the node has
- * taken itself gets the error RAFT_FULL, because it may include entries that are not stored. */
+/* Removes the first snapshot from the queue and returns it, or NULL. The node's own snapshot is
+ * marked as failed with RAFT_FULL, because it may include entries that are not on disk yet. */
 struct raft_operation *raft_waiting_take_store(struct raft_operations *queue);
 
 /* If a write replaces the whole log with a snapshot, moves it to the front and frees the writes
