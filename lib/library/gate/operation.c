@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 
-enum { READ_ENTRIES_MAX = 4096, SMALL_BYTES_MAX = 256 * 1024 };
+enum { READ_ENTRIES_MAX = 4096 };
 
 void raft_operation_push(struct raft_operations *queue, struct raft_operation *operation)
 {
@@ -245,22 +245,6 @@ void raft_operation_deliver(struct raft_operation *operation,
     } else {
         (void)raft_gate_give(gate, &operation->input); /* It calls deliver(), now or later. */
     }
-}
-
-bool raft_operation_are_small(const struct raft_operations *queue)
-{
-    size_t bytes = 0;
-    const struct raft_operation *at = queue->head;
-
-    while (at != NULL && at->kind == RAFT_OPERATION_PERSIST && at->write.install == NULL &&
-           bytes <= SMALL_BYTES_MAX) {
-        for (uint32_t i = 0; i < at->write.count; i++) {
-            bytes += at->write.entries[i].bytes;
-        }
-        at = at->next;
-    }
-
-    return at == NULL && bytes <= SMALL_BYTES_MAX;
 }
 
 /* -- the writer port ----------------------------------------------------------------------------*/

@@ -86,8 +86,6 @@ void raft_operation_read(struct raft_operation *operation, struct raft_log *log)
  * gate and may have to wait there. */
 void raft_operation_deliver(struct raft_operation *operation,
                             const struct raft_operation_sink *sink, struct raft_gate *gate);
-/* Returns whether all are writes without a snapshot, and not too many bytes. */
-bool raft_operation_are_small(const struct raft_operations *queue);
 
 void raft_operation_push(struct raft_operations *queue, struct raft_operation *operation);
 void raft_operation_push_front(struct raft_operations *queue, struct raft_operation *operation);

@@ -30,8 +30,7 @@
 
 enum {
     JOURNAL_BYTES_DEFAULT = 16 * 1024 * 1024,
-    WRITES_BEFORE_JOURNAL = 32, /* before the file is made */
-    ROOM_SHARE = 8              /* raft_log_is_quick() needs 1/8 of the journal to be free */
+    WRITES_BEFORE_JOURNAL = 32 /* before the file is made */
 };
 
 static const struct raft_log_ops journal_ops;
@@ -267,13 +266,6 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
 
     raft_log_journal_break_if_fatal(self, error);
     return error;
-}
-
-bool raft_log_is_quick(const struct raft_log *log)
-{
-    const struct raft_log_journal *self = (const struct raft_log_journal *)log;
-    return log->ops == &journal_ops && self->is_active && !self->is_broken &&
-           raft_journal_has_room(self->journal, self->journal->bytes / ROOM_SHARE);
 }
 
 struct raft_log_journal *raft_log_journal_find(struct raft_log *log)

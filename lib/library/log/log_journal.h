@@ -117,8 +117,4 @@ struct raft_log_journal *raft_log_journal_find(struct raft_log *log);
 void raft_log_journal_keep_reserve(struct raft_log_journal *self);
 uint64_t raft_log_journal_copy_room(const struct raft_log_journal *self);
 
-/* Whether the next writes of a log need only one disk sync: it has a journal with room. False for
- * any other log. */
-bool raft_log_is_quick(const struct raft_log *log);
-
 #endif

@@ -299,7 +299,6 @@ struct raft_server {
     uint64_t slice_began_ns; /* by the coarse clock, see raft_server_must_yield() */
     bool is_disk_full;       /* as it was reported */
     bool has_warned_of_room; /* for a snapshot */
-    bool has_requests;       /* of HTTP or the control socket, since the last round */
     uint32_t backlog;        /* rounds in a row that left datagrams unread */
     struct {
         enum raft_handover_phase phase;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes and reads the log for the event loop. The loop collects the operations of a turn in the
- * queue `gathered`. From there an operation takes one of three ways to raft_server_log_deliver():
- * - Usually: `requested`, the log's thread, `finished`.
- * - A small write, if that thread is idle and the disk is quick: the loop itself, `written`.
- * - A snapshot: `requested`, `images`, a second thread (the worker), and then the usual way.
+ * queue `gathered`. From there an operation passes through `requested`, the log's thread and
+ * `finished` to raft_server_log_deliver(). A snapshot first takes a detour through `images` and a
+ * second thread, the worker.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -20,14 +19,14 @@
 #include "log/worker.h"
 #include "server/internal.h"
 
-enum { BATCH_MAX = 256, FULL_RETRY_MS = 100, SLOW_NS = 2000000, BACKOFF_MAX = 32 };
+enum { BATCH_MAX = 256, FULL_RETRY_MS = 100 };
 
 enum { FOLDER_MS = 1000 };    /* between two checks of the data folder */
 enum { PREPARE_VERSION = 3 }; /* the first version of raft_log_ops with prepare() */
 
 struct raft_server_log_thread {
     struct raft_operation_writer port; /* first, for the cast in request() */
-    struct raft_log *log;              /* the loop writes to it only while is_loop_writing */
+    struct raft_log *log;
     struct raft_server_log_sink sink;
     pthread_t thread;
     pthread_mutex_t mutex; /* guards the fields from requested to is_stopping */
@@ -36,10 +35,7 @@ struct raft_server_log_thread {
     struct raft_operations finished;
     uint64_t open;                   /* operations that were requested and have not finished */
     uint64_t preparing;              /* of these, snapshots whose images are being stored */
-    bool is_loop_writing;            /* the thread must wait meanwhile */
     enum raft_space space;           /* as it was reported */
-    bool is_renewing;                /* the thread uses the log for raft_log_renew_reserve() */
-    bool is_slow;                    /* the thread's last write took more than SLOW_NS */
     struct raft_operations images;   /* snapshots whose images the worker stores, one by one */
     struct raft_worker *worker;      /* stores a snapshot's bytes, so that no write waits */
     raft_index installed;            /* index of the newest snapshot from a leader */
@@ -52,9 +48,6 @@ struct raft_server_log_thread {
     /* Only the loop's thread uses the rest. */
     bool is_gathering; /* requests wait for the end of the turn */
     struct raft_operations gathered;
-    uint32_t writes_to_skip;        /* left to the thread, because the disk was slow */
-    uint32_t backoff;               /* writes_to_skip after the next slow write */
-    struct raft_operations written; /* by the loop itself, and not yet given to the node */
 };
 
 /* Unlocks before it wakes the loop, so that the loop does not wait for the lock. */
@@ -143,10 +136,8 @@ static void renew_reserve(struct raft_server_log_thread *thread)
 }
 
 static enum raft_error write_log(struct raft_server_log_thread *thread,
-                                 const struct raft_log_write *writes, uint32_t count,
-                                 uint64_t *took_ns)
+                                 const struct raft_log_write *writes, uint32_t count)
 {
-    uint64_t begin = raft_clock_ns();
     if (thread->sink.writing != NULL) {
         thread->sink.writing(thread->sink.outcomes.context, true);
     }
@@ -156,7 +147,6 @@ static enum raft_error write_log(struct raft_server_log_thread *thread,
     if (thread->sink.writing != NULL) {
         thread->sink.writing(thread->sink.outcomes.context, false);
     }
-    *took_ns = raft_clock_ns() - begin;
     return error;
 }
 
@@ -175,15 +165,15 @@ static void watch_folder(struct raft_server_log_thread *thread)
         return;
     }
 
-    /* The reserve is left alone while the loop writes to the log, or while a write waits for
-     * space. */
-    thread->is_renewing = !thread->is_loop_writing && thread->space != RAFT_SPACE_GONE;
     raft_unlock(&thread->mutex);
 
     bool is_lost = raft_folder_check(raft_log_folder(thread->log)) != NULL;
     if (is_lost) {
         report_failure(thread, RAFT_IO);
-    } else if (thread->is_renewing) {
+    }
+
+    /* The reserve is left alone while a write waits for space. */
+    if (!is_lost && thread->space != RAFT_SPACE_GONE) {
         renew_reserve(thread);
     }
 
@@ -192,7 +182,6 @@ static void watch_folder(struct raft_server_log_thread *thread)
     thread->folder_check_at = raft_clock_after(pause_ms);
 
     raft_lock(&thread->mutex);
-    thread->is_renewing = false;
     thread->is_stopping = thread->is_stopping || is_lost;
 }
 
@@ -204,7 +193,7 @@ static uint32_t await_batch(struct raft_server_log_thread *thread, struct raft_o
 
     raft_lock(&thread->mutex);
     watch_folder(thread);
-    while ((thread->requested.head == NULL || thread->is_loop_writing) && !thread->is_stopping) {
+    while (thread->requested.head == NULL && !thread->is_stopping) {
         int failed =
             pthread_cond_timedwait(&thread->has_work, &thread->mutex, &thread->folder_check_at);
         ASSERT(failed == 0 || failed == ETIMEDOUT);
@@ -253,12 +242,7 @@ static enum raft_error write_batch(struct raft_server_log_thread *thread,
         }
     }
 
-    uint64_t took_ns;
-    enum raft_error error = write_log(thread, writes, count, &took_ns);
-    raft_lock(&thread->mutex);
-    thread->is_slow = took_ns > SLOW_NS;
-    raft_unlock(&thread->mutex);
-
+    enum raft_error error = write_log(thread, writes, count);
     bool is_newly_low = thread->space == RAFT_SPACE_ENOUGH && raft_log_lacks_reserve(thread->log);
 
     /* The write may have used up the reserve, or it has succeeded after the disk was full. */
@@ -378,8 +362,7 @@ static enum raft_error store_term(struct raft_server_log_thread *thread)
         return RAFT_OK;
     }
 
-    uint64_t took_ns;
-    enum raft_error error = write_log(thread, &term->write, 1, &took_ns);
+    enum raft_error error = write_log(thread, &term->write, 1);
     if (error != RAFT_OK) {
         raft_operation_free(term);
         return error == RAFT_FULL ? RAFT_OK : error;
@@ -436,106 +419,7 @@ static void *run_thread(void *context)
     return NULL;
 }
 
-/* -- on the loop's thread: its own writes, start and end, outcomes ------------------------------*/
-
-static void ask_thread_to_end(struct raft_server_log_thread *thread)
-{
-    raft_lock(&thread->mutex);
-    thread->is_stopping = true;
-    raft_wake(&thread->has_work);
-    raft_unlock(&thread->mutex);
-}
-
-/* Takes the log for the loop if only small writes are gathered and the thread is idle: all its open
- * operations are with the worker. Then give_log_back() must follow. */
-static bool acquire_log(struct raft_server_log_thread *thread)
-{
-    if (thread->gathered.head == NULL || !thread->is_running || thread->sink.is_quick == NULL ||
-        !raft_operation_are_small(&thread->gathered)) {
-        return false;
-    }
-
-    if (thread->writes_to_skip > 0) {
-        thread->writes_to_skip--;
-        return false;
-    }
-
-    raft_lock(&thread->mutex);
-
-    /* The loop may write only if that keeps the order of the results: no earlier operation is open
-     * or waits for its delivery. The thread must not be using the log or ending. The write must be
-     * quick, and the reserve complete, because only the thread renews it. */
-    thread->is_loop_writing = thread->open == thread->preparing && thread->finished.head == NULL &&
-                              !thread->is_stopping && !thread->is_slow && !thread->is_renewing &&
-                              thread->sink.is_quick(thread->log) &&
-                              !raft_log_lacks_reserve(thread->log);
-    raft_unlock(&thread->mutex);
-    return thread->is_loop_writing;
-}
-
-/* After a slow write of its own, the loop leaves `backoff` writes to the log's thread. This number
- * begins at 0. Each slow write about doubles it, and each quick one lowers it. */
-static void update_backoff(struct raft_server_log_thread *thread, uint64_t took_ns)
-{
-    if (took_ns <= SLOW_NS) {
-        if (thread->backoff > 0) {
-            thread->backoff--;
-        }
-        return;
-    }
-
-    thread->writes_to_skip = thread->backoff;
-    thread->backoff = thread->backoff < BACKOFF_MAX / 2 ? 2 * thread->backoff + 1 : BACKOFF_MAX;
-}
-
-static void give_log_back(struct raft_server_log_thread *thread)
-{
-    raft_lock(&thread->mutex);
-    thread->is_loop_writing = false;
-    if (thread->requested.head != NULL) {
-        raft_wake(&thread->has_work);
-    }
-    raft_unlock(&thread->mutex);
-}
-
-bool raft_server_log_write(struct raft_server_log_thread *thread)
-{
-    struct raft_log_write writes[BATCH_MAX];
-    uint32_t count = 0;
-    if (!acquire_log(thread)) {
-        return false;
-    }
-
-    struct raft_operation *last = thread->gathered.head;
-    writes[count++] = last->write;
-    while (last->next != NULL && count < BATCH_MAX) {
-        last = last->next;
-        writes[count++] = last->write;
-    }
-
-    uint64_t took_ns;
-    enum raft_error error = write_log(thread, writes, count, &took_ns);
-    update_backoff(thread, took_ns);
-
-    if (error != RAFT_OK && error != RAFT_FULL) {
-        ask_thread_to_end(thread); /* Nothing may be written after a failed write. */
-        report_failure(thread, error);
-    }
-    give_log_back(thread);
-
-    if (error != RAFT_OK) {
-        return false; /* If the disk is full, the thread tries again. */
-    }
-
-    /* Only the last operation is reported, which implies the earlier ones. */
-    struct raft_operation *operation = raft_operation_pop(&thread->gathered);
-    while (operation != last) {
-        raft_operation_free(operation);
-        operation = raft_operation_pop(&thread->gathered);
-    }
-    raft_operation_push(&thread->written, operation);
-    return true;
-}
+/* -- on the loop's thread: start and end, outcomes ----------------------------------------------*/
 
 struct raft_server_log_thread *raft_server_log_create(struct raft_log *log,
                                                       const struct raft_server_log_sink *sink)
@@ -580,7 +464,11 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
         return;
     }
 
-    ask_thread_to_end(ended);
+    raft_lock(&ended->mutex);
+    ended->is_stopping = true;
+    raft_wake(&ended->has_work);
+    raft_unlock(&ended->mutex);
+
     int failed = ended->is_running ? pthread_join(ended->thread, NULL) : 0;
     raft_worker_free(&ended->worker);
     failed |= pthread_cond_destroy(&ended->has_work);
@@ -591,7 +479,6 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
     raft_operation_free_all(&ended->gathered);
     raft_operation_free_all(&ended->requested);
     raft_operation_free_all(&ended->finished);
-    raft_operation_free_all(&ended->written);
     (void)close(ended->finished_fd); /* no thread writes to it any more */
     free(ended);
     *thread = NULL;
@@ -600,10 +487,6 @@ void raft_server_log_free(struct raft_server_log_thread **thread)
 void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_gate *gate)
 {
     uint64_t ignored;
-    struct raft_operation *operation;
-    struct raft_operations written = thread->written;
-    thread->written = (struct raft_operations){.head = NULL};
-
     raft_lock(&thread->mutex);
     struct raft_operations finished = thread->finished;
     thread->finished = (struct raft_operations){.head = NULL};
@@ -612,10 +495,8 @@ void raft_server_log_deliver(struct raft_server_log_thread *thread, struct raft_
     }
     raft_unlock(&thread->mutex);
 
-    /* The loop's own writes come first: it writes only while `finished` is empty, so they are
-     * older. */
-    while ((operation = raft_operation_pop(&written)) != NULL ||
-           (operation = raft_operation_pop(&finished)) != NULL) {
+    struct raft_operation *operation;
+    while ((operation = raft_operation_pop(&finished)) != NULL) {
         raft_operation_deliver(operation, &thread->sink.outcomes, gate);
     }
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Implements the writer port (log/writer.h): writes and reads the log for the node, and reports
- * each result later. A thread does all that may take long. While the disk is quick, the loop's
- * thread writes small batches itself, which saves two switches between threads.
- * A "persist" is one atomic write to the log.
+ * each result later. A thread does all of this work. The event loop never writes, not even to a
+ * disk that has always been quick: any sync may take longer than the election timeout, and a loop
+ * that waits for it neither sends nor answers heartbeats. A "persist" is one atomic write to the
+ * log.
  */
 #ifndef RAFT_SERVER_LOG_THREAD_H
 #define RAFT_SERVER_LOG_THREAD_H
@@ -14,10 +15,7 @@ struct raft_server_log_thread;
 
 struct raft_server_log_sink {
     struct raft_operation_sink outcomes; /* called on the loop's thread */
-    /* Returns whether a write needs at most one disk sync, so that the loop's thread may do it.
-     * NULL = never. */
-    bool (*is_quick)(const struct raft_log *log);
-    /* Called before and after each write, on the thread that writes. May be NULL. */
+    /* Called before and after each write, on the log's thread. May be NULL. */
     void (*writing)(void *context, bool begins);
 };
 
@@ -27,9 +25,6 @@ struct raft_writer *raft_server_log_writer(struct raft_server_log_thread *thread
 /* From gather to release, requests wait, so that one disk sync serves all of a turn. */
 void raft_server_log_gather(struct raft_server_log_thread *thread);
 void raft_server_log_release(struct raft_server_log_thread *thread);
-/* Writes the gathered persists at once, on the loop's thread. Returns false if it did not, for
- * example because the log's thread is busy or the disk is slow. Then call release. */
-bool raft_server_log_write(struct raft_server_log_thread *thread);
 /* Readable when an operation has finished; then call deliver. */
 int raft_server_log_fd(const struct raft_server_log_thread *thread);
 /* Gives the outcomes to the node, through its gate. */

@@ -83,7 +83,6 @@ void raft_server_turn_begin(struct raft_server *server)
 /* A request has reached the node between two turns. Asks for a turn, which sends its entries. */
 void raft_server_turn_end(struct raft_server *server)
 {
-    server->has_requests = true;
     raft_server_loop_wake_soon(server->loop);
 }
 
@@ -154,19 +153,7 @@ static bool run_round(struct raft_server *server, bool was_empty)
     }
 
     raft_node_release(server->node);
-
-    /* While requests arrive, the write is left to the log's thread, so that the loop can read more
-     * of them. Otherwise the loop writes by itself, which saves two wake-ups. */
-    bool has_requests = server->has_requests;
-    server->has_requests = false;
-    if (has_requests || !raft_server_log_write(server->log_thread)) {
-        return had_mailbox_requests;
-    }
-
-    begin_slice(server);
-    raft_node_gather(server->node);
-    raft_server_log_deliver(server->log_thread, server->gate); /* reports this write at once */
-    return true;
+    return had_mailbox_requests;
 }
 
 static void run_turn(struct raft_server *server, bool was_empty)
@@ -250,7 +237,7 @@ static void fail_on_log_error(void *context, enum raft_error error)
     raft_server_fail(server, RAFT_TROUBLE_LOG_FAILED, error, text);
 }
 
-/* Called on the thread that writes. */
+/* Called on the log's thread. */
 static void on_writing(void *context, bool begins)
 {
     const struct raft_server *server = context;
@@ -363,7 +350,6 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
                                                            .image = on_image,
                                                            .space = raft_server_note_space,
                                                            .failed = fail_on_log_error},
-                                              .is_quick = raft_log_is_quick,
                                               .writing = on_writing};
 
     server->log_thread = raft_server_log_create(options->log, &sink);

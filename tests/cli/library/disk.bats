@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # bats file_tags=library
 load ../cli.bash
+load ../calm.bash
 
 # A library between the nodes and the kernel: a write to the disk of n2 takes 30 ms while the file $DISK/n2.slow exists,
 # 200 ms with $DISK/n2.slower, and does not finish while $DISK/n2.hang exists.
@@ -114,6 +115,24 @@ leader_health() { curl -fsS "http://$(raftctl status "$(leader)" -o http)/health
   raftctl partition isolate n1
   run -0 raftctl faults
   assert_line --regexp '^f2 +disk-hold +n2 '
+}
+
+@test "nodes whose quick disks suddenly hang keep handling messages and requests" {
+  [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
+  calm_file > "$RAFTCTL_HOME/calm.yaml"
+  cluster_up -f "$RAFTCTL_HOME/calm.yaml" --disk-faults
+  for _ in {1..80}; do raftctl put key warm; done # The nodes then have journals.
+  wait_for converged
+  commit=$(raftctl status n1 -o commit)
+
+  raftctl disk all hold
+  raftctl put key value -t 60 > /dev/null 3>&- &
+  writer=$!
+  wait_for "last n1>$commit" "last n2>$commit" "last n3>$commit"
+  for node in n1 n2 n3; do raftctl inspect "$node"; done
+
+  raftctl heal
+  wait "$writer"
 }
 
 @test "a leader with a held disk can be frozen, and start and chaos name the fault" {

@@ -56,10 +56,7 @@ begin_single() {
 @test "drain: a stopped leader waits for syncs that take longer than its election timeout" {
   [[ $HOSTTYPE == x86_64 ]] || skip "disk faults need x86-64"
   begin_single --disk-faults
-
-  # After these writes the node has a journal, and leaves its slow disk to the log's thread.
-  raftctl disk n1 delay=5ms
-  for _ in {1..40}; do raftctl queue put jobs one; done
+  for _ in {1..40}; do raftctl queue put jobs one; done # The node then has a journal.
   last=$(raftctl status n1 -o commit)
   raftctl disk n1 delay=700ms
   curl --noproxy '*' -si -X POST "http://$address/message/jobs" > response 3>&- &

@@ -299,25 +299,6 @@ static void a_failure_and_a_read_of_the_host_pass_a_closed_gate(void **state)
     assert_int_equal(count, 2);
 }
 
-/* The event loop makes only small writes itself. */
-static void small_writes_have_256_KiB_together_and_no_snapshot(void **state)
-{
-    const struct raft_entry entries[2] = {{.bytes = 64 * 1024}, {.bytes = 64 * 1024}};
-    struct raft_operations queue = {.head = NULL};
-    (void)state;
-    for (uint64_t seq = 1; seq <= 2; seq++) {
-        raft_operation_push(
-            &queue,
-            raft_operation_persist(seq, &(struct raft_log_write){.entries = entries, .count = 2}));
-    }
-    assert_true(raft_operation_are_small(&queue));
-    queue.tail->copied[1].bytes++;
-    assert_false(raft_operation_are_small(&queue));
-    queue.tail->write = (struct raft_log_write){.install = &(struct raft_snapshot){.index = 1}};
-    assert_false(raft_operation_are_small(&queue));
-    raft_operation_free_all(&queue);
-}
-
 static void expect_payload(void *context, const struct raft_packet *packet,
                            const struct raft_address *address)
 {
@@ -370,7 +351,6 @@ int main(void)
         TEST(delays_add_up_and_the_earliest_message_is_next),
         TEST(inputs_are_ordered_by_kind_and_then_by_time),
         TEST(a_failure_and_a_read_of_the_host_pass_a_closed_gate),
-        TEST(small_writes_have_256_KiB_together_and_no_snapshot),
         TEST(a_held_packet_has_its_own_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -247,22 +247,11 @@ static void the_journal_is_copied_before_it_is_full(void **state)
     }
 }
 
-/* The journal has 16 blocks. A frame with an eighth of its bytes takes three. */
-static void a_log_is_quick_only_with_a_journal_that_works(void **state)
+static void a_broken_log_refuses_a_compaction(void **state)
 {
     struct fixture *fixture = *state;
-    assert_int_equal(open_log(fixture), RAFT_OK);
-    assert_false(raft_log_is_quick(fixture->log));
-    assert_int_equal(raft_log_load(fixture->log, &fixture->state), RAFT_OK);
-    struct raft_log_journal *log = (struct raft_log_journal *)fixture->log;
-    const struct raft_journal_place head = log->journal->head;
-    for (uint64_t blocks = 13; blocks <= 14; blocks++) {
-        log->journal->head.position = blocks * BLOCK;
-        assert_int_equal(raft_log_is_quick(fixture->log), blocks == 13);
-    }
-    log->journal->head = head;
-    log->is_broken = true;
-    assert_false(raft_log_is_quick(fixture->log));
+    open_and_load(fixture);
+    raft_log_journal_find(fixture->log)->is_broken = true;
     const struct raft_snapshot snapshot = {.index = 1, .term = 4, .bytes = 1};
     assert_int_equal(raft_log_compact(fixture->log, &snapshot, "x", 1), RAFT_IO);
 }
@@ -335,7 +324,7 @@ static void a_journal_that_cannot_be_made_is_tried_again_much_later(void **state
         assert_int_equal(append_one(fixture->log, 2 * round + 1), RAFT_OK);
         raft_worker_wait(log->worker);
         assert_int_equal(append_one(fixture->log, 2 * round + 2), RAFT_OK);
-        assert_int_equal(raft_log_is_quick(fixture->log), round == 1);
+        assert_int_equal(log->is_active, round == 1);
         assert_true(round == 1 || (log->writes_left > 4000 && rmdir(path) == 0));
     }
     (void)snprintf(path, sizeof path, "%s/journal", fixture->directory);
@@ -355,7 +344,7 @@ int main(void)
         CASE(a_snapshot_for_an_app_on_disk_does_not_depend_on_the_journal),
         cmocka_unit_test_setup_teardown(a_new_journal_has_whole_blocks, setup, teardown),
         CASE(the_journal_is_copied_before_it_is_full),
-        CASE(a_log_is_quick_only_with_a_journal_that_works),
+        CASE(a_broken_log_refuses_a_compaction),
         CASE(an_installed_snapshot_for_an_app_on_disk_goes_to_the_store),
         CASE(snapshots_go_on_when_they_have_filled_the_journal),
         CASE(a_reader_notices_that_the_journal_was_copied_meanwhile),

@@ -52,7 +52,7 @@ static int close_log(void **state)
 
 static void use_journal(void)
 {
-    while (!raft_log_is_quick(opened)) {
+    while (!raft_log_journal_find(opened)->is_active) {
         assert_int_equal(write_once(), RAFT_OK);
     }
 }

@@ -56,7 +56,7 @@ static uint64_t start(void)
     do {
         const struct raft_log_write write = {.term = ++state.term};
         assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
-    } while (!raft_log_is_quick(opened));
+    } while (!raft_log_journal_find(opened)->is_active);
     await_file_clock();
     return label.folder;
 }
@@ -240,7 +240,7 @@ static void a_compaction_that_starts_the_journal_renews_the_origin(void **state)
     }
     run("rmdir n1/origin.0");
     assert_int_equal(raft_log_compact(opened, &snapshot, "x", 2), RAFT_OK);
-    assert_true(raft_log_is_quick(opened));
+    assert_true(raft_log_journal_find(opened)->is_active);
     run("[ -f n1/origin.0 ]; [ ! -e n1/origin.1 ]");
     raft_log_close(&opened);
     assert_int_equal(start_and_stop(), FIRST_ID);

@@ -56,7 +56,7 @@ static bool open_disk(struct fixture *fixture)
 {
     return open_log(fixture) == RAFT_OK &&
            raft_log_load(fixture->log, &fixture->state) == RAFT_OK &&
-           raft_log_is_quick(fixture->log) == fixture->has_journal;
+           raft_log_journal_find(fixture->log)->is_active == fixture->has_journal;
 }
 
 static uint64_t count_frames(const struct fixture *fixture)

@@ -126,7 +126,7 @@ static void last_write_is_synced_before_the_journal_is_used(void **state)
     fixture->options.journal_bytes = 65536;
     watch(fixture, "last_write");
     open_and_load(fixture);
-    while (!raft_log_is_quick(fixture->log)) {
+    while (!raft_log_journal_find(fixture->log)->is_active) {
         write_term(fixture);
     }
     assert_true(is_watched_synced);

@@ -3,29 +3,7 @@
  * The log's thread: persists complete in order, one write contains all waiting persists, a full
  * disk is retried, and any other error ends the thread.
  */
-#include <sys/syscall.h>
-
 #include "unit/library/server/log_thread_fixture.h"
-
-static _Atomic uint64_t write_ns;          /* how long each write seems to take */
-static _Thread_local bool is_timed;        /* this thread's next reading ends a write */
-static _Thread_local struct timespec last; /* its last reading of the clock */
-
-/* Replaces the function of the C library: the load of the machine makes no write slow. */
-int clock_gettime(clockid_t id, struct timespec *time)
-{
-    int result = is_timed ? 0 : (int)syscall(SYS_clock_gettime, id, &last);
-    *time = last;
-    time->tv_nsec += is_timed ? (long)write_ns : 0; /* Only the sum is used. */
-    is_timed = false;
-    return result;
-}
-
-static void note_writing(void *context, bool begins)
-{
-    (void)context;
-    is_timed = !begins;
-}
 
 static void test_waiting_persists_become_one_write(void **state)
 {
@@ -105,133 +83,6 @@ static void test_a_read_sees_every_write_before_it(void **state)
     assert_int_equal(told_error, RAFT_NOT_FOUND);
 }
 
-static bool is_quick(const struct raft_log *log)
-{
-    (void)log;
-    return true;
-}
-
-/* Replaces the thread by one whose log the loop may write to. */
-static void start_quick_thread(void)
-{
-    struct raft_server_log_sink quick = sink;
-    quick.is_quick = is_quick;
-    quick.writing = note_writing;
-    write_ns = 0;
-    raft_server_log_free(&thread);
-    thread = raft_server_log_create(&gate.log, &quick);
-    raft_server_log_start(thread);
-    raft_server_log_gather(thread);
-}
-
-static void test_the_loop_writes_to_a_quick_log(void **state)
-{
-    (void)state;
-    raft_server_log_start(thread);
-    raft_server_log_gather(thread);
-    submit(1);
-    assert_false(raft_server_log_write(thread)); /* This log may be slow. */
-    start_quick_thread();
-    assert_false(raft_server_log_write(thread)); /* There is nothing to write. */
-    submit(1);
-    submit(2);
-    assert_true(raft_server_log_write(thread));
-    assert_int_equal(gate.sizes[0], 2);
-    raft_server_log_deliver(thread, door);
-    assert_int_equal(told_count, 1);
-    assert_int_equal(told[0].number, 2);
-    submit(3);
-    ask_for(70, 5);
-    assert_false(raft_server_log_write(thread)); /* The read is for the thread. */
-    raft_server_log_release(thread);
-    wait_for('r', 70);
-    assert_int_equal(told_entry.term, 3);
-}
-
-/* Otherwise the node would hear of the later write first. */
-static void test_the_loop_writes_after_the_outcome_of_an_earlier_write(void **state)
-{
-    (void)state;
-    start_quick_thread();
-    struct pollfd finished = {.fd = raft_server_log_fd(thread), .events = POLLIN};
-    submit(1);
-    raft_server_log_release(thread);
-    assert_int_equal(poll(&finished, 1, -1), 1);
-    raft_server_log_gather(thread);
-    submit(2);
-    assert_false(raft_server_log_write(thread));
-    raft_server_log_deliver(thread, door);
-    assert_true(raft_server_log_write(thread));
-    assert_int_equal(told_count, 1);
-    assert_int_equal(told[0].number, 1);
-}
-
-static void test_the_loop_skips_more_writes_after_each_slow_one(void **state)
-{
-    static const struct {
-        uint32_t skipped; /* before this write */
-        bool is_slow;
-    } rows[] = {{0, false}, {0, true},  {0, false}, {0, true},   {0, true},  {1, true}, {3, true},
-                {7, true},  {15, true}, {31, true}, {32, false}, {0, false}, {0, true}, {30, true}};
-    (void)state;
-    start_quick_thread();
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        write_ns = 2000000 + rows[i].is_slow;
-        submit(i + 1);
-        for (uint32_t k = 0; k < rows[i].skipped; k++) {
-            assert_false(raft_server_log_write(thread));
-        }
-        assert_true(raft_server_log_write(thread));
-    }
-}
-
-static void test_the_loop_writes_only_if_the_last_write_of_the_thread_was_quick(void **state)
-{
-    (void)state;
-    start_quick_thread();
-    for (uint64_t seq = 1; seq <= 3; seq++) {
-        write_ns = 2000000 + (seq < 3);
-        submit(seq);
-        assert_true(seq == 1 || !raft_server_log_write(thread));
-        raft_server_log_release(thread);
-        wait_for('p', seq);
-        raft_server_log_gather(thread);
-    }
-    submit(4);
-    assert_true(raft_server_log_write(thread));
-}
-
-static void test_the_thread_retries_what_the_loop_could_not_write(void **state)
-{
-    (void)state;
-    start_quick_thread();
-    atomic_store(&gate.error, RAFT_FULL);
-    submit(1);
-    assert_false(raft_server_log_write(thread));
-    raft_server_log_release(thread);
-    wait_for('g', 0);
-    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_LACKS_SPACE);
-    atomic_store(&gate.error, RAFT_OK);
-    wait_for('p', 1);
-    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_RESTS);
-}
-
-static void test_nothing_is_written_after_the_loop_failed(void **state)
-{
-    (void)state;
-    start_quick_thread();
-    atomic_store(&gate.error, RAFT_IO);
-    submit(1);
-    assert_false(raft_server_log_write(thread));
-    wait_for('f', RAFT_IO);
-    atomic_store(&gate.error, RAFT_OK);
-    assert_false(raft_server_log_write(thread));
-    raft_server_log_release(thread);
-    raft_server_log_free(&thread);
-    assert_int_equal(gate.writes_count, 0);
-    assert_int_equal(told_count, 1);
-}
-
 /* A full disk is reported once; the batch is kept and written when there is space. */
 static void test_a_full_disk_is_retried(void **state)
 {
@@ -241,6 +92,7 @@ static void test_a_full_disk_is_retried(void **state)
     submit(2);
     raft_server_log_start(thread);
     wait_for('g', 0);
+    assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_LACKS_SPACE);
     while (atomic_load(&gate.tries) < 3) {
         struct pollfd poller = {.fd = raft_server_log_fd(thread), .events = POLLIN};
         (void)poll(&poller, 1, 1);
@@ -322,19 +174,16 @@ static void test_a_thread_that_never_started_is_freed(void **state)
 }
 
 /* One write has at most 256 persists, and only those may be reported as durable. */
-static void test_the_loop_reports_only_what_it_has_written(void **state)
+static void test_only_written_persists_are_reported(void **state)
 {
     (void)state;
-    start_quick_thread();
     for (uint64_t seq = 1; seq <= 300; seq++) {
         submit(seq);
     }
-    assert_true(raft_server_log_write(thread));
-    raft_server_log_deliver(thread, door);
-    assert_true(told_count == 1 && told[0].number == 256 && gate.term == 256);
-    raft_server_log_release(thread);
+    raft_server_log_start(thread);
     wait_for('p', 300);
-    assert_int_equal(gate.sizes[1], 44);
+    assert_true(told_count == 2 && told[0].number == 256);
+    assert_true(gate.sizes[0] == 256 && gate.sizes[1] == 44);
 }
 
 int main(void)
@@ -345,18 +194,12 @@ int main(void)
         TEST(test_persists_of_one_turn_become_one_write),
         TEST(test_completions_come_in_order),
         TEST(test_a_read_sees_every_write_before_it),
-        TEST(test_the_loop_writes_to_a_quick_log),
-        TEST(test_the_loop_writes_after_the_outcome_of_an_earlier_write),
-        TEST(test_the_loop_skips_more_writes_after_each_slow_one),
-        TEST(test_the_loop_writes_only_if_the_last_write_of_the_thread_was_quick),
-        TEST(test_the_thread_retries_what_the_loop_could_not_write),
-        TEST(test_nothing_is_written_after_the_loop_failed),
         TEST(test_a_full_disk_is_retried),
         TEST(test_a_term_and_a_snapshot_overtake_a_write_that_waits),
         TEST(test_any_other_error_ends_the_thread),
         TEST(test_the_thread_can_end_while_the_disk_is_full),
         TEST(test_a_thread_that_never_started_is_freed),
-        TEST(test_the_loop_reports_only_what_it_has_written),
+        TEST(test_only_written_persists_are_reported),
     };
 #undef TEST
     return cmocka_run_group_tests(tests, NULL, NULL);
