@@ -95,6 +95,13 @@ for line in map(json.loads, open("inits")):
   raftctl up 1 -d --folder . -- sh -c 'sh node.sh'
 }
 
+@test "own nodes: a syntax error is not blamed on the directory" {
+  echo 'def broken(' > node.py
+  run -1 raftctl up 1 -d -- python3 node.py
+  assert_output --partial SyntaxError
+  refute_output --partial "up --folder"
+}
+
 @test "own nodes: a missing file is named once, and the corrected command replaces the failed cluster" {
   run -1 raftctl up 3 -d -- sh node.sh
   assert_output --partial "node.sh does not exist"
