@@ -54,9 +54,12 @@ static bool mount_disk(struct fixture *fixture, const char *size)
 /* Opens the log, which must use its journal if it has one. */
 static bool open_disk(struct fixture *fixture)
 {
-    return open_log(fixture) == RAFT_OK &&
-           raft_log_load(fixture->log, &fixture->state) == RAFT_OK &&
-           raft_log_journal_find(fixture->log)->is_active == fixture->has_journal;
+    if (open_log(fixture) != RAFT_OK || raft_log_load(fixture->log, &fixture->state) != RAFT_OK) {
+        return false;
+    }
+
+    const struct raft_log_journal *log = raft_log_journal_find(fixture->log);
+    return (log != NULL && log->is_active) == fixture->has_journal;
 }
 
 static uint64_t count_frames(const struct fixture *fixture)
