@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Decides whether an answer comes from the right server. This process stands for one node. If that
- * node is watched (it runs elsewhere), its address may lead to another node, or to a server of
+ * node is connected (it runs elsewhere), its address may lead to another node, or to a server of
  * another cluster.
  *
  * A "probe" is a request that is repeated to learn the server's state, and a "rule" reads one value
@@ -371,8 +371,8 @@ const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;
 
-    /* The role is tested only for a watched server with the rule `cluster`, and only if its recipe
-     * reads the role or the leader. */
+    /* The role is tested only for a connected server with the rule `cluster`, and only if its
+     * recipe reads the role or the leader. */
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX ||
         (raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
          raft_probe_find(&probes.reading, RAFT_RECIPE_LEADER) == RAFT_RECIPE_STEPS_MAX)) {

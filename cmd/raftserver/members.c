@@ -4,8 +4,8 @@
  * server's cluster. There are three sources: GET /members of a raftnode, etcd (members_etcd.c), and
  * the rule `voters` of the recipe (voters.c).
  *
- * A raftnode on another host is "watched": its process here only asks it for its state. Each
- * process publishes a "note", a JSON text in the status table. The notes of all watched raftnodes
+ * A raftnode on another host is connected: its process here only asks it for its state. Each
+ * process publishes a "note", a JSON text in the status table. The notes of all connected raftnodes
  * are compared, to find two kinds of trouble:
  * - A member redirects clients to another address of this node than the watched one.
  * - Two nodes have different "foundings", the random id that a cluster gets at its bootstrap. Their
@@ -29,7 +29,7 @@ static bool has_other_founding;      /* when the last note was written */
 static char redirect_warning[160];   /* "" = none */
 static struct raft_status last_read; /* only its configuration; config.count 0 = none was read */
 
-/* The watched nodes, by slot. An entry keeps its old value while the node's note cannot be read. */
+/* The connected nodes, by slot. An entry keeps its old value while its note cannot be read. */
 static struct {
     raft_id id;
     char founding[sizeof probes.founding]; /* "" = none */

@@ -6,7 +6,7 @@
  * raftadapter: `adapter` has the id, the table, the program, its clock and the observers. The relay
  * applies the faults, and the probes read the node's state.
  *
- * start.c starts the program, and node.c is the kind. A process has one node: `server`. A "watched"
+ * start.c starts the program, and node.c is the kind. A process has one node: `server`. A connected
  * node runs elsewhere: there is no program and no relay, only probes.
  */
 #ifndef RAFTSERVER_SERVER_H

@@ -226,7 +226,7 @@ static uint32_t find_cluster_clues(const struct chaos *chaos)
     if (chaos->app == APP_BANK) {
         clues |= RAFT_ANSWER_BANK;
     }
-    if (chaos->has_digests && call_spec(chaos->call, &spec) == EXIT_DONE && spec.lease_reads) {
+    if (chaos_is_native(chaos) && call_spec(chaos->call, &spec) == EXIT_DONE && spec.lease_reads) {
         clues |= RAFT_ANSWER_LEASES;
     }
     return clues;

@@ -8,8 +8,7 @@
  * (final/liveness.h). run.h has struct chaos.
  *
  * The "last tests" check the healed cluster after the random faults. The "guard" is a process that
- * undoes the faults if this one dies. has_digests is true for built-in nodes, and `recipe` is set
- * for a server. A user's program has neither.
+ * undoes the faults if this one dies.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -153,7 +152,7 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
  * answers can only come from what the nodes have stored. */
 static int test_stored_data(struct chaos *chaos)
 {
-    int code = chaos->has_digests ? EXIT_DONE : chaos_try_leaders(chaos);
+    int code = chaos_is_native(chaos) ? EXIT_DONE : chaos_try_leaders(chaos);
     bool crashes = (chaos_choose_faults(chaos) & RAFT_FAULT_BIT(CRASH)) != 0;
     bool cuts_power = (chaos->plan.disks & CHAOS_CUTS) != 0 && !chaos->lacks_files;
     if (code != EXIT_DONE || chaos->child.signal != 0 || (!crashes && !cuts_power)) {
@@ -284,7 +283,7 @@ static void warn_of_empty_restart(struct chaos *chaos)
     /* A node may have written its first file just before its death. This updates lacks_files. */
     (void)chaos_choose_faults(chaos);
 
-    if (chaos->lacks_files && chaos->recipe == NULL && !chaos->has_digests) {
+    if (chaos->lacks_files && chaos->kind == RAFT_KIND_STDIO) {
         say(chaos->call, "restarting the nodes that died; they stored nothing in their data "
                          "directories, so a check may fail afterwards");
     }
@@ -553,13 +552,13 @@ static uint32_t choose_clients(struct chaos *chaos)
 
     bool lacks_steps = chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
     uint64_t count = options_number(&call->options, "clients",
-                                    chaos->has_digests || lacks_steps ? 0 : CHAOS_CLIENTS);
+                                    chaos_is_native(chaos) || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
         fatal(call, EXIT_REFUSED,
               "--clients requires a recipe with put and get steps (see raftctl help servers)");
     }
 
-    if (count > 0 && chaos->has_digests && !app_find(call->view->cluster.app, &chaos->app)) {
+    if (count > 0 && chaos_is_native(chaos) && !app_find(call->view->cluster.app, &chaos->app)) {
         fatal(call, EXIT_REFUSED, "--clients requires the kv, queue or bank app, not %s",
               call->view->cluster.app);
     }
@@ -583,7 +582,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
     } else if (recipe != NULL && recipe->put.source != RAFT_RECIPE_NONE &&
                !chaos_has_data(recipe)) {
         chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
-    } else if (raft_view_kind(chaos->call->view) == RAFT_KIND_EMBEDDED) {
+    } else if (chaos->kind == RAFT_KIND_EMBEDDED) {
         chaos_puts_start_own(chaos->call, &chaos->puts);
     }
 
@@ -596,7 +595,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     if (chaos->plays_only_situations) {
         return chaos_situations_play(chaos, UINT64_MAX);
     }
-    if (chaos->has_digests) {
+    if (chaos_is_native(chaos)) {
         return run_faults(chaos, for_ms);
     }
 
@@ -637,7 +636,7 @@ static int run_chaos(struct call *call)
     read_options(&chaos, &list);
 
     must(call_open(call, false));
-    chaos.has_digests = raft_view_can(call->view, RAFT_CAN_DIGEST);
+    chaos.kind = raft_view_kind(call->view);
     chaos_choose(&chaos);
     chaos_disks_choose(&chaos, &list);
     choose_clocks(&chaos, &list);
@@ -660,7 +659,7 @@ static int run_chaos(struct call *call)
     chaos_plan_begin(&chaos.plan, chaos.seed, call->view->cluster.election_timeout / 1000);
 
     /* A program or server may have a special first fault. Otherwise the first one is drawn. */
-    if (chaos.has_digests ||
+    if (chaos_is_native(&chaos) ||
         !chaos_plan_begin_program(&chaos.plan, chaos.faults, for_ms, &chaos.next)) {
         chaos_plan_next(&chaos.plan, chaos_choose_faults(&chaos), &chaos.next);
     }

@@ -95,12 +95,12 @@ static const char *explain_no_loss(const struct chaos *chaos)
 
 static const char *explain_no_snapshot(const struct chaos *chaos)
 {
-    if (!chaos->has_digests) {
+    if (!chaos_is_native(chaos)) {
         return "none was seen; if the program takes snapshots, make it take them more often";
     }
 
     /* Embedded nodes have no clients. They are sent the command of up --write. */
-    if (raft_view_kind(chaos->call->view) == RAFT_KIND_EMBEDDED) {
+    if (chaos->kind == RAFT_KIND_EMBEDDED) {
         return chaos->puts.is_used
                    ? "requires a cluster created with a smaller --snapshot-every"
                    : "requires a cluster created with --write and a small --snapshot-every";
@@ -116,7 +116,7 @@ static const char *explain_no_install(const struct chaos *chaos, const struct co
     if (coverage->counts[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
         return explain_no_snapshot(chaos);
     }
-    if (chaos->has_digests) {
+    if (chaos_is_native(chaos)) {
         return "a follower must fall behind the leader's log: try a longer --for";
     }
     return "none was seen: try a longer --for, or pass your program's names for "
@@ -128,13 +128,13 @@ struct coverage chaos_record_coverage(const struct chaos *chaos)
     struct coverage coverage = {.advice[RAFT_SITUATION_DATA_LOST] = explain_no_loss(chaos)};
     const char **advice = coverage.advice;
     count_situations(chaos, coverage.counts);
-    if (chaos->recipe != NULL) {
+    if (chaos->kind == RAFT_KIND_SERVER) {
         return coverage;
     }
 
     advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(chaos);
     advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(chaos, &coverage);
-    if (!chaos->has_digests) {
+    if (!chaos_is_native(chaos)) {
         advice[RAFT_SITUATION_VOTE_PROBED] =
             coverage_explain_votes(chaos->call->view->nodes_count,
                                    chaos->made[RAFT_FAULT_CRASH] > 0 || chaos_disks_has_cut(chaos));

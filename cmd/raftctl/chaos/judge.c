@@ -95,7 +95,7 @@ static struct chaos_check_result judge_responses(const struct chaos *chaos)
 
     /* If no rule of Raft can be checked on a server, its responses are the only evidence. */
     bool is_only_evidence =
-        chaos->recipe != NULL && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED;
+        chaos->kind == RAFT_KIND_SERVER && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED;
     return is_only_evidence ? lacking : not_tried;
 }
 

@@ -18,7 +18,7 @@ bool chaos_has_rivals(const struct chaos *chaos)
             leaders++;
         }
     }
-    return chaos->recipe != NULL && leaders > 1;
+    return chaos->kind == RAFT_KIND_SERVER && leaders > 1;
 }
 
 bool chaos_has_one_leader(const struct chaos *chaos)

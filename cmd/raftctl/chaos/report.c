@@ -129,7 +129,7 @@ static void report_final_leaders(const struct chaos *chaos, struct raft_json *js
     }
 
     undo_write_nodes(&chaos->before, ~chaos->readers, text, sizeof text);
-    if (text[0] != 0 && !chaos->has_digests) {
+    if (text[0] != 0 && !chaos_is_native(chaos)) {
         append(text, sizeof text, " (not seen to lead while all keys were read at the end)");
         report_detail(chaos, raft_json_get(json, "not_checked"), "not checked:", "stores", text);
     }
@@ -350,7 +350,7 @@ void chaos_report(struct chaos *chaos)
         print_checks(chaos);
     }
     chaos_rows_report(chaos, json);
-    if (chaos->recipe != NULL && !chaos_has_data(chaos->recipe)) {
+    if (chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe)) {
         raft_json_add_string(not_checked, "log", "the recipe lacks put or get");
     }
 
@@ -369,7 +369,7 @@ void chaos_report(struct chaos *chaos)
 
     if (chaos->clients != NULL) {
         report_answers(chaos, code, json);
-    } else if (raft_view_kind(call->view) == RAFT_KIND_EMBEDDED) {
+    } else if (chaos->kind == RAFT_KIND_EMBEDDED) {
         char text[96] = "no commands were sent (use up --write COMMAND to send some)";
         if (chaos->puts.is_used) {
             raft_text_format(text, sizeof text,
@@ -385,8 +385,9 @@ void chaos_report(struct chaos *chaos)
         report_fact(chaos, not_checked, "not checked:", "answers", text);
     } else {
         report_fact(chaos, not_checked, "not checked:", "answers",
-                    chaos->recipe != NULL ? "the recipe lacks put or get"
-                                          : "no requests were sent (use --clients 3 to send some)");
+                    chaos->kind == RAFT_KIND_SERVER
+                        ? "the recipe lacks put or get"
+                        : "no requests were sent (use --clients 3 to send some)");
     }
 
     if (chaos->lacks_files) {

@@ -416,7 +416,7 @@ uint64_t chaos_patience_ms(const struct chaos *chaos)
 {
     uint64_t ms = PATIENCE_TIMEOUTS * chaos_timeout_ms(chaos);
     uint64_t least = LEAST_TIMEOUTS * chaos_timeout_ms(chaos) +
-                     (chaos->recipe != NULL ? LEAST_SERVER_MS : LEAST_MS);
+                     (chaos->kind == RAFT_KIND_SERVER ? LEAST_SERVER_MS : LEAST_MS);
 
     ms = options_number(&chaos->call->options, "timeout",
                         ms > CHAOS_PATIENCE_MS ? ms : CHAOS_PATIENCE_MS);

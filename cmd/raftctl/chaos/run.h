@@ -38,6 +38,7 @@ struct chaos_row {
 
 struct chaos {
     struct call *call;
+    enum raft_kind kind; /* of the nodes; never RAFT_KIND_CONNECTED */
     struct undo_baseline before;
     struct raft_process guard; /* undoes the faults if this process dies */
     struct script_child child; /* runs the commands that make the faults */
@@ -46,12 +47,11 @@ struct chaos {
     struct chaos_writes *writes;   /* NULL = no keys are written only once */
     struct chaos_puts puts;
     enum app_kind app;
-    bool has_digests;              /* our own nodes: their stores are compared without reads */
     struct read_back_counts acked; /* the keys of `writes`, after they were read */
     uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
     raft_id behind;                /* a node that does not catch up; 0 = none */
     bool has_surplus;              /* see struct chaos_bank */
-    struct raft_recipe *recipe;    /* of a server; NULL = the cluster has none */
+    struct raft_recipe *recipe;    /* defines the requests; NULL = the nodes take commands */
     bool lacks_missing;            /* its get did not recognize a key that does not exist */
     struct client_request doubted; /* a get whose text leaves the verdict open; node 0 = none */
     struct chaos_plan plan;
@@ -100,6 +100,12 @@ struct chaos {
     } nodes[RAFT_NODES_MAX];                          /* in the order of before.nodes */
     struct raft_shm_service services[RAFT_NODES_MAX]; /* before the run, by slot */
 };
+
+/* Returns whether the nodes run our Raft. Their states are then compared without reads. */
+static inline bool chaos_is_native(const struct chaos *chaos)
+{
+    return !raft_kinds[chaos->kind].is_foreign;
+}
 
 uint64_t chaos_count_faults(const struct chaos *chaos);   /* that were made so far */
 uint64_t chaos_count_restarts(const struct chaos *chaos); /* crashes and power cuts so far */

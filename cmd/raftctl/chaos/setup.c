@@ -23,7 +23,8 @@ void chaos_suggest_sim(const struct chaos *chaos)
 {
     int code = chaos->verdict.code;
     bool is_accused = code == EXIT_VIOLATED || code == EXIT_NOT_LIVE || code == EXIT_NODE_DIED;
-    if (chaos->recipe == NULL || !is_accused || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
+    if (chaos->kind != RAFT_KIND_SERVER || !is_accused ||
+        !raft_guest_suits_recipe(&spec, chaos->recipe)) {
         return;
     }
 
@@ -174,7 +175,7 @@ bool chaos_can_put(const struct chaos *chaos)
     if (chaos->recipe != NULL) {
         return chaos->recipe->put.source != RAFT_RECIPE_NONE;
     }
-    return !chaos->has_digests || strcmp(chaos->call->view->cluster.app, "kv") == 0;
+    return !chaos_is_native(chaos) || strcmp(chaos->call->view->cluster.app, "kv") == 0;
 }
 
 bool chaos_can_get(const struct chaos *chaos)

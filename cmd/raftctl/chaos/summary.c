@@ -53,7 +53,7 @@ static void print_unchecked(const struct chaos *chaos, const struct raft_json *n
 
 bool chaos_is_safety_unknown(const struct chaos *chaos)
 {
-    return chaos->recipe != NULL && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
+    return chaos->kind == RAFT_KIND_SERVER && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
            (chaos->clients == NULL || chaos->clients->answers.has_stale_reads) &&
            chaos->acked.kept == 0;
 }
@@ -88,7 +88,7 @@ static void warn_of_short_run(const struct chaos *chaos)
 bool chaos_shows_followers(const struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
-    if (chaos->recipe == NULL) {
+    if (chaos->kind != RAFT_KIND_SERVER) {
         return true;
     }
     return raft_view_reads_traffic(view) || chaos->has_seen_followers;
@@ -129,7 +129,7 @@ static void print_partly_checked(const struct chaos *chaos)
         }
     }
 
-    if (list[0] != 0 && chaos->recipe == NULL) {
+    if (list[0] != 0 && chaos->kind != RAFT_KIND_SERVER) {
         printf("  checked in part; none of these comparisons has failed:%s\n", list);
     }
 }
@@ -190,7 +190,7 @@ static const char *name_proof(const struct chaos *chaos)
 
 static bool lacks_requests(const struct chaos *chaos)
 {
-    return chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
+    return chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe);
 }
 
 static void print_how_to_test_log(const struct raft_recipe *recipe, const char *indent)
@@ -244,7 +244,7 @@ static void print_limits(const struct chaos *chaos)
     /* No server shows its log, so this count would be nearly the same for all of them. A later line
      * names the rules. */
     uint32_t unchecked = count_unchecked_rules(chaos);
-    if (unchecked > 0 && chaos->recipe == NULL) {
+    if (unchecked > 0 && chaos->kind != RAFT_KIND_SERVER) {
         printf("; not checked: %u of %d rules of Raft", unchecked, RAFT_LIVE_COUNT - 1);
     }
 }
@@ -294,7 +294,7 @@ static void print_advice(const struct chaos *chaos, const char *again)
     }
 
     print_partly_checked(chaos);
-    if (chaos->clients != NULL && chaos->recipe == NULL && !chaos->has_digests) {
+    if (chaos->clients != NULL && chaos->kind == RAFT_KIND_STDIO) {
         printf("  a passing run can miss rare bugs, such as a vote that is lost in a restart. To "
                "search for them, run raftctl sim %s (see raftctl help own-nodes)\n",
                is_lab ? "--lab DIR" : "-- PROGRAM");

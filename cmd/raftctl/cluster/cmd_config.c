@@ -236,7 +236,7 @@ static void print_text(const struct call *call, const char *path, const struct r
         printf("from the start: link %s %s\n", spec->faults[i].links, text);
     }
 
-    /* "watched": the servers already run elsewhere, and raftctl only probes them. */
+    /* Connected servers already run elsewhere, and raftctl only probes them. */
     if (!export_is_local(spec) && !raft_spec_is_connected(spec)) {
         printf("for other hosts: use raftctl export, not up (raftctl help hosts)\n");
     }

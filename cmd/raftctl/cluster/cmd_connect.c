@@ -159,12 +159,12 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
 }
 
 /* Running watchers keep their addresses, although a new export of the cluster may have others. */
-static void warn_of_addresses(const struct call *call, const struct raft_spec *watched,
+static void warn_of_addresses(const struct call *call, const struct raft_spec *connected,
                               const struct raft_spec *wanted)
 {
     for (uint32_t i = 0; i < wanted->nodes_count; i++) {
         const struct raft_spec_server *server = &wanted->nodes[i].server;
-        const struct raft_spec_node *node = raft_spec_find(watched, wanted->nodes[i].id);
+        const struct raft_spec_node *node = raft_spec_find(connected, wanted->nodes[i].id);
         if (node == NULL || strcmp(node->server.host, server->host) != 0 ||
             node->server.ports[0] != server->ports[0]) {
             call_warn(call,

@@ -90,8 +90,8 @@ static void read_state(struct call *listed, struct listed_cluster *row)
     row->is_up_known = true;
 }
 
-/* Servers with a recipe, such as etcd, have no app and no timing of raftctl. Watched raftnodes have
- * a recipe too; they are recognized by the ability ASK_LEADER. */
+/* Servers with a recipe, such as etcd, have no app and no timing of raftctl. Connected raftnodes
+ * have a recipe too; they are recognized by the ability ASK_LEADER. */
 static bool has_app(const struct raft_spec *spec)
 {
     return !raft_spec_has_servers(spec) || (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;

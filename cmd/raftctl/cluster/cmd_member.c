@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/connected.h"
 #include "cluster/member_change.h"
-#include "cluster/watched.h"
 #include "raft/config.h"
 
 static int run_member(struct call *call);
@@ -410,7 +410,7 @@ static int run_member(struct call *call)
 
     uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
     if (view_runs(call->view) && raft_view_is_connected(call->view)) {
-        return watched_member(call, timeout); /* The nodes run on other hosts. */
+        return connected_member(call, timeout); /* The nodes run on other hosts. */
     }
     return run_local_verb(call, verb, timeout);
 }

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/watched.h"
+#include "cluster/connected.h"
 #include "common/waiting.h"
 #include "time/parked.h"
 
@@ -139,7 +139,7 @@ static int run_transfer(struct call *call)
         raft_json_add_integer(request, "to", to);
         (void)must_send_to_node(call, leader, request, call_timeout(call, TIMEOUT_MS));
     } else {
-        watched_transfer(call, to);
+        connected_transfer(call, to);
     }
 
     const struct raft_json *answer = call->answer; /* to the request above */

@@ -185,7 +185,7 @@ const struct command command_up = {
 
 static uint64_t read_node_count(const struct call *call, int count);
 static void read_file(struct up *up);
-static void refuse_watched(const struct call *call);
+static void refuse_connected(const struct call *call);
 static void make_current(const struct up *up);
 static void warn_of_data_folder(const struct call *call);
 static int print_result(struct call *call, uint64_t seq, bool was_running);
@@ -320,7 +320,7 @@ static int run_up(struct call *call)
 
     bool is_fresh = options_given(&call->options, "fresh");
     if (!is_fresh) {
-        refuse_watched(call);
+        refuse_connected(call);
         up_check_unstarted(&up);
     }
 
@@ -426,7 +426,7 @@ static void read_file(struct up *up)
 }
 
 /* Refuses a cluster of `connect`: the user would think that its servers run on this machine. */
-static void refuse_watched(const struct call *call)
+static void refuse_connected(const struct call *call)
 {
     if (raft_running_is_connected(&call->paths)) {
         fatal(call, EXIT_REFUSED,

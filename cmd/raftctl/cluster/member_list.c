@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* member ls: prints the members from the status table, or of a stopped cluster from its file.
- * call->view is NULL without a table. A "watched" cluster runs elsewhere (`connect`). */
+ * call->view is NULL without a table. */
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -426,7 +426,7 @@ static int check_client(const struct call *call)
         name);
 }
 
-/* Does the command change nodes, faults or time in a way that a watched cluster does not allow? */
+/* Does the command change nodes, faults or time in a way that a connected cluster forbids? */
 static bool lacks_control(const struct call *call)
 {
     if (!raft_view_is_connected(call->view)) {

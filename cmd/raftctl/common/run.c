@@ -68,7 +68,7 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
     bool is_connected = raft_view_is_connected(view);
 
     if (is_connected) {
-        raft_live_set_remote(checks->live);
+        raft_live_set_connected(checks->live);
     }
     if (raft_view_reads_traffic(view)) {
         raft_live_demand_proofs(checks->live);

@@ -523,7 +523,7 @@ static int check_cluster(struct wait_run *run, bool holds)
     const struct waiting *waiting = run->waiting;
     const struct raft_view *view = run->call->view;
 
-    /* In a cluster that is only watched, the process that died is not the server itself. */
+    /* In a connected cluster, the process that died is not the server itself. */
     if (run->dead != 0 && waiting->deaths_matter && !raft_view_is_connected(view)) {
         return explain_death(run);
     }

@@ -200,7 +200,7 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
 }
 
 /* Ends the program if the command must not be sent to a cluster that runs elsewhere. */
-static void check_watched(const struct call *call)
+static void check_connected(const struct call *call)
 {
     const char *app = call->view->cluster.app;
     if (strcmp(app, "kv") != 0) {
@@ -241,7 +241,7 @@ static void list_app_commands(const struct raft_view *view, char *names, size_t 
 static void check_app(const struct call *call)
 {
     if (raft_view_is_connected(call->view)) {
-        check_watched(call);
+        check_connected(call);
     }
 
     const char *app = call->view->cluster.app;

@@ -381,7 +381,7 @@ static bool is_connected(const struct report *report, const struct raft_view *vi
     return !report->is_simulated && raft_view_is_connected(view);
 }
 
-/* Returns the shortest time without a leader that is certain. Each watched node is probed at its
+/* Returns the shortest time without a leader that is certain. Each connected node is probed at its
  * own moment, every 250 ms. So a handover can look like a gap of this time plus that of an answer.
  */
 static double find_shortest_gap_ms(const struct report *report, const struct raft_view *view)

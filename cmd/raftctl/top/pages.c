@@ -118,7 +118,7 @@ static void add_traffic(const struct raft_shm_node *record, struct top_pen *pen)
         add_line(pen, i == 0 ? "peers" : "",
                  "n%u: match index %" PRIu64 ", next %" PRIu64 ", round trip %s, %s",
                  record->peers[i].id, record->peers[i].match, record->peers[i].next, round_trip,
-                 (record->unknown & RAFT_KNOWN_INVARIANTS) != 0
+                 !raft_is_native(record->unknown)
                      ? "-"
                      : raft_progress_state_name((enum raft_progress_state)record->peers[i].state));
     }

@@ -380,9 +380,9 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     const struct raft_view *view = &model->view;
     bool is_inferred = false;
 
-    /* A user's program does not report its invariants. Its log is inferred from its messages. */
+    /* The log of a user's Raft is inferred from its messages. */
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        is_inferred |= (view->nodes[i].node.unknown & RAFT_KNOWN_INVARIANTS) != 0;
+        is_inferred |= !raft_is_native(view->nodes[i].node.unknown);
     }
     top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
 

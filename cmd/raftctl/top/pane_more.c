@@ -17,7 +17,7 @@ static void draw_link(const struct raft_view *view, raft_id from, raft_id to, in
     } else {
         bool are_up = raft_view_is_up(raft_view_find(view, from)) &&
                       raft_view_is_up(raft_view_find(view, to));
-        /* Of a cluster that is only watched, raftctl does not know the links. */
+        /* raftctl does not know the links of a connected cluster. */
         bool is_known = are_up && !raft_view_is_connected(view);
         top_pen_field(pen, TOP_DIM, is_known ? "ok" : "-", width);
     }

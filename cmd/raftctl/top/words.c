@@ -58,7 +58,7 @@ const char *top_words_substate(const struct top_model *model, const struct raft_
     /* A busy node changes its substate with each write. One substate then stands for three, so that
      * it can be read. In a frozen or simulated cluster each one is shown. */
     bool is_busy = rose != 0 && model->real < rose + busy_ns && !model->simulated &&
-                   !top_model_is_frozen(model) && raft_view_knows(node, RAFT_KNOWN_INVARIANTS);
+                   !top_model_is_frozen(model) && raft_is_native(node->node.unknown);
 
     if (is_busy && (substate == RAFT_SUBSTATE_SYNCED || substate == RAFT_SUBSTATE_PREPARED)) {
         substate = RAFT_SUBSTATE_COMMITTED;

@@ -115,7 +115,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
     raft_live_vote(live, id, live->is_inferred ? 0 : id, term); /* A program may not have voted. */
 }
 
-void raft_live_set_remote(struct raft_live *live)
+void raft_live_set_connected(struct raft_live *live)
 {
     live->is_connected = true;
 }

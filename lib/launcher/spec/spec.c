@@ -249,12 +249,12 @@ static const char *find_program_problem(const struct raft_spec *spec)
     return NULL;
 }
 
-/* For a cluster with a recipe: servers that raftctl starts, or remote ones (`connect`). */
+/* For a cluster with a recipe: servers that raftctl starts, or connected ones. */
 static const char *find_server_problem(const struct raft_spec *spec)
 {
     bool is_connected = raft_spec_is_connected(spec);
 
-    /* Remote raftnodes may run any app. Only their recipe has the ability RAFT_CAN_ASK_LEADER. */
+    /* Connected raftnodes may run any app. Only their recipe has RAFT_CAN_ASK_LEADER. */
     bool has_any_app = is_connected && (raft_recipe_lacks(spec) & RAFT_CAN_ASK_LEADER) == 0;
     if (!has_any_app && strcmp(spec->app, "kv") != 0) {
         return "app: a socket server supports only the app kv";

@@ -10,7 +10,7 @@
  * The index normally only rises. It may fall after a "restore": the nodes run on a backup, so their
  * log is shorter than before.
  *
- * In a "watched" cluster (`raftctl connect`) the members run on other hosts. Each child is then a
+ * In a connected cluster (`raftctl connect`) the members run on other hosts. Each child is then a
  * "watcher": a process that probes one host. A host is "silent" if it does not answer.
  */
 #include "supervisor/members.h"
@@ -89,11 +89,11 @@ static raft_id find_unused_id(const struct raft_supervisor *supervisor)
     }
 }
 
-/* Adds a node to cluster.json and starts it. With watched NULL it is a raftnode, and *id gets its
+/* Adds a node to cluster.json and starts it. With connected NULL it is a raftnode, and *id gets its
  * id. Otherwise it is a watcher of that server, and the caller has set *id. */
 static enum raft_error add_node(struct raft_supervisor *supervisor,
-                                const struct raft_spec_server *watched, raft_id *id, char *message,
-                                size_t message_bytes)
+                                const struct raft_spec_server *connected, raft_id *id,
+                                char *message, size_t message_bytes)
 {
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
@@ -111,14 +111,14 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
                               spec.name);
     }
 
-    /* raft_spec_add() gives out next_id. For a watched member it is set to that member's id, which
-     * may be lower, so it is raised again afterwards. */
-    spec.next_id = watched != NULL ? *id : find_unused_id(supervisor);
+    /* raft_spec_add() gives out next_id. For a connected member it is set to that member's id,
+     * which may be lower, so it is raised again afterwards. */
+    spec.next_id = connected != NULL ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id = MAX(spec.next_id, supervisor->spec.next_id);
 
-    if (error == RAFT_OK && watched != NULL) {
-        spec.nodes[spec.nodes_count - 1].server = *watched;
+    if (error == RAFT_OK && connected != NULL) {
+        spec.nodes[spec.nodes_count - 1].server = *connected;
         /* Ids must ascend, and a member on another host may have any. */
         qsort(spec.nodes, spec.nodes_count, sizeof spec.nodes[0], compare_ids);
     } else if (error == RAFT_OK) {
@@ -316,7 +316,7 @@ static bool knows_leader(const struct raft_shm_node *record)
     return record->leader != 0 || record->role == RAFT_ROLE_LEADER;
 }
 
-/* Returns whether the cluster may have been restored: a node leads that is watched or looks
+/* Returns whether the cluster may have been restored: a node leads that is connected or looks
  * recovered. If so, lowers *index to that of the newest configuration among the nodes that know a
  * leader. */
 static bool lower_index_after_restore(const struct raft_supervisor *supervisor, raft_index *index)
@@ -355,7 +355,7 @@ static bool find_committed(const struct raft_supervisor *supervisor, struct raft
     *index = supervisor->spec.members_index;
     bool may_be_restored = lower_index_after_restore(supervisor, index);
 
-    /* After a restore, an equal index may be another configuration. In a watched cluster,
+    /* After a restore, an equal index may be another configuration. In a connected cluster,
      * watch_hosts() must run again: a watcher may be missing, or a host may have become silent. */
     bool takes_equal_index = may_be_restored || raft_spec_is_connected(&supervisor->spec);
 
@@ -500,7 +500,7 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
         }
     }
 
-    /* The members of a watched cluster can change at any time, without a request to us. */
+    /* The members of a connected cluster can change at any time, without a request to us. */
     return now < supervisor->expects_change_until || is_awaited(supervisor) ||
            raft_spec_is_connected(&supervisor->spec);
 }

@@ -201,9 +201,9 @@ static raft_term read_led_term(const struct raft_shm *shm, uint32_t slot, raft_i
     return node.term;
 }
 
-/* Reports two nodes that lead the same term, from their records. Events are not enough for remote
- * nodes: check_events() may make the checks forget all leaders, and a node that goes on leading
- * writes no new event. */
+/* Reports two nodes that lead the same term, from their records. Events are not enough for
+ * connected nodes: check_events() may make the checks forget all leaders, and a node that goes on
+ * leading writes no new event. */
 static void check_leaders_of_one_term(struct raft_live *live, const struct raft_shm *shm)
 {
     raft_id ids[RAFT_NODES_MAX] = {0};
@@ -219,9 +219,9 @@ static void check_leaders_of_one_term(struct raft_live *live, const struct raft_
     }
 }
 
-/* Passes the events up to last_seq to the checks. The event ANEW says that the remote nodes may be
- * another cluster, whose terms repeat; the checks then forget all leaders and votes. They also do
- * that after lost events, because ANEW may be among them. */
+/* Passes the events up to last_seq to the checks. The event ANEW says that the connected nodes may
+ * be another cluster, whose terms repeat; the checks then forget all leaders and votes. They also
+ * do that after lost events, because ANEW may be among them. */
 static void check_events(struct raft_view_checks *checks, const struct raft_shm *shm,
                          uint64_t last_seq)
 {
@@ -264,7 +264,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     uint32_t passes = is_first_read ? 2 : 1;
 
     if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
-        raft_live_set_remote(checks->live);
+        raft_live_set_connected(checks->live);
     }
     if (reads_traffic(shm)) {
         raft_live_demand_proofs(checks->live);

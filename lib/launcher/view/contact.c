@@ -8,7 +8,7 @@
  * - Most nodes record when they have heard each other. These times are used.
  * - A "polled" server is only asked for its state, by probes. Its contact is inferred from its
  *   role, its term, the leader that it names, and the faults of the network.
- * - A "watched" server is a polled one that raftctl has not started. It may belong to another
+ * - A connected server is a polled one that raftctl has not started. It may belong to another
  *   cluster, so a higher term proves less there. If it does not answer, it `is_silent`.
  *
  * A "rival" is a second node that claims to lead. During a change of members there are two sets of
@@ -148,7 +148,7 @@ bool raft_view_is_contested(const struct raft_view *view)
 
 /* Could the voter follow a rival of this leader? Not one that a fault cuts off from it, and not one
  * that the terms exclude. A rival's term excludes it if it is lower than the leader's; among
- * watched servers, if it differs from the voter's. */
+ * connected servers, if it differs from the voter's. */
 static bool has_rival(const struct raft_view *view, const struct raft_view_node *leader,
                       const struct raft_view_node *voter)
 {
@@ -183,7 +183,7 @@ static bool may_be_follower(const struct raft_view *view, const struct raft_view
 static bool follows_by_probe(const struct raft_view *view, const struct raft_view_node *leader,
                              const struct raft_view_node *voter)
 {
-    /* A voter's lower term is accepted as an old reading, except from a watched server. */
+    /* A voter's lower term is accepted as an old reading, except from a connected server. */
     bool has_terms = has_sure_term(voter) && has_sure_term(leader);
     bool has_foreign_term =
         has_terms && (raft_view_is_connected(view) ? voter->node.term != leader->node.term
@@ -193,7 +193,7 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
         raft_view_has_role(voter, RAFT_ROLE_FOLLOWER) || may_be_follower(view, leader, voter);
 
     /* A term has one leader, so a voter of the same term follows this one. That does not hold among
-     * watched servers, which may be of different clusters. */
+     * connected servers, which may be of different clusters. */
     bool term_decides =
         has_terms && voter->node.term == leader->node.term && !raft_view_is_connected(view);
     bool is_this_leader = raft_view_knows(voter, RAFT_KNOWN_LEADER)
@@ -295,7 +295,7 @@ static bool is_alone_against(const struct raft_view *view, const struct raft_vie
 }
 
 /* Has `a` a better claim to lead than `b`? The higher term wins if both terms are sure, else the
- * later contact with a majority. But a watched server with a majority beats one without. */
+ * later contact with a majority. But a connected server with a majority beats one without. */
 static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
                              const struct raft_view_node *b)
 {

@@ -126,7 +126,7 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
 {
     const struct raft_shm_node *record = &cell->node->node;
     bool has_match = raft_view_knows(cell->node, RAFT_KNOWN_MATCH);
-    bool is_native = raft_view_knows(cell->node, RAFT_KNOWN_INVARIANTS);
+    bool is_native = raft_is_native(record->unknown);
 
     struct raft_json *peers = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < record->peers_count && i < RAFT_NODES_MAX; i++) {

@@ -134,7 +134,7 @@ struct raft_conflict raft_runs_compare(const struct raft_view *view, const struc
      * its end. The end of a log that is inferred from messages is not certain enough for that. */
     raft_index first = find_difference(runs, leader_runs);
     raft_term beyond = raft_runs_term(runs, leader_last + 1);
-    bool is_inferred = !raft_view_knows(leader, RAFT_KNOWN_INVARIANTS);
+    bool is_inferred = !raft_is_native(leader->node.unknown);
     if (first == 0 && beyond != 0 && beyond < leader->node.term && !is_inferred) {
         first = leader_last + 1;
     }

@@ -366,7 +366,7 @@ static bool may_be_foreign(const struct raft_view *view, const struct raft_view_
 }
 
 /* Could there be a leader that the view misses because of this voter? It may lead itself if its
- * role is unknown, unless a probe shows whom it follows. A watched server may follow one that is
+ * role is unknown, unless a probe shows whom it follows. A connected server may follow one that is
  * not in the cluster file. Nothing is known of a silent one. */
 static bool may_hide_leader(const struct raft_view *view, const struct raft_view_node *node)
 {

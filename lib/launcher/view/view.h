@@ -149,7 +149,7 @@ bool raft_view_has_unknown_voters(const struct raft_view *view);
  * count. */
 bool raft_view_has_different_voters(const struct raft_view *view);
 
-/* False also for watched servers: any of them may have no vote. */
+/* False also for connected servers: any of them may have no vote. */
 bool raft_view_knows_voters(const struct raft_view *view);
 
 /* Returns " if all nodes vote" if the recipe cannot show the voters, else "". It ends each sentence

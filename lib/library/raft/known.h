@@ -9,6 +9,9 @@
 #ifndef RAFT_RAFT_KNOWN_H
 #define RAFT_RAFT_KNOWN_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 /* Name, bit, and the words for people. */
 #define RAFT_KNOWN_FIELDS(X)                                                                       \
     X(ROLE, 0, "role")                                                                             \
@@ -31,6 +34,13 @@ enum raft_known {
 #undef X
         RAFT_KNOWN_ALL = 2 * RAFT_KNOWN_INVARIANTS - 1
 };
+
+/* Returns whether this mask belongs to our Raft, in a built-in or an embedded node. A status or a
+ * record has no field for the kind, so this is the only place that derives it. */
+static inline bool raft_is_native(uint32_t unknown)
+{
+    return (unknown & RAFT_KNOWN_INVARIANTS) == 0;
+}
 
 /* Marks a number that could not be read from a message of a user's program. Observers find it in:
  * - the term of an entry; an index 0 beside that term is unknown too

@@ -63,7 +63,7 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
     struct raft_comms_counters counters;
 
     /* Only our own Raft reports all fields; for a user's program or a server they are null. */
-    bool is_native = (status->unknown & RAFT_KNOWN_INVARIANTS) == 0;
+    bool is_native = raft_is_native(status->unknown);
     struct raft_json *self = raft_json_add_object(answer, "self");
     raft_json_add_id(self, "transferee", 'n', status->core.transferee);
     raft_json_add_known(self, "applied_term", (status->unknown & RAFT_KNOWN_APPLIED) == 0,

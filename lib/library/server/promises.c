@@ -19,7 +19,7 @@ void raft_server_promise_commit(void *context, raft_index from, raft_index to)
     (void)from;
 
     /* Only a leader of our own Raft makes this promise. No later process reads a private table. */
-    if (publisher->record.role != RAFT_ROLE_LEADER || publisher->record.unknown != 0 ||
+    if (publisher->record.role != RAFT_ROLE_LEADER || !raft_is_native(publisher->record.unknown) ||
         publisher->has_no_readers) {
         return;
     }
@@ -42,7 +42,7 @@ static bool is_only_voter(const struct raft_status *status)
 /* An only voter begins an election at its start, so its term and vote are not the loaded ones. */
 static bool has_begun_election(const struct raft_node_status *status)
 {
-    return status->core.substate == RAFT_SUBSTATE_VOTING && status->unknown == 0;
+    return status->core.substate == RAFT_SUBSTATE_VOTING && raft_is_native(status->unknown);
 }
 
 static raft_term find_loaded_term(const struct raft_node_status *status)

@@ -67,7 +67,7 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     struct raft_shm_event own_event = *event;
     own_event.node = publisher->record.id;
 
-    if (publisher->record.unknown == 0) { /* Our own Raft: its log may have grown in this turn. */
+    if (raft_is_native(publisher->record.unknown)) { /* Its log may have grown in this turn. */
         struct raft_node_status status;
         raft_node_status(publisher->node, &status);
         raft_publish_log_range(&publisher->record, &status);
@@ -184,7 +184,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_server_publisher *publisher = context;
     (void)entry;
-    publisher->is_dirty |= publisher->record.unknown != 0;
+    publisher->is_dirty |= !raft_is_native(publisher->record.unknown);
 }
 
 /* Written before the vote or acknowledgement leaves the node: a process that recovers this node
@@ -196,7 +196,7 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     bool is_behind_promise = term == record->promised_term && acked < record->promised_index;
 
     /* A program's log is known only from messages. Refreshes the record now if it lags behind. */
-    publisher->is_dirty |= record->unknown != 0 && acked > record->last;
+    publisher->is_dirty |= !raft_is_native(record->unknown) && acked > record->last;
 
     record->promised_term = term;
     record->promised_vote = vote;

@@ -10,6 +10,7 @@
 #ifndef RAFT_SHM_CAUSE_H
 #define RAFT_SHM_CAUSE_H
 
+#include "raft/known.h"
 #include "shm/shm.h"
 
 /* Worst first. */
@@ -46,7 +47,7 @@ static inline bool raft_shm_lacks_vote(const struct raft_shm_node *record)
 /* Whether the node is empty, is no founder, and knows no leader. */
 static inline bool raft_shm_awaits_log(const struct raft_shm_node *record)
 {
-    return record->unknown == 0 && record->election_timeout != 0 && record->last == 0 &&
+    return raft_is_native(record->unknown) && record->election_timeout != 0 && record->last == 0 &&
            record->config.count == 0 && record->leader == 0;
 }
 

@@ -7,6 +7,7 @@
 #include "base/units.h"
 #include "raft/config.h"
 #include "raft/effect.h"
+#include "raft/known.h"
 #include "shm/reach.h"
 
 /* Reads the record of another voter that runs and may become a candidate. */
@@ -80,7 +81,7 @@ static bool has_heard_majority(const struct raft_shm_node *leader, raft_time sin
 /* Some messages of a program may not be read. So their absence does not prove "never". */
 raft_time raft_shm_last_contact(const struct raft_shm_node *record)
 {
-    bool is_own = record->unknown == 0;
+    bool is_own = raft_is_native(record->unknown);
     if (record->role != RAFT_ROLE_LEADER) {
         return is_own ? MAX(record->heard, 1) : record->heard;
     }

@@ -34,7 +34,7 @@ static bool read_position(const struct chaos *chaos, const struct raft_view_node
 
     /* A node whose role cannot be read may be a witness, or may answer in an unknown form. */
     uint32_t fields = RAFT_KNOWN_ROLE;
-    if (chaos->recipe == NULL) {
+    if (chaos->kind != RAFT_KIND_SERVER) {
         fields |= RAFT_KNOWN_SUBSTATE;
     }
 

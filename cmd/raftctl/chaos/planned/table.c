@@ -123,7 +123,7 @@ static bool has_fresh_reads(struct chaos_stage *stage)
     if (chaos->recipe != NULL && (!chaos_can_get(chaos) || !chaos->recipe->is_linearizable)) {
         return chaos_stage_skip(stage, "requires a get step and reads: linearizable in the recipe");
     }
-    if (chaos->has_digests && call_spec(chaos->call, &spec) == EXIT_DONE && spec.lease_reads) {
+    if (chaos_is_native(chaos) && call_spec(chaos->call, &spec) == EXIT_DONE && spec.lease_reads) {
         return chaos_stage_skip(stage, "with lease reads, a stale value after a pause is allowed");
     }
     return true;

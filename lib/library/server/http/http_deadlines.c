@@ -113,7 +113,7 @@ static bool extend_deadline(struct raft_http_call *call)
     raft_node_status(http->server->node, &status);
 
     /* Only a leader of our own Raft knows whether a majority still answers. */
-    if (status.unknown != 0 || status.core.role != RAFT_ROLE_LEADER) {
+    if (!raft_is_native(status.unknown) || status.core.role != RAFT_ROLE_LEADER) {
         return false;
     }
 

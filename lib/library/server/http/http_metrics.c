@@ -211,7 +211,7 @@ void raft_http_metrics(struct raft_http_call *call)
     if (known & RAFT_KNOWN_MATCH) {
         print_peers(call, &status);
     }
-    if (known & RAFT_KNOWN_INVARIANTS) { /* Only our own Raft compares states. */
+    if (raft_is_native(status.unknown)) { /* Only our own Raft compares states. */
         print_differences(call, &status);
     }
 

@@ -163,7 +163,7 @@ static void each_cause_has_its_limit(void **state)
         {{.election_timeout = 1}, RAFT_SHM_CAUSE_JOINS},
         {{.election_timeout = 1, .leader = 1}, RAFT_SHM_CAUSE_NONE},
         {{.election_timeout = 1, .config.count = 1}, RAFT_SHM_CAUSE_NONE},
-        {{.election_timeout = 1, .unknown = RAFT_KNOWN_LOG}, RAFT_SHM_CAUSE_NONE},
+        {{.election_timeout = 1, .unknown = RAFT_KNOWN_ALL}, RAFT_SHM_CAUSE_NONE},
     };
     (void)state;
     raft_shm_clock_write(fixture.shm, &(struct raft_shm_clock){.epoch = 1, .base_virtual = NOW});

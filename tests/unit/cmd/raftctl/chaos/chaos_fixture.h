@@ -217,7 +217,11 @@ static inline int open_world(void **state)
     view.quorum = NODES / 2 + 1;
     raft_faults_init(&view.faults);
     call = (struct call){.view = &view, .shm = raft_shm_private(1)};
-    chaos = (struct chaos){.call = &call, .begin_ms = world.ms, .faults = CHAOS_ALL, .seed = 7};
+    chaos = (struct chaos){.call = &call,
+                           .kind = RAFT_KIND_STDIO,
+                           .begin_ms = world.ms,
+                           .faults = CHAOS_ALL,
+                           .seed = 7};
     for (uint32_t i = 0; i < NODES; i++) {
         view.nodes[i] = (struct raft_view_node){.id = ids[i],
                                                 .slot = NODES - 1 - i,

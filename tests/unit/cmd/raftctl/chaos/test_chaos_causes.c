@@ -50,6 +50,7 @@ static void add_clock_fault(uint64_t second, bool is_made)
 static int open_servers(void **state)
 {
     (void)open_world(state);
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     chaos.made[RAFT_FAULT_CRASH] = 5; /* long before the write */
     events_count = events_read = 0;

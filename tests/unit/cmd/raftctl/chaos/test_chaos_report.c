@@ -37,6 +37,7 @@ static int set_up(void **state)
     call = (struct call){.view = &fixture.view, .shm = fixture.shm};
     give_option("--color=never");
     chaos = (struct chaos){.call = &call,
+                           .kind = RAFT_KIND_STDIO,
                            .before.nodes = {.count = 3, .ids = {1, 3, 4}},
                            .clients = &clients,
                            .seed = 99,
@@ -93,6 +94,7 @@ static void the_healed_cluster_gets_the_time_that_it_may_need(void **state)
         give_option(cases[i].option);
         fixture.view.cluster.election_timeout = cases[i].election_ms * 1000;
         fixture.view.rate = cases[i].rate;
+        chaos.kind = cases[i].is_server ? RAFT_KIND_SERVER : RAFT_KIND_STDIO;
         chaos.recipe = cases[i].is_server ? &recipe : NULL;
         assert_int_equal(chaos_patience_ms(&chaos), cases[i].ms);
     }
@@ -340,6 +342,7 @@ static void few_answers_prove_no_linearizability(void **state)
     expect_unchecked("answers", true);
     expect_output("PASSED: no check failed, ");
     expect_output("; too few requests were answered");
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     report(0, false);
     assert_int_equal(chaos.verdict.code, EXIT_INCONCLUSIVE);
@@ -350,6 +353,7 @@ static void few_answers_prove_no_linearizability(void **state)
 static void a_server_without_requests_is_told_what_is_missing(void **state)
 {
     (void)state;
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     chaos.clients = NULL;
     chaos.acked.kept = 0;
@@ -370,12 +374,13 @@ static void a_pass_counts_only_the_situations_of_its_run(void **state)
     struct raft_shm_event event = {
         .type = RAFT_SHM_EVENT_TRACE, .node = 1, .trace.code = RAFT_TRACE_SNAPSHOT_TAKEN};
     (void)state;
-    chaos.has_digests = true;
+    chaos.kind = RAFT_KIND_BUILT_IN;
     chaos.run_seq = raft_shm_event_write(fixture.shm, 0, &event);
     (void)raft_shm_event_write(fixture.shm, 0, &event);
     report(0, false);
     expect_output("\nalso tried: snapshots taken 1\nnot tried: snapshots installed (");
     expect_output("\nnot tried: power cuts that took data (requires up --disk-faults");
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     report(0, true);
     expect_output("'coverage':{'snapshots_taken':null,");

@@ -470,6 +470,7 @@ static void each_node_whose_progress_is_visible_must_catch_up(void **state)
 static void a_follower_that_stands_still_in_the_traffic_is_no_pass(void **state)
 {
     (void)state;
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     view.cluster.lacks = RAFT_CAN_USE_TRANSPORT;
     for (uint32_t i = 0; i < NODES; i++) {
@@ -585,6 +586,7 @@ static void without_clients_the_roles_decide(void **state)
     recipe.probes[1].rules[RAFT_RECIPE_ROLE][0] = 'x';
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         recipe.probes[1].source = rows[i].has_log ? RAFT_RECIPE_FILE : RAFT_RECIPE_HTTP;
+        chaos.kind = rows[i].is_server ? RAFT_KIND_SERVER : RAFT_KIND_STDIO;
         chaos.recipe = rows[i].is_server ? &recipe : NULL;
         world.failing = rows[i].is_stable ? NULL : "wait";
         view.health = rows[i].health;
@@ -604,6 +606,7 @@ static void without_clients_the_roles_decide(void **state)
     assert_int_equal(run_part(chaos_demand_work), EXIT_INCONCLUSIVE);
     expect_output("does not show one stable leader");
 
+    chaos.kind = RAFT_KIND_STDIO;
     chaos.recipe = NULL;
     world.failing = NULL;
     view.cluster.lacks = RAFT_CAN_SHOW_ROLE;

@@ -253,6 +253,7 @@ static void the_trial_finds_each_mistake_of_a_recipe(void **state)
         {ALL_ARE_SILENT, EXIT_NOT_LIVE, 60000 + LOOK_MS, " 101 at n4: op 1 at n4\n"},
     };
     (void)state;
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     recipe.cas.source = RAFT_RECIPE_HTTP;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -275,6 +276,7 @@ static void the_trial_finds_each_mistake_of_a_recipe(void **state)
 static void the_trial_blames_no_recipe_if_the_user_has_stopped_the_quorum(void **state)
 {
     (void)state;
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     chaos.before.nodes.count = 2;
     run_on_nodes("kill", "n5,n7,n9");

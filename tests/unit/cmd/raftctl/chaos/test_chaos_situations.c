@@ -245,6 +245,7 @@ static int open_servers(void **state)
                                .takes_write = always,
                                .reads = read_anywhere};
     main_thread = pthread_self();
+    chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
     view.voters = NODES;
     view.cluster.lacks = RAFT_CAN_SHOW_VOTERS | RAFT_CAN_USE_TRANSPORT | RAFT_CAN_SHOW_AT_ONCE;
@@ -541,6 +542,7 @@ static void a_put_that_has_never_worked_may_have_a_wrong_rule(void **state)
 static void a_program_that_never_commits_fails(void **state)
 {
     (void)state;
+    chaos.kind = RAFT_KIND_STDIO;
     chaos.recipe = NULL;
     servers.takes_write = never;
     play(UINT64_MAX, EXIT_NOT_LIVE, "oooooF----o");

@@ -3,16 +3,16 @@
  * `member` and `transfer` for raftctl's own nodes on other hosts (raftctl connect). The raftserver
  * that watches the leader passes each request to its REST interface. Errors are fatal.
  */
-#ifndef RAFTCTL_WATCHED_H
-#define RAFTCTL_WATCHED_H
+#ifndef RAFTCTL_CONNECTED_H
+#define RAFTCTL_CONNECTED_H
 
 #include "common/command.h"
 
 /* Runs any verb of `member` but ls. */
-int watched_member(struct call *call, uint64_t timeout_ms);
+int connected_member(struct call *call, uint64_t timeout_ms);
 
 /* Asks the leader to hand over to `to`; 0 = to any follower. First prints the warnings that
  * `status` has about the voters that may take over. */
-void watched_transfer(struct call *call, raft_id to);
+void connected_transfer(struct call *call, raft_id to);
 
 #endif

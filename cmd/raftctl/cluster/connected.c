@@ -6,7 +6,7 @@
  * A local "watcher" process asks ("probes") each node over HTTP and writes the result to the status
  * table. This file checks addresses against these results, sends the change, and waits to see it.
  */
-#include "cluster/watched.h"
+#include "cluster/connected.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -113,7 +113,7 @@ static bool has_warning(const struct raft_view_node *node)
     return node->cause.kind == RAFT_SHM_CAUSE_TOLD;
 }
 
-void watched_transfer(struct call *call, raft_id to)
+void connected_transfer(struct call *call, raft_id to)
 {
     struct raft_json *body = raft_json_object();
     struct leader_answer told;
@@ -402,7 +402,7 @@ static raft_id read_node(struct call *call, const struct member_verb *verb)
     return id;
 }
 
-int watched_member(struct call *call, uint64_t timeout_ms)
+int connected_member(struct call *call, uint64_t timeout_ms)
 {
     const struct member_verb *verb = find_verb(call);
     if (verb == NULL || !has_right_arguments(call, verb)) {
