@@ -139,9 +139,10 @@ void members_ask(void)
     voters_report();
 
     if (probes.recipe.has_rest) {
-        is_asking = is_asking ||
-                    clients_ask(&step, (struct raft_recipe_words){0},
-                                (struct raft_probe_request){.done = handle_members_answer}, why);
+        is_asking =
+            is_asking ||
+            raft_probe_call(&probes.caller, &step, NULL,
+                            (struct raft_probe_request){.done = handle_members_answer}, why);
     } else if (probes.recipe.is_etcd && !probes.has_wire_facts &&
                !raft_spec_is_connected(&server.parts->spec)) {
         members_ask_etcd(); /* As long as messages give the state, no member has changed. */

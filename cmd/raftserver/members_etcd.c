@@ -28,8 +28,8 @@ static void ask(const char *path, void (*done)(void *context, struct raft_probe_
     static struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .body = "{}"};
     char why[256];
     (void)snprintf(step.target, sizeof step.target, "POST %s%s", probes.recipe.client, path);
-    is_asking = clients_ask(&step, (struct raft_recipe_words){0},
-                            (struct raft_probe_request){.done = done}, why);
+    is_asking = raft_probe_call(&probes.caller, &step, NULL,
+                                (struct raft_probe_request){.done = done}, why);
 }
 
 /* Ends the request, so that the next one can begin. Returns NULL if it has failed. */

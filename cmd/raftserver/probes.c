@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Repeats the "probes" of the recipe (spec/recipe.h): requests, commands or log files that show the
- * server's state. probes_poll() starts those that are due. on_answer() puts their values into
- * `reading` (probe/reading.h), and tell_observers() reports the changes. probes_write_note()
- * publishes the details as a "note", a JSON text in the status table. Read probes.h first.
+ * Runs the recipe in real time. probe/poller.h makes the decisions about probes. This file follows
+ * log files, checks that the right server answers, and publishes the details as a "note", a JSON
+ * text in the status table. Read probes.h first.
  */
 #include "probes.h"
 
@@ -11,61 +10,58 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "raft/config.h"
-#include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
 #include "wire.h"
 
-/* The pause between two requests of a probe: QUICK_MS without a leader, CALM_MS with one, WIRE_MS
- * while messages show the state. A slow probe pauses PAUSE_FACTOR times its own duration. */
-enum { QUICK_MS = 50, CALM_MS = 250, WIRE_MS = 1000, PAUSE_FACTOR = 4 };
+enum { WIRE_MS = 1000 };   /* the pause of a probe while messages show the state */
 enum { AGAIN_MS = 10 };    /* after an early answer */
 enum { START_MS = 10000 }; /* a server may take so long until its first answer */
-enum { NOTE_MS = 250, SHOWN_BYTES = 2000, LINE_BYTES = 4096, READ_BYTES = 1 << 16 };
+enum { NOTE_MS = RAFT_PROBE_SETUP_MS, LINE_BYTES = RAFT_PROBE_LINE_BYTES, READ_BYTES = 1 << 16 };
 
 #define SET_UP_FILE "%s/.raftctl-setup"
 
-struct probe_run {
-    bool is_asking;
-    bool has_hit_limit;       /* a rule was given up, and the user was told */
-    uint32_t awaited_answers; /* of the cluster probe, before this one is asked again */
-    uint64_t began_ms;
-    uint64_t due_ms;
-    uint64_t slow_ms;                /* the pause that the last good answer would need */
-    uint32_t limit_ms;               /* for the next answer; 0 = the default */
-    uint64_t read_ms;                /* when the request began that gave the reading or failure */
-    long status;                     /* of HTTP, in the last answer; 0 = none */
-    char failure[160];               /* of the last request that failed */
+/* What only real time needs for a probe. */
+struct probe_input {
+    uint32_t awaited_answers;        /* of the cluster probe, before this one is asked again */
     char cause[RAFT_SHM_CAUSE_TEXT]; /* the trouble in the last answer; "" = none */
-    char answer[SHOWN_BYTES]; /* the beginning of the last answer, or the last line with a value */
-    ino_t inode;              /* of a file */
-    off_t offset;             /* up to which it was read */
-    size_t line_bytes;        /* in `line`; a line that fills it is skipped */
+    ino_t inode;                     /* of a file */
+    off_t offset;                    /* up to which it was read */
+    size_t line_bytes;               /* in `line`; a line that fills it is skipped */
     char line[LINE_BYTES];
 };
 
 struct probes probes;
 static struct raft_probe_reading *const reading = &probes.reading;
-static struct probe_run runs[RAFT_RECIPE_STEPS_MAX];
-static struct raft_node_status told; /* the status that the observers were last told */
-static bool has_told_role;           /* the role in that status was known */
+static struct raft_probe_poller poller = {.caller = &probes.caller, .reading = &probes.reading};
+static struct raft_probe_run *const runs = poller.runs;
+static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 
-static void tell_limit(struct probe_run *run, const struct raft_probe_text *text)
+static void warn(const struct raft_probe_caller *caller, const char *text)
 {
-    if (text->has_hit_limit && !run->has_hit_limit) {
-        run->has_hit_limit = true;
-        adapter_tell(&adapter.common, 0, "probe: " RAFT_PROBE_LIMIT);
+    (void)caller;
+    adapter_tell(&adapter.common, 0, text);
+}
+
+static bool are_all_up(const struct raft_spec *spec)
+{
+    struct raft_shm_service service;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (!raft_shm_service_read(adapter.shm, spec->nodes[i].slot, &service) ||
+            service.process != RAFT_SHM_PROCESS_UP) {
+            return false;
+        }
     }
+
+    return true;
 }
 
 static bool reads_output(uint32_t index)
@@ -81,13 +77,7 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
-
-    /* Until `setup` has succeeded, the role counts as unknown (probes.h). */
-    if (!probes.is_set_up) {
-        status->core.role = RAFT_ROLE_FOLLOWER;
-        status->core.leader = 0;
-        status->unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER;
-    }
+    raft_probe_hide_unprepared(&poller, status);
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         /* A server that raftctl has just started needs some time until its first answer. Until then
@@ -103,124 +93,6 @@ void probes_status(struct raft_node_status *status)
     }
 }
 
-/* A term is "loose" without a rule for the role: it may be older than the leader named with it. */
-static bool has_loose_terms(void)
-{
-    return raft_probe_find(reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
-           raft_probe_find(reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
-}
-
-/* What is new in a status, compared with `told`. A role or leader that becomes unknown is not. */
-struct status_change {
-    raft_term term; /* for the events; 0 = they name none */
-    bool has_new_term;
-    bool has_new_role; /* its event also has the term */
-    bool has_new_leader;
-};
-
-/* Returns 0 if the term may be older than the role or the leader. */
-static raft_term find_event_term(const struct raft_node_status *now)
-{
-    if ((now->unknown & RAFT_SHM_LOOSE_TERM) != 0) {
-        return 0;
-    }
-
-    if (now->core.role == RAFT_ROLE_FOLLOWER && reading->is_term_old) {
-        return 0;
-    }
-
-    return now->core.term;
-}
-
-static bool needs_role_event(const struct raft_node_status *now, bool has_new_term)
-{
-    if ((now->unknown & RAFT_KNOWN_ROLE) != 0) {
-        return false;
-    }
-
-    if (now->core.role != told.core.role || has_new_term) {
-        return true;
-    }
-
-    /* A follower also gets one if its term becomes unknown, or known again. */
-    bool knows_term = (now->unknown & RAFT_KNOWN_TERM) == 0;
-    bool knew_term = (told.unknown & RAFT_KNOWN_TERM) == 0;
-    return now->core.role == RAFT_ROLE_FOLLOWER && told.core.term != 0 && knows_term != knew_term;
-}
-
-static struct status_change find_change(const struct raft_node_status *now)
-{
-    struct status_change change = {.term = find_event_term(now)};
-    change.has_new_term = change.term != 0 && change.term != told.core.term;
-    change.has_new_role = needs_role_event(now, change.has_new_term);
-    change.has_new_leader =
-        (now->unknown & RAFT_KNOWN_LEADER) == 0 && now->core.leader != told.core.leader;
-    return change;
-}
-
-static bool has_news(const struct raft_node_status *now, const struct status_change *change)
-{
-    if (change->has_new_term || change->has_new_role || change->has_new_leader) {
-        return true;
-    }
-
-    /* These fields have no event, but the status table shows them. */
-    return now->unknown != told.unknown || now->core.commit != told.core.commit ||
-           now->applied != told.applied || now->core.config_index != told.core.config_index ||
-           !raft_config_equals(&now->core.config, &told.core.config) ||
-           now->core.config_committed != told.core.config_committed;
-}
-
-/* Does one answer give a leader and its term? A term from another probe may not be its own. */
-static bool reads_term_with_leader(void)
-{
-    return !has_loose_terms() && raft_probe_find(reading, RAFT_RECIPE_LEADER) ==
-                                     raft_probe_find(reading, RAFT_RECIPE_TERM);
-}
-
-static void report_change(const struct raft_node_status *now, const struct status_change *change)
-{
-    const struct raft_status *core = &now->core;
-
-    /* After an unknown role, an event names no former role. */
-    enum raft_role former_role = has_told_role ? told.core.role : core->role;
-
-    raft_term leader_term = change->term;
-    if (core->role == RAFT_ROLE_FOLLOWER && !reads_term_with_leader()) {
-        leader_term = 0;
-    }
-
-    for (struct raft_node_observer *o = adapter.common.base.observers; o != NULL; o = o->next) {
-        if (o->role != NULL && change->has_new_role) {
-            o->role(o->context, former_role, core->role, change->term);
-        }
-        if (o->leader != NULL && change->has_new_leader) {
-            o->leader(o->context, core->leader, leader_term);
-        }
-        if (o->commit != NULL) { /* It makes the server publish the whole status. */
-            o->commit(o->context, core->commit, now->applied);
-        }
-    }
-}
-
-/* Of role, leader and term, `told` keeps the last known values, not the unknown ones. */
-static void remember_told(struct raft_node_status *now, const struct status_change *change)
-{
-    if (!change->has_new_role) {
-        now->core.role = told.core.role;
-    }
-    if (!change->has_new_leader) {
-        now->core.leader = told.core.leader;
-    }
-    if (!change->has_new_term) {
-        now->core.term = told.core.term;
-    }
-
-    told = *now;
-    has_told_role = (now->unknown & RAFT_KNOWN_ROLE) == 0;
-}
-
-/* Reports what differs from `told`. */
 static void tell_observers(void)
 {
     bool has_started = adapter.common.base.observers != NULL;
@@ -235,12 +107,8 @@ static void tell_observers(void)
     }
 
     /* While messages give the state, the observers learn it from them (wire.c). */
-    const struct status_change change = find_change(&now);
-    if (!probes.has_wire_facts && has_news(&now, &change)) {
-        report_change(&now, &change);
-    }
-
-    remember_told(&now, &change);
+    (void)raft_probe_report(&poller, &now,
+                            probes.has_wire_facts ? NULL : adapter.common.base.observers);
 }
 
 /* Adds what was seen of the first probe that has failed or lacks a field for the role. */
@@ -252,7 +120,7 @@ static void add_trouble(struct raft_json *note)
     char said[100];
     for (uint32_t i = 0; i < probes.recipe.probes_count && text[0] == 0; i++) {
         const struct raft_probe_source *source = &reading->sources[i];
-        const struct probe_run *run = &runs[i];
+        const struct raft_probe_run *run = &runs[i];
         const char *seen = source->has_failed ? run->failure : run->answer;
         raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
 
@@ -290,7 +158,7 @@ void probes_write_note(void)
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_probe_source *source = &reading->sources[i];
-        const struct probe_run *run = &runs[i];
+        const struct raft_probe_run *run = &runs[i];
         struct raft_json *probe = raft_json_add_object(list, NULL);
         struct raft_json *read = raft_json_add_object(probe, "read");
         bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
@@ -299,7 +167,7 @@ void probes_write_note(void)
             read_ms = run->read_ms;
         }
         if (cause[0] == 0) {
-            cause = run->cause;
+            cause = inputs[i].cause;
         }
 
         raft_json_add_count(probe, "line", probes.recipe.probes[i].line);
@@ -308,7 +176,7 @@ void probes_write_note(void)
             raft_json_add_integer(probe, "http_status", run->status);
         }
         raft_json_add_bytes(probe, "answer", run->answer,
-                            strnlen(run->answer, SHOWN_BYTES / probes.recipe.probes_count));
+                            strnlen(run->answer, sizeof run->answer / probes.recipe.probes_count));
 
         for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
             const char *value = (source->has >> rule & 1) != 0 ? source->values[rule] : NULL;
@@ -324,7 +192,8 @@ void probes_write_note(void)
     /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
     char unfinished[RAFT_SHM_CAUSE_TEXT];
     if (!probes.is_set_up) {
-        setup_describe(unfinished, sizeof unfinished);
+        raft_probe_describe_setup(&probes.caller, are_all_up(reading->spec), unfinished,
+                                  sizeof unfinished);
         cause = unfinished;
     }
 
@@ -364,27 +233,18 @@ static void read_notes(void)
 
 /* -- files ------------------------------------------------------------------------------------- */
 
-static void save_answer(struct probe_run *run, struct raft_span text)
-{
-    (void)access_quote(text, run->answer, sizeof run->answer);
-}
-
 static void read_lines(uint32_t index, struct raft_span piece)
 {
-    struct probe_run *run = &runs[index];
+    struct probe_input *input = &inputs[index];
     for (const char *at = piece.data; at < (const char *)piece.data + piece.bytes; at++) {
-        if (*at != '\n' && *at != '\r' && run->line_bytes < LINE_BYTES) {
-            run->line[run->line_bytes++] = *at;
+        if (*at != '\n' && *at != '\r' && input->line_bytes < LINE_BYTES) {
+            input->line[input->line_bytes++] = *at;
         } else if (*at == '\n') {
-            struct raft_probe_text text = {.bytes = {run->line, run->line_bytes}};
-            if (text.bytes.bytes < LINE_BYTES && raft_probe_take(reading, index, &text)) {
-                save_answer(run, text.bytes);
+            if (raft_probe_take_line(&poller, index,
+                                     (struct raft_span){input->line, input->line_bytes})) {
                 tell_observers();
             }
-
-            tell_limit(run, &text);
-            raft_json_free(&text.json);
-            run->line_bytes = 0;
+            input->line_bytes = 0;
         }
     }
 }
@@ -402,10 +262,8 @@ void probes_take_output(struct raft_span text)
  * is_first its content is skipped: an earlier process wrote that. */
 static void follow_file(uint32_t index, bool is_first)
 {
-    struct probe_run *run = &runs[index];
-    const struct raft_recipe_words words = {&probes.recipe, reading->spec, server.parts->self,
-                                            .folder = adapter.common.folder};
-    char *name = raft_recipe_text(&words, probes.recipe.probes[index].target);
+    struct probe_input *input = &inputs[index];
+    char *name = raft_recipe_text(&probes.caller.words, probes.recipe.probes[index].target);
     char text[READ_BYTES];
     struct stat file = {.st_size = 0};
     (void)snprintf(text, sizeof text, "%s/%s", name[0] == '/' ? "" : server_folder(), name);
@@ -413,28 +271,28 @@ static void follow_file(uint32_t index, bool is_first)
 
     int fd = open(text, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd >= 0 && fstat(fd, &file) == 0 &&
-        (file.st_ino != run->inode || file.st_size < run->offset)) {
-        run->inode = file.st_ino;
-        run->offset = is_first ? file.st_size : 0;
-        run->line_bytes = 0;
+        (file.st_ino != input->inode || file.st_size < input->offset)) {
+        input->inode = file.st_ino;
+        input->offset = is_first ? file.st_size : 0;
+        input->line_bytes = 0;
     }
 
-    ssize_t got = fd >= 0 ? pread(fd, text, sizeof text, run->offset) : -1;
-    (void)snprintf(run->failure, sizeof run->failure, "%s", strerror(errno));
+    ssize_t got = fd >= 0 ? pread(fd, text, sizeof text, input->offset) : -1;
+    (void)snprintf(runs[index].failure, sizeof runs[index].failure, "%s", strerror(errno));
     reading->sources[index].has_failed = got < 0;
     raft_file_close(&fd);
 
     if (got > 0) {
-        run->offset += got;
+        input->offset += got;
     }
-    run->due_ms = raft_clock_ms() + (got == READ_BYTES ? 0 : QUICK_MS);
+    runs[index].due_ms = raft_clock_ms() + (got == READ_BYTES ? 0 : RAFT_PROBE_QUICK_MS);
     read_lines(index, (struct raft_span){text, got > 0 ? (size_t)got : 0});
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Sets run->cause: why an answer is useless, or the trouble that a raftnode reports. */
-static void update_cause(struct probe_run *run, const struct raft_probe_answer *answer,
+/* Sets input->cause: why an answer is useless, or the trouble that a raftnode reports. */
+static void update_cause(struct probe_input *input, const struct raft_probe_answer *answer,
                          const char *why_wrong)
 {
     bool is_from_raftnode = probes.recipe.has_rest && answer->failure == NULL;
@@ -447,24 +305,24 @@ static void update_cause(struct probe_run *run, const struct raft_probe_answer *
     if (text == NULL) {
         text = raft_json_string(json, "cause", members_cause(json != NULL));
     }
-    char cause[sizeof run->cause];
+    char cause[sizeof input->cause];
 
     probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
     (void)snprintf(probes.founding, sizeof probes.founding, "%s",
                    raft_json_string(json, "founding", ""));
 
     raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);
-    if (strcmp(cause, run->cause) != 0) {
+    if (strcmp(cause, input->cause) != 0) {
         bool is_told = false; /* for another probe */
         for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-            is_told |= strcmp(cause, runs[i].cause) == 0;
+            is_told |= strcmp(cause, inputs[i].cause) == 0;
         }
 
         if (why_wrong != NULL && !is_told) {
             adapter_tell(&adapter.common, 0, why_wrong);
         }
 
-        memcpy(run->cause, cause, sizeof cause);
+        memcpy(input->cause, cause, sizeof cause);
         probes_write_note();
     }
 }
@@ -476,12 +334,12 @@ static void wait_for_confirmation(uint32_t answered, bool is_early)
     uint32_t cluster_probe = identity_find_probe();
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (is_early && i == answered && i != cluster_probe) {
-            runs[i].awaited_answers = runs[cluster_probe].is_asking ? 2 : 1;
-        } else if (answered == cluster_probe && runs[i].awaited_answers > 0) {
-            runs[i].awaited_answers--;
+            inputs[i].awaited_answers = runs[cluster_probe].is_asking ? 2 : 1;
+        } else if (answered == cluster_probe && inputs[i].awaited_answers > 0) {
+            inputs[i].awaited_answers--;
         }
 
-        if (runs[i].awaited_answers > 0) {
+        if (inputs[i].awaited_answers > 0) {
             runs[cluster_probe].due_ms = 0;
         }
     }
@@ -489,106 +347,72 @@ static void wait_for_confirmation(uint32_t answered, bool is_early)
 
 static void on_answer(void *context, struct raft_probe_answer *answer)
 {
-    struct probe_run *run = context;
+    struct raft_probe_run *run = context;
     uint32_t index = (uint32_t)(run - runs);
     uint64_t now = raft_clock_ms();
 
-    bool has_no_leader = (told.unknown & RAFT_KNOWN_LEADER) == 0 && told.core.leader == 0;
-    uint64_t pause = CALM_MS;
-    if (has_no_leader) {
-        pause = QUICK_MS;
-    } else if (probes.has_wire_facts) {
-        pause = WIRE_MS;
-    }
-    uint64_t slow_pause = PAUSE_FACTOR * (now - run->began_ms);
-
     const char *why_wrong = identity_check(index, answer);
-    bool is_early = why_wrong != NULL && why_wrong[0] == 0; /* "" = not confirmed yet */
     if (why_wrong != NULL) {
-        save_answer(run, answer->text.bytes);
+        (void)raft_probe_quote(&probes.caller, answer->text.bytes, run->answer, sizeof run->answer);
     }
-    if (why_wrong != NULL && !is_early) {
+
+    /* The server is not confirmed yet, so the answer is early. */
+    if (why_wrong != NULL && why_wrong[0] == 0) {
+        run->status = answer->text.status;
+        run->is_asking = false;
+        run->due_ms = now + AGAIN_MS;
+        wait_for_confirmation(index, true);
+        return;
+    }
+
+    if (why_wrong != NULL) {
         answer->failure = why_wrong;
     }
+    bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
+    raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
+    update_cause(&inputs[index], answer, why_wrong);
 
-    reading->sources[index].is_error = !answer->is_success;
-    if (answer->failure != NULL) {
-        if (!reading->sources[index].has_failed) {
-            noted_ms = 0; /* Publishes a new failure. */
-        }
-        run->read_ms = run->began_ms;
-        reading->sources[index].has_failed = true;
-        (void)snprintf(run->failure, sizeof run->failure, "%s", answer->failure);
-    } else if (!is_early && raft_probe_take(reading, index, &answer->text)) {
-        run->read_ms = run->began_ms;
-        save_answer(run, answer->text.bytes);
-        /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
-        pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : CALM_MS));
-        if (answer->is_success) {
-            run->slow_ms = MIN(slow_pause, PROBE_MS);
-        }
-    } else {
-        pause = is_early ? AGAIN_MS : 1; /* else a new leader, which must be read twice */
+    /* A new failure and a rare answer are published at once. */
+    if (is_new_failure || run->due_ms >= now + WIRE_MS) {
+        noted_ms = 0;
     }
 
-    tell_limit(run, &answer->text);
-
-    /* While a command hangs, its old reading is shown. So it gets only the time that it needs. */
-    run->limit_ms = (uint32_t)MAX(PROBE_MS, MIN(slow_pause, COMMAND_MS));
-    run->status = answer->text.status;
-
-    if (!is_early) {
-        update_cause(run, answer, why_wrong);
-    }
-
-    if (pause >= WIRE_MS) {
-        noted_ms = 0; /* A rare answer is published at once. */
-    }
-
-    run->is_asking = false;
-    run->due_ms = now + pause;
-    wait_for_confirmation(index, is_early);
+    wait_for_confirmation(index, false);
 }
 
 void probes_poll(void)
 {
-    char why[256];
     raft_probe_poll(probes.asker, adapter_is_frozen());
     uint64_t now = raft_clock_ms();
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         const struct raft_recipe_step *step = &probes.recipe.probes[i];
-        struct probe_run *run = &runs[i];
-        if (reads_output(i) || run->is_asking || run->awaited_answers > 0) {
+        struct raft_probe_run *run = &runs[i];
+        if (reads_output(i) || run->is_asking || inputs[i].awaited_answers > 0) {
             continue;
         }
 
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
             follow_file(i, false);
-        } else if (now >= run->due_ms) {
-            const struct raft_probe_request request = {.until = reading->sources[i].rules.until,
-                                                       .timeout_ms = run->limit_ms,
-                                                       .done = on_answer,
-                                                       .context = run};
-            run->is_asking = clients_ask(step, (struct raft_recipe_words){0}, request, why);
-            run->began_ms = now;
-            run->due_ms = now + PROBE_MS;
+        } else {
+            raft_probe_repeat(&poller, i, now, on_answer);
         }
 
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
 
-    uint64_t interval_ms = probes.has_wire_facts && told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
+    uint64_t interval_ms =
+        probes.has_wire_facts && poller.told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
     if (now >= noted_ms + interval_ms) {
         noted_ms = now;
         probes_write_note();
         read_notes();
-        setup_poll();
+        raft_probe_run_setup(&probes.caller, are_all_up(reading->spec), now);
         members_ask();
-        stale_check(&told);
+        stale_check(&poller.told);
     }
 
-    if (probes.recipe.probes_count > 0 || !setup_is_done()) {
+    if (probes.recipe.probes_count > 0 || !raft_probe_is_prepared(&probes.caller)) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
 
@@ -610,7 +434,7 @@ void probes_note_unchecked(void)
         }
     }
 
-    if (has_loose_terms()) {
+    if (raft_probe_has_loose_terms(reading)) {
         raft_json_add_string(note, raft_live_name(RAFT_LIVE_ELECTION),
                              "the recipe does not read roles, so a leader's term may be outdated");
     }
@@ -634,6 +458,12 @@ enum raft_error probes_open(struct parts *parts)
     reading->spec = &parts->spec;
     reading->id = adapter.common.id;
     start_ms = raft_clock_ms();
+    probes.caller = (struct raft_probe_caller){
+        .words = {&probes.recipe, &parts->spec, parts->self, .folder = adapter.common.folder},
+        .host = &raft_probe_real_time,
+        .is_set_up = &probes.is_set_up,
+        .leads = clients_is_leader,
+        .warn = warn};
 
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
                                              parts->message, sizeof parts->message);
@@ -652,14 +482,13 @@ enum raft_error probes_open(struct parts *parts)
         }
     }
 
-    if (error == RAFT_OK) {
-        error = clients_open(parts);
-    }
-    if (error == RAFT_OK) {
-        error = setup_open(parts);
+    if (error == RAFT_OK &&
+        !raft_probe_caller_init(&probes.caller, parts->message, sizeof parts->message)) {
+        return RAFT_INVALID;
     }
 
     probes.asker = error == RAFT_OK ? raft_probe_open() : NULL;
+    probes.caller.context = probes.asker;
     if (probes.asker == NULL) {
         return error != RAFT_OK ? error
                                 : raft_text_fail(parts->message, sizeof parts->message, RAFT_LIMIT,
@@ -687,8 +516,7 @@ enum raft_error probes_open(struct parts *parts)
 void probes_close(void)
 {
     raft_probe_close(&probes.asker);
-    clients_close();
-    setup_close();
+    raft_probe_caller_finish(&probes.caller);
     raft_json_free(&probes.members);
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         raft_probe_rules_finish(&reading->sources[i].rules);

@@ -17,15 +17,13 @@
 #ifndef RAFTSERVER_PROBES_H
 #define RAFTSERVER_PROBES_H
 
-#include "probe/outcome.h"
+#include "probe/poller.h"
 #include "server.h"
-
-/* The time limits for an answer. */
-enum { PROBE_MS = RAFT_PROBE_STATE_MS, CLIENT_MS = RAFT_PROBE_CLIENT_MS, COMMAND_MS = 30000 };
 
 struct probes {
     struct raft_recipe recipe;
     struct raft_probe_reading reading;
+    struct raft_probe_caller caller;
     struct raft_probe *asker;
     struct raft_json *members; /* the list of GET /members; NULL = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
@@ -128,37 +126,9 @@ void identity_add_to_note(struct raft_json *note);
  * state that the events show. */
 void stale_check(const struct raft_node_status *told);
 
-/* -- access.c ---------------------------------------------------------------------------------- */
-
-/* Sets the headers and the files for TLS. */
-void access_add(struct raft_probe_request *request);
-/* Copies the beginning of an answer into text, with *** for each secret. Returns the copy. */
-struct raft_span access_quote(struct raft_span answer, char *text, size_t bytes);
-
-/* -- setup.c ----------------------------------------------------------------------------------- */
-
-enum raft_error setup_open(struct parts *parts) RAFT_MUST_USE;
-void setup_close(void);
-/* Sends the steps that are due: those of `after_start`, and at the first node those of `setup`,
- * when all nodes are up. */
-void setup_poll(void);
-/* Says why `setup` has not finished. */
-void setup_describe(char *text, size_t bytes);
-bool setup_is_done(void); /* both sequences */
-
 /* -- clients.c --------------------------------------------------------------------------------- */
 
-enum raft_error clients_open(struct parts *parts) RAFT_MUST_USE;
-void clients_close(void);
-/* Sends a step of the recipe. `request` brings the callback, is_write, until and perhaps
- * timeout_ms; `words` the key, the values and perhaps another node. False: these do not fit into
- * the step, and `why` says so. */
-bool clients_ask(const struct raft_recipe_step *step, struct raft_recipe_words words,
-                 struct raft_probe_request request, char why[256]);
-/* Describes a node's answer for the user. is_raw: does not escape it, because the client does that.
- */
-void clients_describe(raft_id node, const char *verb, const struct raft_probe_answer *answer,
-                      bool is_raw, char text[256]);
+bool clients_is_leader(const struct raft_probe_caller *caller);
 void clients_receive(const struct raft_packet *packet, const struct raft_address *from);
 void clients_submit(struct raft_node *node, const struct raft_session_name *name,
                     struct raft_span command, raft_node_done done, void *context);

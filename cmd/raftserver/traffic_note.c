@@ -264,14 +264,16 @@ void traffic_note_mixed(void)
     }
 }
 
-bool traffic_note_has_verdict(void)
+bool traffic_note_has_verdict(void *context)
 {
     char text[RAFT_SHM_NOTE_BYTES];
+    (void)context;
     return raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_ELECTION, text) > 0;
 }
 
-bool traffic_note_shows_group(const char *group)
+bool traffic_note_shows_group(void *context, const char *group)
 {
+    (void)context;
     if (note.group[0] == 0) {
         char first[RAFT_SHM_NOTE_BYTES];
         bool is_agreed =

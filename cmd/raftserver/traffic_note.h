@@ -30,8 +30,8 @@ void traffic_note_unread(raft_id peer, const char *why, bool had_messages);
 void traffic_note_needs_proto(const char *why);
 void traffic_note_mixed(void);
 /* Whether any node has proved that its elections are not safe. */
-bool traffic_note_has_verdict(void);
+bool traffic_note_has_verdict(void *context);
 /* Whether this group is shown. The first one that any node has seen is. */
-bool traffic_note_shows_group(const char *group);
+bool traffic_note_shows_group(void *context, const char *group);
 
 #endif

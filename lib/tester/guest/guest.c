@@ -272,22 +272,34 @@ static void stop_at_rule(void *context, const struct raft_program_verdict *verdi
     stop_with_verdict(adapter, verdict, adapter->id, text, NULL);
 }
 
+const struct raft_guest_lead *raft_guest_find_rival(struct raft_guest *guest,
+                                                    const struct raft_guest_lead *lead, char *text,
+                                                    size_t bytes)
+{
+    struct raft_guest_lead *first = &guest->leads[lead->term % RAFT_GUEST_TERMS];
+    if (first->term != lead->term || first->id == lead->id) {
+        *first = *lead;
+        return NULL;
+    }
+
+    raft_text_format(text, bytes, "n%u and n%u both lead term %llu", first->id, lead->id,
+                     (unsigned long long)lead->term);
+    return first;
+}
+
 /* Called for a node's first append of the term adapter->led; `id` is the msg_id of that append. */
 static void check_single_leader(struct raft_adapter *adapter, int64_t id)
 {
-    struct raft_guest_lead *first = &guest_of(adapter)->leads[adapter->led % RAFT_GUEST_TERMS];
-    char text[128];
+    struct raft_guest_lead lead = {.term = adapter->led, .id = adapter->id};
+    raft_adapter_newest(adapter, lead.line, sizeof lead.line);
 
-    if (first->term == adapter->led && first->id != adapter->id) {
-        (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", first->id, adapter->id,
-                       (unsigned long long)adapter->led);
+    char text[128];
+    const struct raft_guest_lead *first =
+        raft_guest_find_rival(guest_of(adapter), &lead, text, sizeof text);
+    if (first != NULL) {
         stop_with_verdict(adapter, VERDICT(ONE_LEADER, adapter->led, {adapter->id, id}),
                           adapter->id, text, first->line);
     }
-
-    first->term = adapter->led;
-    first->id = adapter->id;
-    raft_adapter_newest(adapter, first->line, sizeof first->line);
 }
 
 static void count_situation(struct raft_adapter *adapter, enum raft_situation situation)

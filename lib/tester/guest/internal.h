@@ -55,6 +55,11 @@ struct raft_guest_lead {
     char line[600];
 };
 
+/* Records a leader. If another node has led its term, returns that lead and writes the verdict. */
+const struct raft_guest_lead *raft_guest_find_rival(struct raft_guest *guest,
+                                                    const struct raft_guest_lead *lead, char *text,
+                                                    size_t bytes);
+
 enum { RAFT_GUEST_PLACES = 1024 };
 
 /* The refusals of one follower in a row, since it got an append with a lower index (flood.c). */

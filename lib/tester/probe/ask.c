@@ -21,7 +21,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "probe/outcome.h"
 #include "process/process.h"
 
 enum { EVENTS = 32, CHUNK_BYTES = 65536 };

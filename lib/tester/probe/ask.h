@@ -38,6 +38,7 @@ struct raft_probe_request {
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
     uint32_t timeout_ms;
+    uint32_t node; /* the id of the server, by which a simulation routes the request */
     /* Gets the answer, and may make another request. It can set `failure` if the wrong server has
      * answered: after a failure, host names are looked up again. */
     void (*done)(void *context, struct raft_probe_answer *answer);

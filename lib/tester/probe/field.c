@@ -235,3 +235,13 @@ bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_pr
     free(value);
     return holds;
 }
+
+bool raft_probe_meets_until(const struct raft_probe_field *until, struct raft_probe_text *text)
+{
+    /* A copy, because a rule keeps the JSON that it has parsed, and the answer may still grow. */
+    struct raft_probe_text copy = {.bytes = text->bytes};
+    bool holds = raft_probe_field_holds(until, &copy);
+    text->has_hit_limit = copy.has_hit_limit;
+    raft_json_free(&copy.json);
+    return holds;
+}

@@ -51,5 +51,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
 
 /* Is there a value, other than `false` of JSON? */
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text);
+/* Returns whether the rule `until` says that the answer so far is whole. */
+bool raft_probe_meets_until(const struct raft_probe_field *until, struct raft_probe_text *text);
 
 #endif

@@ -46,7 +46,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/tester/virtual"] = "base disk process spec"
     may["lib/tester/carrier"] = "base raft virtual"
     may["lib/tester/guest"] = "base disk raft app shm spec dialect rules virtual adapter check sim carrier probe etcd traffic"
-    may["lib/tester/probe"] = "base raft serializer node shm json process spec"
+    may["lib/tester/probe"] = "base raft app serializer node shm json process spec"
     may["lib/tester/relay"] = "base faults gate shm http process"
     may["lib/tester/etcd"] = "base http rules"
     may["lib/tester/traffic"] = "base json http live dialect rules"

@@ -22,47 +22,34 @@ enum { FIRST_PORT = 2000, PORTS = 10000 }; /* of the callers */
 
 struct raft_guest_call {
     struct raft_guest_call *next;
-    struct raft_guest_question question;
+    struct raft_probe_request request; /* a copy; the texts that it points to are freed */
+    struct raft_guest_node *caller;    /* whose list has the call */
+    struct raft_guest_node *server;    /* the same, unless `setup` was redirected */
+    bool is_http;
     struct raft_frame open;
     raft_time deadline;
     bool is_accepted;
+    bool is_too_large;
     struct raft_http_text received;
     /* For HTTP: */
     struct raft_http_reader http;
     size_t parsed; /* bytes of `received` that the reader has got */
 };
 
-struct raft_recipe_words raft_guest_words(const struct raft_guest_node *node)
-{
-    struct raft_guest_servers *servers = node->guest->servers;
-    const struct raft_spec *spec = &servers->cluster->spec;
-    return (struct raft_recipe_words){.recipe = raft_guest_recipe_of(node),
-                                      .spec = spec,
-                                      .node = &spec->nodes[node->adapter.id - 1],
-                                      .folder = RAFT_VIRTUAL_FOLDER,
-                                      .kept = servers->kept};
-}
-
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Reads "HOST:PORT", or "PORT" on the node's host. False: it is no port on loopback. */
-static bool read_address(struct raft_span text, const struct raft_spec_node *node,
-                         struct raft_frame_address *address)
+/* Reads "HOST:PORT". False: it is no port on loopback. */
+static bool read_address(struct raft_span text, struct raft_frame_address *address)
 {
     char host[80];
     raft_text_format(host, sizeof host, "%.*s", (int)text.bytes, (const char *)text.data);
     char *colon = strrchr(host, ':');
     uint64_t port = 0;
-    if (!raft_text_number(colon != NULL ? colon + 1 : host, &port) || port > UINT16_MAX) {
+    if (colon == NULL || !raft_text_number(colon + 1, &port) || port > UINT16_MAX) {
         return false;
     }
 
     *address = (struct raft_frame_address){.host = RAFT_FRAME_LOCALHOST, .port = (uint32_t)port};
-    if (colon == NULL) {
-        address->host = ntohl(inet_addr(node->server.host));
-        return true;
-    }
-
     struct in_addr number;
     *colon = '\0';
     if (inet_pton(AF_INET, host, &number) == 1) {
@@ -94,8 +81,7 @@ static void add_header(struct raft_http_text *head, const char *line)
 }
 
 /* Writes the request line and the headers that libcurl would send. */
-static void write_head(const struct raft_recipe_words *words,
-                       const struct raft_recipe_request *request, struct raft_span host,
+static void write_head(const struct raft_probe_request *request, struct raft_span host,
                        struct raft_http_text *head)
 {
     const char *path = (const char *)host.data + host.bytes;
@@ -106,118 +92,91 @@ static void write_head(const struct raft_recipe_words *words,
     add_text(head, path);
     add_text(head, " HTTP/1.1\r\n");
 
-    for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
-        const char *written = words->recipe->headers[i];
-        char *header = strstr(written, "{setup.") != NULL ? raft_recipe_header(words, written)
-                                                          : raft_strdup(written);
-        if (header != NULL && header[0] != '\0') {
-            add_header(head, header);
+    for (size_t i = 0; i < RAFT_PROBE_HEADERS; i++) {
+        if (request->headers[i] != NULL) {
+            add_header(head, request->headers[i]);
         }
-        free(header);
     }
 
     raft_text_format(line, sizeof line, "Host: %.*s", (int)host.bytes, (const char *)host.data);
     add_header(head, line);
     add_header(head, "Accept: */*");
 
-    if (request->data_bytes > 0 || strcmp(request->method, "GET") != 0) {
+    if (request->body.bytes > 0 || strcmp(request->method, "GET") != 0) {
         add_header(head, request->is_json ? "Content-Type: application/json"
                                           : "Content-Type: application/x-www-form-urlencoded");
-        raft_text_format(line, sizeof line, "Content-Length: %zu", request->data_bytes);
+        raft_text_format(line, sizeof line, "Content-Length: %zu", request->body.bytes);
         add_header(head, line);
     }
     add_text(head, "\r\n");
 }
 
-/* Makes the bytes of a request, and finds where they go. */
-static bool write_request(const struct raft_recipe_words *words,
-                          const struct raft_recipe_request *request,
-                          struct raft_frame_address *address, struct raft_http_text *bytes)
-{
-    struct raft_span host = {request->target, strlen(request->target)};
-    if (request->method[0] != '\0') {
-        const char *scheme_end = strstr(request->target, "://");
-        const char *start = scheme_end != NULL ? scheme_end + strlen("://") : request->target;
-        host = (struct raft_span){start, strcspn(start, "/?")};
-        write_head(words, request, host, bytes);
-    }
-
-    if (request->data_bytes > 0) {
-        raft_http_text_add(bytes, request->data, request->data_bytes);
-    }
-    return read_address(host, words->node, address);
-}
-
-static void send_frame(struct raft_guest_node *node, const struct raft_guest_call *call,
-                       enum raft_frame_kind kind, struct raft_span data)
+static void send_frame(const struct raft_guest_call *call, enum raft_frame_kind kind,
+                       struct raft_span data)
 {
     struct raft_frame frame = call->open;
     frame.kind = kind;
     frame.bytes = (uint32_t)data.bytes;
     frame.window = kind == RAFT_FRAME_OPEN ? RAFT_FRAME_WINDOW_MAX : 0;
-    raft_guest_give_frame(node, &frame, data.data);
+    if (raft_guest_host_of(call->server)->is_up) {
+        raft_guest_give_frame(call->server, &frame, data.data);
+    }
 }
 
-static void begin_call(struct raft_guest_node *node, const struct raft_guest_question *question,
+static void begin_call(struct raft_guest_node *node, const struct raft_probe_request *request,
                        struct raft_frame_address to, struct raft_span bytes)
 {
     struct raft_guest_host *host = raft_guest_host_of(node);
     struct raft_guest_call *call = raft_malloc(sizeof *call);
-    uint64_t id = node->guest->servers->count;
+    uint64_t id = ++node->guest->servers->count;
     uint32_t from_host = to.host == RAFT_FRAME_IPV6 ? RAFT_FRAME_IPV6 : RAFT_FRAME_LOCALHOST;
 
     *call = (struct raft_guest_call){
         .next = host->calls,
-        .question = *question,
+        .request = *request,
+        .caller = node,
+        .server = &node->guest->list[request->node - 1],
+        .is_http = request->method != NULL,
         .open = {.connection = id,
                  .from = {from_host, (uint32_t)(FIRST_PORT + id % PORTS)},
                  .to = to,
                  .is_of_opener = true},
-        .deadline = node->adapter.now + (raft_time)question->timeout_ms * US_PER_MS};
+        .deadline = node->adapter.now + (raft_time)request->timeout_ms * US_PER_MS};
     host->calls = call;
+    host->caller.words.random = raft_hash_u64(RAFT_HASH_SEED, id) | 1; /* for the next call */
 
-    send_frame(node, call, RAFT_FRAME_OPEN, (struct raft_span){0});
+    send_frame(call, RAFT_FRAME_OPEN, (struct raft_span){0});
     for (size_t at = 0; at < bytes.bytes; at += RAFT_FRAME_BYTES) {
         const struct raft_span part = {(const char *)bytes.data + at,
                                        MIN(bytes.bytes - at, RAFT_FRAME_BYTES)};
-        send_frame(node, call, RAFT_FRAME_DATA, part);
+        send_frame(call, RAFT_FRAME_DATA, part);
     }
 }
 
-bool raft_guest_call(struct raft_guest_node *node, const struct raft_guest_question *question,
-                     char *why, size_t why_bytes)
+const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_request *request)
 {
-    struct raft_recipe_words words = raft_guest_words(node);
-    words.key = question->key;
-    words.value = question->value;
-    words.old = question->old;
-    words.random = raft_hash_u64(RAFT_HASH_SEED, ++node->guest->servers->count) | 1;
-
-    struct raft_recipe_request request;
+    const char *scheme_end = strstr(request->url, "://");
+    const char *start = scheme_end != NULL ? scheme_end + strlen("://") : request->url;
+    const struct raft_span host = {start, strcspn(start, "/?")};
     struct raft_frame_address to;
+    if (!read_address(host, &to)) {
+        return "names no port on loopback";
+    }
+
     struct raft_http_text bytes = {0};
-    bool is_made = raft_recipe_request(&words, question->step, &request, why, why_bytes) == RAFT_OK;
-
-    if (is_made && !write_request(&words, &request, &to, &bytes)) {
-        raft_text_format(why, why_bytes, "line %u of the recipe names no port on loopback",
-                         question->step->line);
-        is_made = false;
+    if (request->method != NULL) {
+        write_head(request, host, &bytes);
     }
-    if (is_made) {
-        begin_call(node, question, to, (struct raft_span){bytes.data, bytes.bytes});
+    if (request->body.bytes > 0) {
+        raft_http_text_add(&bytes, request->body.data, request->body.bytes);
     }
 
+    begin_call(caller->context, request, to, (struct raft_span){bytes.data, bytes.bytes});
     free(bytes.data);
-    raft_recipe_request_finish(&request);
-    return is_made;
+    return NULL;
 }
 
 /* -- answers ----------------------------------------------------------------------------------- */
-
-static bool is_http(const struct raft_guest_call *call)
-{
-    return call->question.step->source == RAFT_RECIPE_HTTP;
-}
 
 static struct raft_span read_from(const struct raft_http_text *text, size_t offset)
 {
@@ -226,10 +185,10 @@ static struct raft_span read_from(const struct raft_http_text *text, size_t offs
 }
 
 /* Removes the call and passes its answer on. failure NULL: the answer is whole. */
-static void finish(struct raft_guest_node *node, struct raft_guest_call *call, const char *failure,
-                   bool is_sent)
+static void finish(struct raft_guest_call *call, const char *failure, bool is_sent)
 {
-    struct raft_guest_call **link = &raft_guest_host_of(node)->calls;
+    struct raft_guest_host *host = raft_guest_host_of(call->caller);
+    struct raft_guest_call **link = &host->calls;
     while (*link != call) {
         link = &(*link)->next;
     }
@@ -237,10 +196,11 @@ static void finish(struct raft_guest_node *node, struct raft_guest_call *call, c
 
     struct raft_probe_answer answer = {.failure = failure,
                                        .is_sent = is_sent,
+                                       .is_too_large = call->is_too_large,
                                        .is_success = failure == NULL,
                                        .text.bytes = read_from(&call->received, call->parsed)};
 
-    if (is_http(call) && failure == NULL) {
+    if (call->is_http && failure == NULL) {
         answer.text.status = strtol(call->http.target + 1, NULL, 10);
         answer.is_success = answer.text.status / 100 == 2;
         if (!raft_traffic_is_open_ended(&call->http)) {
@@ -248,7 +208,12 @@ static void finish(struct raft_guest_node *node, struct raft_guest_call *call, c
         }
     }
 
-    call->question.done(node, call->question.context, &answer);
+    /* Each request of a client may cause some messages. */
+    uint32_t open_count = host->caller.open_count;
+    call->request.done(call->request.context, &answer);
+    if (host->caller.open_count < open_count) {
+        raft_guest_note_progress(call->caller->guest);
+    }
 
     raft_json_free(&answer.text.json);
     raft_http_reader_next(&call->http);
@@ -256,11 +221,10 @@ static void finish(struct raft_guest_node *node, struct raft_guest_call *call, c
     free(call);
 }
 
-static void close_and_finish(struct raft_guest_node *node, struct raft_guest_call *call,
-                             const char *failure)
+static void close_and_finish(struct raft_guest_call *call, const char *failure)
 {
-    send_frame(node, call, RAFT_FRAME_END, (struct raft_span){0});
-    finish(node, call, failure, true);
+    send_frame(call, RAFT_FRAME_END, (struct raft_span){0});
+    finish(call, failure, true);
 }
 
 /* Gives the reader all that it can take. Returns why the response is invalid, or NULL. */
@@ -297,19 +261,19 @@ static const char *parse_response(struct raft_guest_call *call)
     return NULL;
 }
 
-static void take_data(struct raft_guest_node *node, struct raft_guest_call *call,
-                      struct raft_span data)
+static void take_data(struct raft_guest_call *call, struct raft_span data)
 {
     if (data.bytes > RAFT_PROBE_ANSWER_MAX - call->received.bytes) {
-        close_and_finish(node, call, "the response exceeds 2 MiB");
+        call->is_too_large = true;
+        close_and_finish(call, "the response exceeds 2 MiB");
         return;
     }
     raft_http_text_add(&call->received, data.data, data.bytes);
 
-    if (!is_http(call)) {
+    if (!call->is_http) {
         struct raft_probe_text text = {.bytes = read_from(&call->received, 0)};
-        if (raft_probe_meets_until(call->question.rules->until, &text)) {
-            close_and_finish(node, call, NULL);
+        if (raft_probe_meets_until(call->request.until, &text)) {
+            close_and_finish(call, NULL);
         }
         return;
     }
@@ -317,25 +281,35 @@ static void take_data(struct raft_guest_node *node, struct raft_guest_call *call
     const char *failure = parse_response(call);
     bool has_head = call->http.part == RAFT_HTTP_WHOLE;
     if (failure != NULL || (has_head && !raft_traffic_is_open_ended(&call->http))) {
-        close_and_finish(node, call, failure);
+        close_and_finish(call, failure);
     }
 }
 
 /* Without a length or the rule `until`, an answer ends with its connection. */
 static bool is_whole_at_end(const struct raft_guest_call *call)
 {
-    if (is_http(call)) {
+    if (call->is_http) {
         return call->http.part == RAFT_HTTP_WHOLE;
     }
-    return call->question.rules->until == NULL && call->received.bytes > 0;
+    return call->request.until == NULL && call->received.bytes > 0;
+}
+
+static struct raft_guest_call *find_call(const struct raft_guest_host *host,
+                                         const struct raft_frame *frame)
+{
+    struct raft_guest_call *call = host->calls;
+    while (call != NULL && call->open.connection != frame->connection) {
+        call = call->next;
+    }
+    return call;
 }
 
 void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame *frame,
                            struct raft_span data)
 {
-    struct raft_guest_call *call = raft_guest_host_of(node)->calls;
-    while (call != NULL && call->open.connection != frame->connection) {
-        call = call->next;
+    struct raft_guest_call *call = find_call(raft_guest_host_of(node), frame);
+    if (call == NULL) { /* n1 may have sent a step of `setup` here. */
+        call = find_call(&node->guest->servers->hosts[0], frame);
     }
 
     /* The caller has closed its socket, so more data causes a reset. */
@@ -350,12 +324,11 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
     if (frame->kind == RAFT_FRAME_ACCEPT) {
         call->is_accepted = true;
     } else if (frame->kind == RAFT_FRAME_DATA) {
-        take_data(node, call, data);
+        take_data(call, data);
     } else if (frame->kind == RAFT_FRAME_END) {
-        close_and_finish(node, call,
-                         is_whole_at_end(call) ? NULL : "the server closed the connection");
+        close_and_finish(call, is_whole_at_end(call) ? NULL : "the server closed the connection");
     } else if (frame->kind == RAFT_FRAME_RESET) {
-        finish(node, call,
+        finish(call,
                call->is_accepted ? "the server reset the connection" : "the connection was refused",
                call->is_accepted);
     }
@@ -378,22 +351,13 @@ void raft_guest_calls_expire(struct raft_guest_node *node)
 
     for (struct raft_guest_call *call = host->calls; call != NULL; call = next) {
         next = call->next;
-        if (!host->is_up) {
-            finish(node, call, "the node ended before it answered", true);
+        if (!host->is_up || !raft_guest_host_of(call->server)->is_up) {
+            finish(call, "the node ended before it answered", true);
         } else if (call->deadline <= node->adapter.now) {
             char why[64];
             raft_text_format(why, sizeof why, "no response within %.3g s",
-                             (double)call->question.timeout_ms / MS_PER_S);
-            close_and_finish(node, call, why);
+                             (double)call->request.timeout_ms / MS_PER_S);
+            close_and_finish(call, why);
         }
     }
-}
-
-void raft_guest_describe_answer(const struct raft_guest_node *node, const char *verb,
-                                const struct raft_probe_answer *answer, char *text, size_t bytes)
-{
-    char said[120];
-    raft_text_format(said, sizeof said, "%.*s", (int)MIN(answer->text.bytes.bytes, sizeof said),
-                     (const char *)answer->text.bytes.data);
-    raft_probe_describe(node->adapter.id, verb, answer, said, text, bytes);
 }

@@ -3,7 +3,6 @@
  * What can be said about the servers of a world as a whole: verdicts, the progress of the nodes,
  * and the checks that their source of facts does not allow.
  */
-#include <inttypes.h>
 #include <sys/param.h>
 
 #include "base/text.h"
@@ -38,16 +37,12 @@ void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_findi
 
 void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
 {
-    struct raft_guest_lead *first = &node->guest->leads[term % RAFT_GUEST_TERMS];
-    if (first->term == term && first->id != node->adapter.id) {
-        struct raft_traffic_finding finding = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER, .term = term};
-        raft_text_format(finding.text, sizeof finding.text, "n%u and n%u both lead term %" PRIu64,
-                         first->id, node->adapter.id, term);
+    struct raft_traffic_finding finding = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER, .term = term};
+    const struct raft_guest_lead lead = {.term = term, .id = node->adapter.id};
+    if (raft_guest_find_rival(node->guest, &lead, finding.text, sizeof finding.text) != NULL) {
         raft_guest_accuse(node->guest, &finding, 0);
     }
 
-    first->term = term;
-    first->id = node->adapter.id;
     node->guest->servers->has_claim = true;
 }
 
@@ -93,7 +88,7 @@ static raft_index find_accepted(const struct raft_guest *guest, raft_id leader, 
     raft_index last = 0;
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        if (hosts[i].state != NULL && raft_traffic_has_missed(hosts[i].state)) {
+        if (hosts[i].traffic.state != NULL && raft_traffic_has_missed(hosts[i].traffic.state)) {
             return 0;
         }
 

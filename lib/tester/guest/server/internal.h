@@ -6,8 +6,7 @@
  *     server.c     makes the commands of the nodes
  *     node.c       is the kind of node
  *     network.c    passes frames between the nodes, with carrier/carrier.h
- *     calls.c      sends one step of the recipe over a connection; clients.c, setup.c and probes.c
- *                  use it
+ *     steps.c      runs the recipe, and calls.c carries its requests over connections
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
  */
@@ -17,8 +16,8 @@
 #include "carrier/carrier.h"
 #include "guest/internal.h"
 #include "guest/server/server.h"
-#include "probe/outcome.h"
-#include "traffic/witness.h"
+#include "probe/poller.h"
+#include "traffic/tap.h"
 
 /* A cluster of one size. The arguments of a node name its peers, so they depend on the size. */
 struct raft_guest_cluster {
@@ -32,22 +31,10 @@ struct raft_guest_server {
     struct raft_recipe recipe;
     struct raft_guest_abilities abilities;
     struct raft_virtual_program *program;
-    struct raft_proto *proto; /* NULL = none */
-    struct raft_probe_rules put, get, cas;
+    struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     bool runs_probe[RAFT_RECIPE_STEPS_MAX];
-    struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];
     struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
-};
-
-/* How far `setup` or `after_start` is. */
-struct raft_guest_sequence {
-    const struct raft_recipe_sequence *steps;
-    bool is_asking;
-    struct raft_probe_rules rules; /* of the step that is under way */
-    uint32_t done;
-    raft_id node;      /* that gets the next step */
-    char failure[256]; /* of the last try; "" = none */
 };
 
 /* The newest append that a node has accepted. */
@@ -61,18 +48,16 @@ struct raft_guest_host {
     struct raft_traffic_record record;
     bool is_up;
     struct raft_guest_call *calls; /* a list of the open ones */
-    uint32_t requests;             /* of clients, among them */
-    struct raft_guest_sequence after_start;
-    raft_time setup_due; /* when it next tries a step of a sequence */
+    struct raft_probe_caller caller;
+    uint64_t setup_ms; /* when it next tries a step of a sequence; UINT64_MAX = never */
     /* With RAFT_GUEST_TRAFFIC: */
-    struct raft_traffic_state *state;
-    struct raft_traffic_witness *witness;
+    struct raft_traffic_node traffic;
+    struct raft_message sent; /* in its last bytes, as it is shown; the type 0 = none */
     raft_index commit;
     struct raft_guest_acceptance accepted;
     /* With probes: */
     struct raft_probe_reading reading;
-    raft_time probes_due[RAFT_RECIPE_STEPS_MAX]; /* UINT64_MAX = not polled, or it is under way */
-    struct raft_status told;                     /* role, term and leader, as the observers know */
+    struct raft_probe_poller poller;
 };
 
 /* The servers of one world. */
@@ -84,7 +69,7 @@ struct raft_guest_servers {
     struct raft_carrier *carrier;
     uint64_t count; /* gives ids to calls, datagrams and etcd's messages */
     bool has_claim; /* a leader was seen with its term */
-    struct raft_guest_sequence setup;
+    bool is_set_up;
     char kept[RAFT_RECIPE_KEPT_MAX][RAFT_RECIPE_VALUE_BYTES];
     struct raft_traffic_layouts layouts;
     char group[RAFT_TRAFFIC_NAME_BYTES];               /* the Raft group that is read; "" = any */
@@ -120,43 +105,21 @@ void raft_guest_take_packet(struct raft_guest_node *node, const struct raft_pack
 void raft_guest_give_frame(struct raft_guest_node *node, const struct raft_frame *frame,
                            const void *data);
 
-/* calls.c */
-struct raft_guest_question {
-    const struct raft_recipe_step *step;
-    const struct raft_probe_rules *rules; /* borrowed until the answer */
-    struct raft_span key, value, old;
-    uint32_t timeout_ms;
-    /* Is called once, and never by raft_guest_call() itself. It must not begin another call. */
-    void (*done)(struct raft_guest_node *node, void *context, struct raft_probe_answer *answer);
-    void *context;
-};
-struct raft_recipe_words raft_guest_words(const struct raft_guest_node *node);
-/* False: the step cannot be sent, and `why` says so. */
-bool raft_guest_call(struct raft_guest_node *node, const struct raft_guest_question *question,
-                     char *why, size_t why_bytes);
+/* calls.c: `send` of the host (probe/caller.h). The context of the caller is its node. */
+const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_request *request);
 /* Takes a frame of the node for one of its calls. */
 void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame *frame,
                            struct raft_span data);
 raft_time raft_guest_calls_due(const struct raft_guest_node *node);
 /* Gives up the calls whose time is over, or all of a node that is down. */
 void raft_guest_calls_expire(struct raft_guest_node *node);
-/* As raft_probe_describe(). */
-void raft_guest_describe_answer(const struct raft_guest_node *node, const char *verb,
-                                const struct raft_probe_answer *answer, char *text, size_t bytes);
 
-/* clients.c: `submit` of the kind. */
+/* steps.c */
 void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,
                        struct raft_span command, raft_node_done done, void *context);
-
-/* setup.c */
-void raft_guest_setup_start(struct raft_guest_node *node);
-void raft_guest_setup_run(struct raft_guest_node *node);
-bool raft_guest_is_set_up(const struct raft_guest_servers *servers);
-
-/* probes.c */
-void raft_guest_probes_start(struct raft_guest_node *node);
-raft_time raft_guest_probes_due(const struct raft_guest_node *node);
-void raft_guest_probes_run(struct raft_guest_node *node);
+void raft_guest_steps_start(struct raft_guest_node *node);
+raft_time raft_guest_steps_due(const struct raft_guest_node *node);
+void raft_guest_steps_run(struct raft_guest_node *node);
 void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line);
 void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_node_status *status);
 
@@ -166,7 +129,6 @@ void raft_guest_etcd_tap(struct raft_carrier_host *host);
 
 /* traffic.c */
 void raft_guest_traffic_start(struct raft_guest_node *node);
-void raft_guest_traffic_stop(struct raft_guest_node *node);
 /* Reads a datagram at one of its two nodes. Returns its Raft message. */
 struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_id peer,
                                              bool is_sent, const struct raft_frame *frame,

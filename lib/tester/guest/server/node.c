@@ -29,7 +29,8 @@ void raft_guest_servers_begin(struct raft_guest *guest)
     servers->server = guest->server;
     servers->cluster = raft_guest_find_cluster(guest->server, nodes, &servers->failure);
     servers->source = guest->server->abilities.source;
-    servers->setup = (struct raft_guest_sequence){.steps = &guest->server->recipe.setup, .node = 1};
+    servers->is_set_up =
+        !guest->server->abilities.has_setup || guest->server->recipe.setup.count == 0;
 
     /* A single etcd sends no messages. */
     if (servers->source == RAFT_GUEST_ETCD && nodes == 1) {
@@ -87,8 +88,7 @@ static void run(struct raft_node *base)
 
     raft_carrier_run(node->guest->servers->carrier, node->adapter.id);
     raft_guest_calls_expire(node);
-    raft_guest_setup_run(node);
-    raft_guest_probes_run(node);
+    raft_guest_steps_run(node);
 
     if (raft_guest_can_run(node) && find_turn(node) <= node->adapter.now) {
         raft_guest_run_turn(node, (struct raft_span){0}, take_output);
@@ -100,8 +100,7 @@ static raft_time find_timer(const struct raft_node *base)
 {
     const struct raft_guest_node *node = (const struct raft_guest_node *)base;
     const raft_time times[] = {raft_carrier_due(node->guest->servers->carrier, node->adapter.id),
-                               raft_guest_calls_due(node), raft_guest_probes_due(node),
-                               raft_guest_host_of(node)->setup_due};
+                               raft_guest_calls_due(node), raft_guest_steps_due(node)};
 
     raft_time due = find_turn(node);
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
@@ -132,7 +131,7 @@ static void start_reading(struct raft_guest_node *node)
 {
     struct raft_adapter *adapter = &node->adapter;
     enum raft_guest_source source = node->guest->servers->source;
-    raft_guest_probes_start(node);
+    raft_guest_steps_start(node);
 
     if (source == RAFT_GUEST_TRAFFIC) {
         raft_guest_traffic_start(node);
@@ -157,7 +156,6 @@ static enum raft_error start(struct raft_node *base, raft_time now)
 
     node->adapter.now = node->adapter.sent = now;
     raft_guest_host_of(node)->is_up = true;
-    raft_guest_setup_start(node);
 
     if (servers->cluster == NULL) {
         raft_guest_report_end(node, &servers->failure);
@@ -181,7 +179,8 @@ static void destroy(struct raft_node *base)
 
     raft_guest_host_of(node)->is_up = false;
     raft_guest_calls_expire(node);
-    raft_guest_traffic_stop(node);
+    raft_probe_caller_finish(&raft_guest_host_of(node)->caller);
+    raft_traffic_node_stop(&raft_guest_host_of(node)->traffic);
     raft_guest_destroy_node(base);
 
     /* The kernel closes the connections of the process, unless it has no power. */
@@ -199,10 +198,14 @@ static void read_status(const struct raft_node *base, struct raft_node_status *s
     const struct raft_guest_node *node = (const struct raft_guest_node *)base;
     const struct raft_guest_host *host = raft_guest_host_of(node);
 
+    *status = (struct raft_node_status){
+        .core = {.id = node->adapter.id, .config = node->adapter.options.config},
+        .unknown = RAFT_KNOWN_ALL};
+
     if (node->guest->servers->source == RAFT_GUEST_PROBES) {
         raft_guest_probes_status(node, status);
-    } else if (host->state != NULL && !leads_unseen(node)) {
-        raft_traffic_status(host->state, node->adapter.now, status);
+    } else if (host->traffic.state != NULL && !leads_unseen(node)) {
+        raft_traffic_node_status(&host->traffic, node->adapter.now, status);
     } else {
         raft_adapter_status(base, status);
     }

@@ -246,22 +246,6 @@ static bool needs_probe(const struct raft_guest_server *server, uint32_t index)
     return true;
 }
 
-/* setup.c compiles these rules for each node. This reports a wrong one before the first run. */
-static bool check_sequence(const struct raft_guest_server *server,
-                           const struct raft_recipe_sequence *sequence, char *why, size_t why_bytes)
-{
-    const struct raft_recipe_words words = {
-        .recipe = &server->recipe, .spec = &server->spec, .node = server->spec.nodes};
-    bool is_valid = true;
-
-    for (uint32_t i = 0; is_valid && i < sequence->count; i++) {
-        struct raft_probe_rules rules;
-        is_valid = raft_probe_rules_init_setup(&rules, &words, &sequence->steps[i], why, why_bytes);
-        raft_probe_rules_finish(&rules);
-    }
-    return is_valid;
-}
-
 static bool compile_rules(struct raft_guest_server *server, char *why, size_t why_bytes)
 {
     const struct raft_recipe *recipe = &server->recipe;
@@ -273,18 +257,12 @@ static bool compile_rules(struct raft_guest_server *server, char *why, size_t wh
         }
     }
 
-    for (uint32_t i = 0; i < recipe->kept_count; i++) {
-        server->kept[i] = raft_probe_field_make(recipe->kept[i].rule, why, why_bytes);
-        if (server->kept[i] == NULL) {
-            return false;
-        }
-    }
-
-    return raft_probe_rules_init(&server->put, &recipe->put, why, why_bytes) &&
-           raft_probe_rules_init(&server->get, &recipe->get, why, why_bytes) &&
-           raft_probe_rules_init(&server->cas, &recipe->cas, why, why_bytes) &&
-           check_sequence(server, &recipe->setup, why, why_bytes) &&
-           check_sequence(server, &recipe->after_start, why, why_bytes);
+    /* Each life compiles the other rules. This reports an invalid one before the first run. */
+    struct raft_probe_caller caller = {
+        .words = {recipe, &server->spec, server->spec.nodes, .folder = RAFT_VIRTUAL_FOLDER}};
+    bool is_valid = raft_probe_caller_init(&caller, why, why_bytes);
+    raft_probe_caller_finish(&caller);
+    return is_valid;
 }
 
 /* A file that the user has not named may be for something else, so its errors do not count. */
@@ -345,13 +323,7 @@ void raft_guest_server_release(struct raft_guest_server **server)
     for (size_t i = 0; i < RAFT_RECIPE_STEPS_MAX; i++) {
         raft_probe_rules_finish(&old->probes[i]);
     }
-    for (size_t i = 0; i < RAFT_RECIPE_KEPT_MAX; i++) {
-        raft_probe_field_free(&old->kept[i]);
-    }
 
-    raft_probe_rules_finish(&old->put);
-    raft_probe_rules_finish(&old->get);
-    raft_probe_rules_finish(&old->cas);
     raft_proto_free(&old->proto);
     raft_virtual_release(&old->program);
     free(old);

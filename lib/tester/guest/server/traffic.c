@@ -1,9 +1,5 @@
-/* SPDX-License-Identifier: MIT
- *
- * Connects the frames of servers with the readers of traffic (traffic/flow.h), and these with the
- * state and the witness of each node, as raftserver does in real time. Each end of a connection has
- * a reader of its own, because a node knows only what has reached it.
- */
+/* SPDX-License-Identifier: MIT */
+/* Connects the frames of servers with the taps of their nodes (traffic/tap.h). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,56 +8,23 @@
 #include "guest/server/internal.h"
 #include "rules/causes.h"
 
-/* Reads a connection or a datagram at one of its nodes. */
-struct end_reader {
-    struct raft_traffic_connection *connection; /* NULL = no byte has passed yet */
-    struct raft_guest_node *node;
-    uint64_t life; /* of the process that has this end */
-    raft_id peer;
-    uint64_t id;
-    uint16_t port; /* the one that was dialled */
-    enum raft_traffic_side side;
-    bool has_messages;                   /* of Raft */
-    struct raft_traffic_marks *greeting; /* NULL = none */
-    struct raft_message newest;          /* as it is shown; the type 0 = none in the last bytes */
-};
-
-static bool is_alive(const struct end_reader *reader)
+static raft_time read_clock(void *node)
 {
-    return raft_guest_host_of(reader->node)->state != NULL &&
-           reader->life == reader->node->process->lives;
+    return ((struct raft_guest_node *)node)->adapter.now;
 }
 
-static struct raft_traffic_way find_way(const struct end_reader *reader)
+static bool is_first_group(void *node, const char *group)
 {
-    const struct raft_spec *spec = &reader->node->guest->servers->cluster->spec;
-    struct raft_traffic_way way = {
-        .port = reader->port,
-        .port_owner = reader->side == RAFT_TRAFFIC_OPENER ? reader->peer : reader->node->adapter.id,
-        .greeting = reader->greeting};
-
-    for (uint32_t i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
-        if (spec->nodes[way.port_owner - 1].server.ports[i] == reader->port) {
-            way.port_kind = i + 1;
-        }
+    char *first = ((struct raft_guest_node *)node)->guest->servers->group;
+    if (first[0] == '\0') {
+        raft_text_format(first, RAFT_TRAFFIC_NAME_BYTES, "%s", group);
     }
-    return way;
+    return strcmp(first, group) == 0;
 }
 
-/* Only the first Raft group that a message names is read. */
-static bool is_of_other_group(struct raft_guest_servers *servers,
-                              const struct raft_traffic_reading *reading)
+static bool has_two_leaders(void *node)
 {
-    char group[RAFT_TRAFFIC_NAME_BYTES];
-    raft_traffic_find_group(reading, group);
-    if (group[0] == '\0' || !raft_traffic_has_type(reading)) {
-        return false;
-    }
-
-    if (servers->group[0] == '\0') {
-        memcpy(servers->group, group, sizeof group);
-    }
-    return strcmp(servers->group, group) != 0;
+    return ((struct raft_guest_node *)node)->guest->report.rule == 1 + RAFT_PROGRAM_RULE_ONE_LEADER;
 }
 
 static bool has_place(const struct raft_traffic_message *append)
@@ -91,7 +54,7 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
 
     /* A story may wait for a commit, which the state does not report as such. */
     raft_index former = host->commit;
-    host->commit = raft_traffic_commit(host->state);
+    host->commit = raft_traffic_commit(host->traffic.state);
     guest->report.has_commit |= host->commit > 0;
     for (struct raft_node_observer *o = node->adapter.base.observers; o != NULL; o = o->next) {
         if (o->committed != NULL && host->commit > former) {
@@ -100,112 +63,63 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     }
 }
 
-static void take_value(void *context, const struct raft_traffic_value *value)
+static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
+                         const struct raft_traffic_message *message)
 {
-    struct end_reader *reader = context;
-    struct raft_guest_node *node = reader->node;
-    struct raft_guest_host *host = raft_guest_host_of(node);
-    struct raft_traffic_reading reading;
-
-    raft_traffic_list_keys(&reading, value, &node->guest->names, &node->guest->servers->layouts);
-    if (is_of_other_group(node->guest->servers, &reading)) {
-        return;
-    }
-    if (!reader->has_messages) {
-        raft_traffic_note_greeting(&reading, &reader->greeting);
-    }
-
-    bool is_sent = value->side == reader->side;
-    const struct raft_traffic_route route = {.from = is_sent ? node->adapter.id : reader->peer,
-                                             .to = is_sent ? reader->peer : node->adapter.id,
-                                             .connection = reader->id};
-    const struct raft_traffic_message message =
-        raft_traffic_state_take(host->state, &reading, route, node->adapter.now);
-    const struct raft_traffic_way way = find_way(reader);
-    raft_traffic_witness_take(host->witness, &reading, &message, &way, node->adapter.now);
-
-    if (message.meaning.type == 0) {
-        return;
-    }
-
-    reader->has_messages = true;
-    reader->newest = raft_program_shown(
-        &(struct raft_program_message){.meaning = message.meaning, .missing = message.missing});
-    if (is_sent) {
-        note_sent(node, &message);
+    struct raft_guest_node *node = tap->node->context;
+    if (message->meaning.type != 0 && raft_traffic_is_sent(tap, reading)) {
+        raft_guest_host_of(node)->sent = raft_program_shown(&(struct raft_program_message){
+            .meaning = message->meaning, .missing = message->missing});
+        note_sent(node, message);
     }
 }
 
-static void skip_bytes(void *context, const char *why, bool is_final)
+static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
 {
-    const struct end_reader *reader = context;
-    struct raft_guest_node *node = reader->node;
+    struct raft_guest_node *node = tap->node->context;
     char text[RAFT_LIVE_WHY_BYTES];
-    if (!is_alive(reader)) {
-        return;
-    }
-
-    raft_traffic_miss(raft_guest_host_of(node)->state);
     raft_text_format(text, sizeof text, "some traffic between the nodes is not read: %s", why);
 
     /* The bytes may differ in each message, so only the first of these notices is kept. */
     if (node->guest->report.notices[0] == '\0') {
         raft_text_append(node->guest->report.notices, RAFT_GUEST_TEXT, "%s\n", text);
     }
-    if (is_final && reader->has_messages) {
+    if (tap->is_lost) {
         raft_guest_doubt(node->guest->servers, RAFT_LIVE_ELECTION, text);
     }
 }
 
-static struct end_reader make_reader(struct raft_guest_node *node, raft_id peer,
-                                     enum raft_traffic_side side, const struct raft_frame *frame)
+static struct raft_traffic_tap make_tap(struct raft_guest_node *node, raft_id peer, bool is_opener,
+                                        const struct raft_frame *frame)
 {
-    return (struct end_reader){.node = node,
-                               .life = node->process->lives,
-                               .peer = peer,
-                               .id = frame->connection,
-                               .port = (uint16_t)frame->to.port,
-                               .side = side};
+    const struct raft_spec_node *nodes = node->guest->servers->cluster->spec.nodes;
+    raft_id dialled = is_opener ? peer : node->adapter.id;
+    struct raft_traffic_tap tap = {&raft_guest_host_of(node)->traffic, peer, frame->connection,
+                                   is_opener, .port = (uint16_t)frame->to.port};
+    raft_traffic_tap_init(&tap, nodes[dialled - 1].server.ports, RAFT_SPEC_SERVER_PORTS);
+    return tap;
 }
 
-/* Returns the last Raft message that the bytes complete. */
-static struct raft_message feed(struct end_reader *reader, bool is_of_opener,
-                                struct raft_span bytes)
+/* Returns the last Raft message that the node has sent with these bytes. */
+static struct raft_message feed(struct raft_traffic_tap *tap, bool is_sent, struct raft_span bytes)
 {
-    reader->newest = (struct raft_message){.id = 0};
-    if (!is_alive(reader) || bytes.bytes == 0) {
-        return reader->newest;
+    if (tap->node->host == NULL) {
+        return (struct raft_message){.id = 0};
     }
 
-    if (reader->connection == NULL) {
-        const struct raft_traffic_sink sink = {.take = take_value,
-                                               .skip = skip_bytes,
-                                               .context = reader,
-                                               .proto = reader->node->guest->server->proto};
-        reader->connection = raft_traffic_open(&sink);
-    }
-
-    raft_traffic_feed(reader->connection,
-                      is_of_opener ? RAFT_TRAFFIC_OPENER : RAFT_TRAFFIC_ACCEPTOR, bytes);
-    return reader->newest;
-}
-
-static void finish_reader(struct end_reader *reader)
-{
-    if (reader->connection != NULL) {
-        raft_traffic_close(&reader->connection);
-    }
-    free(reader->greeting);
+    struct raft_guest_host *host = raft_guest_host_of(tap->node->context);
+    host->sent = (struct raft_message){.id = 0};
+    raft_traffic_tap_feed(tap, is_sent, bytes);
+    return host->sent;
 }
 
 struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_id peer,
                                              bool is_sent, const struct raft_frame *frame,
                                              struct raft_span data)
 {
-    struct end_reader reader =
-        make_reader(node, peer, is_sent ? RAFT_TRAFFIC_OPENER : RAFT_TRAFFIC_ACCEPTOR, frame);
-    const struct raft_message message = feed(&reader, true, data);
-    finish_reader(&reader);
+    struct raft_traffic_tap tap = make_tap(node, peer, is_sent, frame);
+    const struct raft_message message = feed(&tap, is_sent, data);
+    raft_traffic_tap_finish(&tap);
     return message;
 }
 
@@ -215,29 +129,29 @@ static void *open_tap(void *context, raft_id opener, raft_id acceptor,
                       const struct raft_frame *open)
 {
     struct raft_guest *guest = context;
-    struct end_reader *readers = raft_malloc(2 * sizeof *readers);
-    readers[true] = make_reader(&guest->list[opener - 1], acceptor, RAFT_TRAFFIC_OPENER, open);
-    readers[false] = make_reader(&guest->list[acceptor - 1], opener, RAFT_TRAFFIC_ACCEPTOR, open);
+    struct raft_traffic_tap *readers = raft_malloc(2 * sizeof *readers);
+    readers[true] = make_tap(&guest->list[opener - 1], acceptor, true, open);
+    readers[false] = make_tap(&guest->list[acceptor - 1], opener, false, open);
     return readers;
 }
 
 static struct raft_message read_sent(void *tap, bool is_of_opener, struct raft_span bytes)
 {
-    struct end_reader *readers = tap;
-    return feed(&readers[is_of_opener], is_of_opener, bytes);
+    struct raft_traffic_tap *readers = tap;
+    return feed(&readers[is_of_opener], true, bytes);
 }
 
 static void read_received(void *tap, bool is_of_opener, struct raft_span bytes)
 {
-    struct end_reader *readers = tap;
-    (void)feed(&readers[!is_of_opener], is_of_opener, bytes); /* The observers have got it. */
+    struct raft_traffic_tap *readers = tap;
+    raft_traffic_tap_feed(&readers[!is_of_opener], false, bytes);
 }
 
 static void close_tap(void *tap)
 {
-    struct end_reader *readers = tap;
-    finish_reader(&readers[true]);
-    finish_reader(&readers[false]);
+    struct raft_traffic_tap *readers = tap;
+    raft_traffic_tap_finish(&readers[true]);
+    raft_traffic_tap_finish(&readers[false]);
     free(readers);
 }
 
@@ -307,19 +221,23 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
     host->record.node = adapter->id;
     host->commit = 0;
     host->accepted = (struct raft_guest_acceptance){.term = 0};
-    host->state = raft_traffic_state_create(&facts);
+
+    static const struct raft_traffic_host virtual_time = {
+        read_clock, is_first_group, take_message, NULL, skip_bytes, has_two_leaders};
+    host->traffic = (struct raft_traffic_node){&virtual_time,
+                                               node,
+                                               adapter->id,
+                                               &node->guest->names,
+                                               &node->guest->servers->layouts,
+                                               node->guest->server->proto,
+                                               .state = raft_traffic_state_create(&facts),
+                                               .life = host->traffic.life};
 
     const struct raft_traffic_witness_options options = {.record = &host->record,
-                                                         .state = host->state,
+                                                         .state = host->traffic.state,
                                                          .find = take_finding,
                                                          .share = share_record,
                                                          .read = read_record,
                                                          .context = node};
-    host->witness = raft_traffic_witness_create(&options);
-}
-
-void raft_guest_traffic_stop(struct raft_guest_node *node)
-{
-    raft_traffic_witness_destroy(&raft_guest_host_of(node)->witness);
-    raft_traffic_state_destroy(&raft_guest_host_of(node)->state);
+    host->traffic.witness = raft_traffic_witness_create(&options);
 }

@@ -20,7 +20,7 @@
 
 enum { WATCHED, LOCAL };               /* where the servers run */
 enum { NO_ANSWER = 0, NOT_SENT = -1 }; /* in place of an HTTP status */
-enum { ASKED_MAX = 300 };
+enum { ASKED_MAX = 300, PROBE_MS = RAFT_PROBE_STATE_MS };
 
 static uint64_t now_ms = 100000;
 static struct asked {
@@ -197,6 +197,9 @@ static inline void begin(int where, const char *recipe)
 static inline int end(void **state)
 {
     (void)state;
+    while (asked_count > 0) { /* as raft_probe_close() does */
+        respond("", NO_ANSWER, "");
+    }
     server_kind.destroy(&adapter.common.base);
     return 0;
 }

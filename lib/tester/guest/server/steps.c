@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs the recipe of a node in virtual time: it gives the interpreter (probe/caller.h) the time,
+ * the server's output and the requests of a story. For etcd, probes only complete what its messages
+ * show.
+ */
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/text.h"
+#include "base/units.h"
+#include "etcd/etcd.h"
+#include "guest/server/internal.h"
+#include "raft/known.h"
+
+static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
+{
+    raft_text_format(caller->words.kept[index], RAFT_RECIPE_VALUE_BYTES, "%s", value);
+    return NULL;
+}
+
+static bool has_kept(const struct raft_probe_caller *caller, uint32_t index)
+{
+    return caller->words.kept[index][0] != '\0';
+}
+
+/* A role from the traffic may be outdated. */
+static bool leads(const struct raft_probe_caller *caller)
+{
+    const struct raft_guest_node *node = caller->context;
+    return node->guest->servers->source != RAFT_GUEST_TRAFFIC &&
+           node->process->facts->role == RAFT_ROLE_LEADER;
+}
+
+static void trace(const struct raft_probe_caller *caller, const char *text)
+{
+    const struct raft_guest_node *node = caller->context;
+    char safe[2 * RAFT_PROBE_TEXT_BYTES];
+    raft_text_escape((struct raft_span){text, strlen(text)}, safe, sizeof safe);
+    raft_sim_trace(node->guest->sim, RAFT_SIM_WORLD, node->adapter.id, "%s", safe);
+}
+
+static bool reads_log(const struct raft_guest_server *server, uint32_t index)
+{
+    return server->runs_probe[index] && server->recipe.probes[index].source == RAFT_RECIPE_FILE;
+}
+
+void raft_guest_steps_start(struct raft_guest_node *node)
+{
+    static const struct raft_probe_host virtual_time = {
+        .send = raft_guest_call, .keep = keep, .has_kept = has_kept, .wants_raw_quotes = true};
+    const struct raft_guest_server *server = node->guest->server;
+    struct raft_guest_servers *servers = node->guest->servers;
+    struct raft_guest_host *host = raft_guest_host_of(node);
+    const struct raft_spec *spec = &servers->cluster->spec;
+    uint64_t now_ms = node->adapter.now / US_PER_MS;
+
+    host->caller = (struct raft_probe_caller){
+        .words = {&server->recipe, spec, &spec->nodes[node->adapter.id - 1], RAFT_VIRTUAL_FOLDER,
+                  .kept = servers->kept, .random = ++servers->count},
+        .host = &virtual_time,
+        .context = node,
+        .is_set_up = &servers->is_set_up,
+        .leads = leads,
+        .warn = trace,
+        .trace = trace};
+    char why[RAFT_PROBE_TEXT_BYTES];
+    if (!raft_probe_caller_init(&host->caller, why, sizeof why)) {
+        trace(&host->caller, why); /* server.c has checked the rules, but only for n1. */
+    }
+    host->setup_ms = server->abilities.has_setup ? now_ms + RAFT_PROBE_SETUP_MS : UINT64_MAX;
+
+    host->poller = (struct raft_probe_poller){.caller = &host->caller, .reading = &host->reading};
+    host->reading.recipe = &server->recipe;
+    host->reading.spec = spec;
+    host->reading.id = node->adapter.id;
+    for (uint32_t i = 0; i < RAFT_RECIPE_STEPS_MAX; i++) {
+        bool is_polled = server->runs_probe[i] && !reads_log(server, i);
+        host->reading.sources[i] = (struct raft_probe_source){.rules = server->probes[i]};
+        host->poller.runs[i].due_ms = is_polled ? now_ms + RAFT_PROBE_QUICK_MS : UINT64_MAX;
+    }
+}
+
+/* -- probes ------------------------------------------------------------------------------------ */
+
+void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_node_status *status)
+{
+    const struct raft_guest_host *host = raft_guest_host_of(node);
+    if (host->reading.recipe != NULL) {
+        raft_probe_conclude(&host->reading, status);
+        raft_probe_hide_unprepared(&host->poller, status);
+    }
+}
+
+/* is_prompt: the probe has read the state at this very moment. */
+static void take_reading(struct raft_guest_node *node, bool is_prompt)
+{
+    struct raft_node_status status = {.unknown = RAFT_KNOWN_ALL};
+    raft_guest_probes_status(node, &status);
+
+    if (node->guest->servers->source == RAFT_GUEST_PROBES) {
+        status.core.commit = 0; /* A probe shows it late, which could mislead the checks. */
+        raft_term led = raft_probe_report(&raft_guest_host_of(node)->poller, &status,
+                                          node->adapter.base.observers);
+        if (led != 0) {
+            raft_guest_claim_term(node, led);
+        }
+    } else if ((status.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0) {
+        (void)raft_etcd_follow(node->adapter.facts, status.core.role, status.core.term, is_prompt);
+    }
+}
+
+void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line)
+{
+    struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
+    for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
+        if (reads_log(node->guest->server, i) && raft_probe_take_line(poller, i, line)) {
+            take_reading(node, true);
+        }
+    }
+}
+
+/* Tells all nodes how this one names itself. */
+static void share_self(const struct raft_guest_node *node, const struct raft_probe_source *source)
+{
+    if ((source->has >> RAFT_RECIPE_SELF & 1) == 0) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < raft_sim_nodes(node->guest->sim); i++) {
+        memcpy(node->guest->servers->hosts[i].reading.selves[node->adapter.id - 1],
+               source->values[RAFT_RECIPE_SELF], RAFT_PROBE_VALUE_BYTES);
+    }
+}
+
+static void take_answer(void *context, struct raft_probe_answer *answer)
+{
+    struct raft_probe_run *run = context;
+    struct raft_guest_node *node = run->poller->caller->context;
+    if (raft_guest_host_of(node)->is_up) {
+        raft_probe_take_answer(run, answer, node->adapter.now / US_PER_MS, RAFT_PROBE_CALM_MS);
+        share_self(node, &run->poller->reading->sources[run - run->poller->runs]);
+        take_reading(node, false);
+    }
+}
+
+/* -- timers and requests ----------------------------------------------------------------------- */
+
+static bool are_all_up(const struct raft_guest *guest)
+{
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (!guest->servers->hosts[i].is_up) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool raft_guest_awaits_setup(const struct raft_guest *guest, char *why, size_t why_bytes)
+{
+    if (guest->servers == NULL || guest->servers->is_set_up) {
+        return false;
+    }
+
+    const struct raft_probe_caller *first = &guest->servers->hosts[0].caller;
+    raft_text_format(why, why_bytes, "the recipe's setup is waiting for n1 to start");
+    if (first->host != NULL) {
+        raft_probe_describe_setup(first, are_all_up(guest), why, why_bytes);
+    }
+    return true;
+}
+
+raft_time raft_guest_steps_due(const struct raft_guest_node *node)
+{
+    const struct raft_guest_host *host = raft_guest_host_of(node);
+    uint64_t due_ms = host->setup_ms;
+    for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
+        if (!host->poller.runs[i].is_asking) {
+            due_ms = MIN(due_ms, host->poller.runs[i].due_ms);
+        }
+    }
+    return due_ms != UINT64_MAX ? due_ms * US_PER_MS : UINT64_MAX;
+}
+
+void raft_guest_steps_run(struct raft_guest_node *node)
+{
+    struct raft_guest_host *host = raft_guest_host_of(node);
+    uint64_t now_ms = node->adapter.now / US_PER_MS;
+
+    if (now_ms >= host->setup_ms) {
+        bool is_prepared = raft_probe_is_prepared(&host->caller);
+        host->setup_ms = is_prepared ? UINT64_MAX : now_ms + RAFT_PROBE_SETUP_MS;
+        raft_probe_run_setup(&host->caller, are_all_up(node->guest), now_ms);
+
+        /* A log may have shown the role while it was hidden. */
+        if (node->guest->servers->source == RAFT_GUEST_PROBES) {
+            take_reading(node, false);
+        }
+    }
+
+    /* A story takes a leader's appends as the sign that it still leads. Probes see none. */
+    if (host->poller.told.core.role == RAFT_ROLE_LEADER) {
+        node->process->appended = node->guest->sim->now;
+    }
+
+    for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
+        raft_probe_repeat(&host->poller, i, now_ms, take_answer);
+    }
+}
+
+void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,
+                       struct raft_span command, raft_node_done done, void *context)
+{
+    struct raft_guest_node *node = (struct raft_guest_node *)base;
+    const struct raft_guest_abilities *abilities = &node->guest->server->abilities;
+    struct raft_kv_command kv;
+    (void)name; /* Servers have no sessions. */
+
+    const char *refusal = "";
+    if (abilities->no_requests[0] != '\0') {
+        refusal = abilities->no_requests;
+    } else if (!raft_guest_can_run(node)) {
+        refusal = "the request was not sent: the server is not running";
+    } else if (raft_kv_decode(command, &kv) && kv.op == RAFT_KV_CAS) {
+        refusal = abilities->no_cas;
+    }
+
+    if (refusal[0] != '\0') {
+        done(context, RAFT_REPLY_BUSY, 0, (struct raft_span){refusal, strlen(refusal)});
+    } else {
+        (void)raft_probe_submit(&raft_guest_host_of(node)->caller, command, done, context);
+    }
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/* The host of a recipe in real time: ask.c sends its requests, and kept values are files. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "probe/caller.h"
+
+static const char *choose(const char *text, const char *otherwise)
+{
+    return text != NULL && text[0] != 0 ? text : otherwise;
+}
+
+static const char *send_request(struct raft_probe_caller *caller,
+                                struct raft_probe_request *request)
+{
+    const struct raft_recipe *recipe = caller->words.recipe;
+    request->folder = choose(caller->words.spec->program_folder, caller->words.folder);
+
+    /* The program curl reads these variables, but its library does not. */
+    request->ca = choose(recipe->tls_ca,
+                         choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), NULL)));
+    request->cert = choose(recipe->tls_cert, NULL);
+    request->key = choose(recipe->tls_key, NULL);
+
+    raft_probe_ask(caller->context, request);
+    return NULL;
+}
+
+static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
+{
+    char path[PATH_MAX];
+    raft_recipe_shared_path(caller->words.folder, caller->words.recipe->kept[index].name, path);
+
+    const struct raft_span content = {value, strlen(value)};
+    bool is_stored = raft_file_replace(path, content, RAFT_FILE_DURABLE | RAFT_FILE_SECRET);
+    return is_stored ? NULL : strerror(errno);
+}
+
+static bool has_kept(const struct raft_probe_caller *caller, uint32_t index)
+{
+    char path[PATH_MAX];
+    raft_recipe_shared_path(caller->words.folder, caller->words.recipe->kept[index].name, path);
+    return access(path, F_OK) == 0;
+}
+
+const struct raft_probe_host raft_probe_real_time = {
+    .send = send_request, .keep = keep, .has_kept = has_kept};

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: MIT */
+/* Sends put, get and cas as steps of the recipe, and applies their rules to the response. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/text.h"
+#include "probe/caller.h"
+#include "serializer/base64.h"
+
+enum {
+    OPEN_MAX = 256,        /* requests that wait for an answer */
+    OPEN_COMMANDS_MAX = 8, /* the same if each one runs a program */
+    REST_BYTES = 4096      /* A longer answer to a REST step is dropped. */
+};
+
+struct step_request {
+    struct raft_probe_caller *caller;
+    int op; /* 0 = the command is invalid */
+    raft_node_done done;
+    void *context;
+};
+
+static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put", "get", "del", "cas", "PUT"};
+static const struct raft_span no_value = {"", 0};
+
+const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *recipe, int op)
+{
+    static const struct raft_recipe_step none;
+    static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
+                                                 .body = "{value}",
+                                                 .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
+    const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {&none, &recipe->put, &recipe->get,
+                                                                  &none, &recipe->cas, &rest};
+    return steps[op];
+}
+
+/* A result of the key-value app is a status byte and a value. */
+static void finish_with_result(const struct step_request *request, enum raft_kv_status status,
+                               struct raft_span value)
+{
+    uint8_t *result = raft_malloc(value.bytes + 1);
+    result[0] = (uint8_t)status;
+    memcpy(result + 1, value.data, value.bytes);
+
+    request->done(request->context, RAFT_REPLY_OK, 0, (struct raft_span){result, value.bytes + 1});
+    free(result);
+}
+
+/* Ends a request without a result. The client gets a description of the answer. */
+static void finish_with_answer(const struct step_request *request, enum raft_reply_status status,
+                               const struct raft_probe_answer *answer)
+{
+    const struct raft_probe_caller *caller = request->caller;
+    char text[RAFT_PROBE_TEXT_BYTES];
+    raft_probe_describe(caller, caller->words.node->id, verbs[request->op], answer, false, text);
+    request->done(request->context, status, 0, (struct raft_span){text, strlen(text)});
+}
+
+/* Ends a request that would fail again. The answer is quoted after `why`, unless it is NULL. */
+static void reject(const struct step_request *request, const char *why,
+                   const struct raft_probe_answer *answer)
+{
+    const struct raft_probe_caller *caller = request->caller;
+    char said[RAFT_PROBE_TEXT_BYTES] = "";
+    if (answer != NULL) {
+        raft_probe_describe(caller, caller->words.node->id, verbs[request->op], answer, true, said);
+    }
+
+    char text[2 * RAFT_PROBE_TEXT_BYTES];
+    raft_text_format(text, sizeof text, "%s%s", why, said);
+    finish_with_result(request, RAFT_KV_BAD, (struct raft_span){text, strlen(text)});
+}
+
+/* -- responses --------------------------------------------------------------------------------- */
+
+/* After a rule was given up no later one counts, because that rule may have overruled it. */
+static bool matches(const struct step_request *request, enum raft_recipe_rule rule,
+                    struct raft_probe_answer *answer)
+{
+    return answer->failure == NULL && !answer->text.has_hit_limit &&
+           raft_probe_field_holds(request->caller->rules[request->op].fields[rule], &answer->text);
+}
+
+/* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
+static bool is_rejection(const struct raft_probe_answer *answer)
+{
+    long status = answer->failure == NULL ? answer->text.status : 0;
+    return (status >= 400 && status <= 405) || (status >= 413 && status <= 415);
+}
+
+static void take_write_answer(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    if (request->op == RAFT_KV_CAS && matches(request, RAFT_RECIPE_DIFFERS, answer)) {
+        finish_with_result(request, RAFT_KV_MISMATCH, no_value);
+    } else if (answer->is_success && matches(request, RAFT_RECIPE_OK, answer)) {
+        finish_with_result(request, RAFT_KV_OK, no_value);
+    } else if (is_rejection(answer)) {
+        reject(request, "", answer);
+    } else {
+        /* The write may have run, so the client must not repeat it. */
+        finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
+    }
+}
+
+/* Returns the allocated value in the answer to a get. NULL: it has none. */
+static char *read_value(const struct raft_probe_caller *caller, struct raft_probe_answer *answer,
+                        size_t *bytes)
+{
+    if (!answer->is_success || answer->text.has_hit_limit) {
+        return NULL;
+    }
+
+    char *text = raft_probe_field_copy(caller->rules[RAFT_KV_GET].fields[RAFT_RECIPE_VALUE],
+                                       &answer->text, bytes);
+    if (text == NULL || !caller->words.recipe->get.is_base64) {
+        return text;
+    }
+
+    char *decoded = raft_malloc(*bytes + 1);
+    if (!raft_base64_get((struct raft_span){text, *bytes}, decoded, bytes)) {
+        free(decoded);
+        decoded = NULL;
+    }
+
+    free(text);
+    return decoded;
+}
+
+/* For an answer to a get without a value: returns why a retry cannot help, or NULL if it may. A
+ * node that does not lead may give any answer, so a retry may help there. */
+static const char *find_lasting_failure(const struct raft_probe_caller *caller, long status)
+{
+    bool leads = caller->leads(caller);
+    if (status / 100 == 2) {
+        return leads ? "the recipe's value rule does not match: " : NULL;
+    }
+
+    if (!leads && caller->words.recipe->probes_count > 0) {
+        return NULL;
+    }
+
+    if (status == 301 || status == 308) {
+        return "raftctl does not follow redirects: ";
+    }
+
+    /* The statuses 401, 403, 404 and 405 say that the request itself is denied or wrong. */
+    return status == 401 || (status >= 403 && status <= 405)
+               ? "none of the recipe's get rules matches: "
+               : NULL;
+}
+
+static void take_get_answer(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    size_t bytes = 0;
+    char *value = read_value(request->caller, answer, &bytes);
+    const char *why =
+        value == NULL ? find_lasting_failure(request->caller, answer->text.status) : NULL;
+
+    if (value != NULL && bytes > RAFT_KV_VALUE_BYTES_MAX) {
+        reject(request, "the value exceeds 1 MiB, the limit of raftctl get", NULL);
+    } else if (value != NULL) {
+        finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, bytes});
+    } else if (answer->is_too_large || answer->text.has_hit_limit) {
+        reject(request, "", answer);
+    } else if (why != NULL) {
+        reject(request, why, answer);
+    } else {
+        /* A read has no effect, so the client may try again. */
+        finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+    }
+
+    free(value);
+}
+
+static void take_answer(void *context, struct raft_probe_answer *answer)
+{
+    struct step_request *request = context;
+    bool is_rest = request->op == RAFT_PROBE_REST;
+    bool lacks_leader = is_rest && answer->text.status == 503;
+    request->caller->open_count--;
+
+    if (!answer->is_sent || lacks_leader || matches(request, RAFT_RECIPE_REFUSED, answer)) {
+        finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+    } else if (is_rest && answer->failure == NULL) {
+        finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
+                           answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes : no_value);
+    } else if (matches(request, RAFT_RECIPE_MISSING, answer)) {
+        finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
+    } else if (request->op == RAFT_KV_GET) {
+        take_get_answer(request, answer);
+    } else {
+        take_write_answer(request, answer);
+    }
+
+    free(request);
+}
+
+/* -- commands ---------------------------------------------------------------------------------- */
+
+/* Returns the number of the command's step; 0 = the command is invalid. */
+static int decode(const struct raft_recipe *recipe, struct raft_span command,
+                  struct raft_kv_command *kv)
+{
+    const uint8_t *bytes = command.data;
+    if (recipe->has_rest && command.bytes > 0 && bytes[0] == RAFT_RECIPE_REST_MARK) {
+        const struct raft_span rest = {bytes + 1, command.bytes - 1};
+        return raft_kv_decode(rest, kv) ? RAFT_PROBE_REST : 0;
+    }
+
+    return raft_kv_decode(command, kv) ? (int)kv->op : 0;
+}
+
+bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command,
+                      raft_node_done done, void *context)
+{
+    struct raft_kv_command kv;
+    int op = decode(caller->words.recipe, command, &kv);
+    enum raft_recipe_source source = raft_probe_find_step(caller->words.recipe, op)->source;
+    char why[RAFT_PROBE_TEXT_BYTES];
+
+    if (source == RAFT_RECIPE_NONE) {
+        raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help servers",
+                         verbs[op]);
+        reject(&(struct step_request){caller, op, done, context}, why, NULL);
+        return false;
+    }
+
+    uint32_t open_max = source == RAFT_RECIPE_COMMAND ? OPEN_COMMANDS_MAX : OPEN_MAX;
+    if (*caller->is_set_up && caller->open_count < open_max) {
+        return true;
+    }
+
+    raft_text_format(why, sizeof why, "the request was not sent to n%u: ", caller->words.node->id);
+    if (*caller->is_set_up) {
+        raft_text_append(why, sizeof why, "%u earlier requests are still pending",
+                         caller->open_count);
+    } else {
+        raft_text_append(why, sizeof why, "setup has not succeeded yet");
+    }
+    done(context, RAFT_REPLY_BUSY, 0, (struct raft_span){why, strlen(why)});
+    return false;
+}
+
+bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span command,
+                       raft_node_done done, void *context)
+{
+    if (!raft_probe_admit(caller, command, done, context)) {
+        return false;
+    }
+
+    struct raft_kv_command kv;
+    int op = decode(caller->words.recipe, command, &kv);
+    struct step_request *request = raft_malloc(sizeof *request);
+    *request = (struct step_request){caller, op, done, context};
+    const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
+                                             .until = caller->rules[op].until,
+                                             .done = take_answer,
+                                             .context = request};
+
+    char why[RAFT_PROBE_TEXT_BYTES];
+    if (!raft_probe_call(caller, raft_probe_find_step(caller->words.recipe, op), &kv, asked, why)) {
+        reject(request, why, NULL);
+        free(request);
+        return false;
+    }
+
+    caller->open_count++;
+    return true;
+}
