@@ -22,7 +22,8 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4,
     /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
     RAFT_SHM_NOTE_ENTRY,
-    /* A node's slot: its relay's first report of each kind. The + 4 leaves room for ENTRY. */
+    /* A node's slot: its relay's first report of each kind. RAFT_NODES_MAX: the faults during
+     * which nothing was written. The + 4 leaves room for ENTRY. */
     RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4,
     RAFT_SHM_NOTE_CLOCK, /* a node's slot: whether its program was started without a clock */
     /* Why a node has ended. 0: its leader lacked a committed entry; 1: its term had two leaders. */
@@ -31,7 +32,8 @@ enum raft_shm_note_kind {
     /* The kinds from here on are not for servers, whose claims (owners.h) use the same room. */
     RAFT_SHM_NOTE_ADVICE,   /* a node's slot: what it waits for, and what to do */
     RAFT_SHM_NOTE_COVERAGE, /* a node's slot: how often its program was in each rare situation */
-    RAFT_SHM_NOTE_SPACE     /* a node's slot: why it has no space, if the disk is not the cause */
+    RAFT_SHM_NOTE_SPACE,    /* a node's slot: why it has no space, if the disk is not the cause */
+    RAFT_SHM_NOTE_CAMPAIGN  /* a node's slot: the last term in which its program asked for votes */
 };
 
 /* The notes of applied commands and of entries are small and many. */
