@@ -43,7 +43,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/tester/dialect"] = "base raft json"
     may["lib/tester/rules"] = "base raft node dialect"
     may["lib/tester/adapter"] = "base raft comms app node gate json live dialect rules"
-    may["lib/tester/virtual"] = "base disk process spec"
+    may["lib/tester/virtual"] = "base disk process spec dialect"
     may["lib/tester/carrier"] = "base raft virtual"
     may["lib/tester/guest"] = "base disk raft app shm spec dialect rules virtual adapter check sim carrier probe etcd traffic"
     may["lib/tester/probe"] = "base raft app serializer node shm json process spec"
