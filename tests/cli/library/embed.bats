@@ -167,7 +167,7 @@ kill_after() {
   cd "$RAFTCTL_HOME/program" || return
   read_program raftctl-test.3 EXAMPLES > five.c
   assert [ "$(grep -c raft_sim_ five.c)" -ge 5 ]
-  printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(five C)" "find_package(raftctl 0.2 REQUIRED)" \
+  printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(five C)" "find_package(raftctl 0.9 REQUIRED)" \
     "add_executable(five five.c)" "target_link_libraries(five PRIVATE raftctl::test)" > CMakeLists.txt
   run -0 env "CMAKE_PREFIX_PATH=$prefix" cmake -S . -B build -G Ninja -DCMAKE_C_COMPILER="$compiler"
   CCACHE_BASEDIR=$PWD run -0 cmake --build build
