@@ -4,15 +4,13 @@
  */
 #include <sys/param.h>
 
+#include "log/image.h"
 #include "log/log_journal.h"
 
 /* Parts of the reserve. A leader may have FLIGHT_BYTES of entries under way when it learns of a
  * full disk; a smaller log reserves only its own size for them. A log that has lacked its reserve
  * needs MARGIN_BYTES more, so that its state does not change with each write. */
 enum { BASE_BYTES = 512 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024, MARGIN_BYTES = 256 * 1024 };
-
-/* Each piece of an image takes one page more than its bytes: 65 for 64. */
-enum { IMAGE_OVERHEAD_SHARE = 64 };
 
 void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes)
 {
@@ -56,7 +54,10 @@ static uint64_t count_snapshot_room(const struct raft_log_journal *self)
     uint64_t bytes = self->snapshot_bytes;
     uint64_t stored = raft_store_count_prepared(self->store, self->summary.snapshot.index);
     bytes -= MIN(bytes, stored);
-    return bytes + bytes / IMAGE_OVERHEAD_SHARE;
+
+    /* Each piece of an image takes one page more than its bytes. */
+    uint64_t piece_pages = RAFT_IMAGE_PIECE_BYTES / raft_table_page_bytes(self->store->table);
+    return bytes + bytes / piece_pages;
 }
 
 uint64_t raft_log_journal_copy_room(const struct raft_log_journal *self)

@@ -65,6 +65,9 @@ struct raft_table_size {
 /* Any thread may call the next five. */
 struct raft_table_size raft_table_measure(struct raft_table *table);
 
+/* LMDB takes the page size from the machine that creates the file. */
+size_t raft_table_page_bytes(const struct raft_table *table);
+
 /* Returns the disk space that a record needs at most. */
 uint64_t raft_table_record_bytes(const struct raft_table *table, size_t bytes);
 

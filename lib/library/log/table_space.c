@@ -36,6 +36,11 @@ enum {
     RUN_PIECES = 4 /* a run of free pages holds so many pieces of an image, or a command of 1 MiB */
 };
 
+size_t raft_table_page_bytes(const struct raft_table *table)
+{
+    return table->environment->page_bytes;
+}
+
 /* A large record has its own pages; of the others, at least two fit on a page. */
 uint64_t raft_table_record_bytes(const struct raft_table *table, size_t bytes)
 {

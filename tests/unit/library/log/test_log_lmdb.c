@@ -117,15 +117,16 @@ static void acknowledged_entries_survive_kill_9(void **state)
 static void a_full_map_refuses_and_recovers(void **state)
 {
     struct fixture *fixture = *state;
-    enum { MAP_BYTES = 256 * 1024, BYTES = 10000 };
+    enum { BYTES = 10000 };
+    const size_t map_bytes = 64 * (size_t)getpagesize();
     raft_index last = 0;
     enum raft_error error = RAFT_OK;
-    fixture->options.map_bytes = MAP_BYTES;
+    fixture->options.map_bytes = map_bytes;
     open_and_load(fixture);
     while (error == RAFT_OK) {
         error = append_one(fixture->log, last + 1, 1, BYTES);
         last += error == RAFT_OK;
-        assert_true(last < MAP_BYTES / BYTES);
+        assert_true(last < map_bytes / BYTES);
     }
     assert_int_equal(error, RAFT_FULL);
     assert_true(last > 3);
@@ -202,7 +203,8 @@ static int limit_memory(struct fixture *fixture)
     if (sizes == NULL || fscanf(sizes, "%lu", &pages) != 1 || fclose(sizes) != 0) {
         return 1;
     }
-    if (pages * 4096 > limit.rlim_cur / 2) { /* the shadow memory of a sanitizer */
+    if (pages * (unsigned long)getpagesize() >
+        limit.rlim_cur / 2) { /* the shadow memory of a sanitizer */
         return CHILD_SKIPS;
     }
     if (setrlimit(RLIMIT_AS, &limit) != 0) {
@@ -424,7 +426,7 @@ static void a_truncated_or_foreign_file_is_refused(void **state)
     open_and_load(fixture);
     assert_int_equal(append_one(fixture->log, 1, 1, 60000), RAFT_OK);
     raft_log_close(&fixture->log);
-    assert_int_equal(truncate(path, 3 * 4096), 0);
+    assert_int_equal(truncate(path, 3L * getpagesize()), 0);
     assert_int_equal(open_log(fixture), RAFT_CORRUPT);
     int fd = open(path, O_RDWR | O_TRUNC | O_CLOEXEC);
     for (int i = 0; i < 1000; i++) {
