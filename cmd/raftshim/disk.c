@@ -65,6 +65,11 @@ long raft_disk_system(long number, const long arguments[6])
     return gate(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 
+long raft_disk_memory_page(void)
+{
+    return page_bytes;
+}
+
 void disk_begin(const char *folder)
 {
     disk.undo_at = AT_FDCWD; /* The program could close a descriptor. */

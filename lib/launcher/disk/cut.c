@@ -49,6 +49,11 @@ long raft_disk_system(long number, const long arguments[6])
     return result < 0 ? -errno : result;
 }
 
+long raft_disk_memory_page(void)
+{
+    return sysconf(_SC_PAGESIZE);
+}
+
 /* The descriptor keeps the records reachable if a folder above them is renamed. */
 bool raft_disk_open(struct raft_disk *disk, const char *folder)
 {

@@ -39,6 +39,7 @@ struct keeper {
     sigset_t signals; /* SIGCHLD, and SIGUSR1 for a request; Linux gives SIGUSR1 first */
     struct raft_program_time (*read_time)(void);
     void (*write_end)(int file);
+    _Atomic unsigned *real_timers;
 };
 
 /* Writes the failed step and errno to the failure pipe, and exits. */
@@ -124,7 +125,7 @@ static void start_program(struct keeper *keeper, const struct raft_program_optio
     }
 
     if (options->has_clock) {
-        keeper->tracer = raft_tracer_begin(keeper->program, options);
+        keeper->tracer = raft_tracer_begin(keeper->program, options, keeper->real_timers);
         if (keeper->tracer == NULL) {
             exit_with_failure(failure, RAFT_KEEPER_TRACE);
         }
@@ -256,11 +257,13 @@ _Noreturn static void serve(struct keeper *keeper)
     _exit(0);
 }
 
-_Noreturn static void run_keeper(const struct raft_program_options *options, int socket,
-                                 int failure)
+_Noreturn static void run_keeper(const struct raft_program_options *options,
+                                 _Atomic unsigned *real_timers, int socket, int failure)
 {
-    struct keeper keeper = {
-        .disk = options->disk, .read_time = options->read_time, .write_end = options->write_end};
+    struct keeper keeper = {.disk = options->disk,
+                            .read_time = options->read_time,
+                            .write_end = options->write_end,
+                            .real_timers = real_timers};
 
     sigset_t all;
     sigfillset(&all);
@@ -285,7 +288,8 @@ _Noreturn static void run_keeper(const struct raft_program_options *options, int
     serve(&keeper);
 }
 
-pid_t raft_keeper_start(const struct raft_program_options *options, int *socket, int *failure)
+pid_t raft_keeper_start(const struct raft_program_options *options, _Atomic unsigned *real_timers,
+                        int *socket, int *failure)
 {
     int sockets[2] = {-1, -1};
     int ends[2] = {-1, -1};
@@ -296,7 +300,7 @@ pid_t raft_keeper_start(const struct raft_program_options *options, int *socket,
     if (keeper == 0) {
         close(sockets[0]);
         close(ends[0]);
-        run_keeper(options, sockets[1], ends[1]);
+        run_keeper(options, real_timers, sockets[1], ends[1]);
     }
 
     raft_file_close(&sockets[1]);

@@ -44,7 +44,8 @@ struct raft_keeper_failure {
 
 /* Starts the keeper, which starts the program. *socket (SOCK_SEQPACKET) is connected to it.
  * *failure is a pipe: it gives a struct raft_keeper_failure, or end of file when the program runs.
- * Returns the keeper's pid; -1: see errno. */
-pid_t raft_keeper_start(const struct raft_program_options *options, int *socket, int *failure);
+ * real_timers is shared memory for raft_tracer_begin(). Returns the keeper's pid; -1: see errno. */
+pid_t raft_keeper_start(const struct raft_program_options *options, _Atomic unsigned *real_timers,
+                        int *socket, int *failure);
 
 #endif

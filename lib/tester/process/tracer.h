@@ -16,8 +16,10 @@
 
 struct raft_tracer;
 
-/* Attaches to a child before its execve(). It is killed when this process ends. NULL: see errno. */
-struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program);
+/* Attaches to a child before its execve(). It is killed when this process ends. The tracer adds
+ * each enum raft_real_timer that it sees to *real_timers. NULL: see errno. */
+struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program,
+                                      _Atomic unsigned *real_timers);
 
 /* Handles a thread's status from waitpid(), and resumes the thread. */
 void raft_tracer_handle(struct raft_tracer *tracer, pid_t thread, int status);

@@ -241,8 +241,9 @@ s = socket.create_server(("127.0.0.1", int(sys.argv[1]))); signal.pause()' > ser
   cat > contained << PYTHON
 #!/usr/bin/env python3
 import ctypes, os, struct, sys
-# A seccomp filter: EPERM for the call 438, and for 101 with PTRACE_SEIZE (x86-64). LeakSanitizer needs the rest of ptrace.
-lines = ctypes.create_string_buffer(struct.pack("HBBI" * 7, 32, 0, 0, 0, 21, 3, 0, 438, 21, 0, 3, 101, 32, 0, 0, 16, 21, 0, 1, 0x4206,
+# A seccomp filter: EPERM for the call 438, and for ptrace with PTRACE_SEIZE. LeakSanitizer needs the rest of ptrace.
+ptrace = {"x86_64": 101, "aarch64": 117}[os.uname().machine]
+lines = ctypes.create_string_buffer(struct.pack("HBBI" * 7, 32, 0, 0, 0, 21, 3, 0, 438, 21, 0, 3, ptrace, 32, 0, 0, 16, 21, 0, 1, 0x4206,
                                                 6, 0, 0, 0x50001, 6, 0, 0, 0x7fff0000))
 prctl = ctypes.CDLL(None).prctl
 assert prctl(38, 1, 0, 0, 0) == 0 and prctl(22, 2, struct.pack("HP", 7, ctypes.addressof(lines))) == 0

@@ -4,6 +4,8 @@
  *
  *   clock_waits clock          prints what its clocks show for each line that it reads
  *   clock_waits real           waits in the ways that count real time, then sleeps a bit longer
+ *   clock_waits input WAY      waits for stdin in a way that a stop interrupts; prints the result
+ *   clock_waits timer KIND     starts a timer of this kind, and waits for stdin
  *   clock_waits many           300 threads sleep for an hour; each then prints a name
  *   clock_waits SECONDS [WAY]  waits in each way, or in this one, and prints the name of each that
  *                              has ended; "early" if its clock shows less than that
@@ -24,6 +26,7 @@
 #include <sys/epoll.h>
 #include <sys/select.h>
 #include <sys/sem.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -410,6 +413,79 @@ static void wait_in_many_threads(void)
     }
 }
 
+static int pair[2];
+
+/* The receiving thread exists before its socket gets a timeout. */
+static void *forward_input(void *unused)
+{
+    const struct timeval hour = {.tv_sec = 3600};
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &hour, sizeof hour);
+    send(pair[1], "", 1, 0);
+
+    getchar();
+    send(pair[1], "", 1, 0);
+    return unused;
+}
+
+static void do_nothing(int number)
+{
+    (void)number;
+}
+
+/* A stop makes these calls fail with EINTR (signal(7)). The timerfd makes the tracer inject calls
+ * into the waiting thread. */
+static void wait_for_input(const char *way)
+{
+    const struct itimerspec hour = {.it_value.tv_sec = 3600};
+    timerfd_settime(timerfd_create(CLOCK_MONOTONIC, 0), 0, &hour, NULL);
+    signal(SIGUSR1, do_nothing);
+
+    long result;
+    if (strcmp(way, "socket") == 0) {
+        char byte;
+        pthread_t thread;
+        socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+        pthread_create(&thread, NULL, forward_input, NULL);
+        recv(pair[0], &byte, 1, 0);
+        result = recv(pair[0], &byte, 1, 0);
+    } else {
+        struct epoll_event event = {.events = EPOLLIN};
+        int fd = epoll_create1(0);
+        epoll_ctl(fd, EPOLL_CTL_ADD, STDIN_FILENO, &event);
+        result = epoll_wait(fd, &event, 1, -1);
+    }
+
+    puts(result == 1 ? "input" : strerror(errno));
+}
+
+static void start_posix_timer(clockid_t clock, int after)
+{
+    timer_t timer;
+    timer_create(clock, NULL, &timer);
+    timer_settime(timer, 0, &(struct itimerspec){.it_value.tv_sec = after}, NULL);
+}
+
+/* It also turns the other timers off, and starts those of a profiler. Neither is a timeout. */
+static void start_timer(const char *kind)
+{
+    const struct timeval timeout = {.tv_sec = strcmp(kind, "socket") == 0 ? 3600 : 0};
+    setsockopt(socket(AF_UNIX, SOCK_STREAM, 0), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+
+    const struct itimerval interval = {.it_value.tv_sec =
+                                           strcmp(kind, "setitimer") == 0 ? 3600 : 0};
+    setitimer(ITIMER_REAL, &interval, NULL);
+    alarm(strcmp(kind, "alarm") == 0 ? 3600 : 0);
+    start_posix_timer(CLOCK_MONOTONIC, strcmp(kind, "timer_create") == 0 ? 3600 : 0);
+
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = 3600}, NULL);
+    if (access("/proc/self/timers", R_OK) == 0) {
+        start_posix_timer(CLOCK_THREAD_CPUTIME_ID, 3600);
+    }
+
+    puts("started");
+    getchar();
+}
+
 int main(int count, char **words)
 {
     pthread_t threads[WAYS];
@@ -436,6 +512,14 @@ int main(int count, char **words)
     }
     if (count > 1 && strcmp(words[1], "many") == 0) {
         wait_in_many_threads();
+        return 0;
+    }
+    if (count > 2 && strcmp(words[1], "input") == 0) {
+        wait_for_input(words[2]);
+        return 0;
+    }
+    if (count > 2 && strcmp(words[1], "timer") == 0) {
+        start_timer(words[2]);
         return 0;
     }
     seconds = count > 1 ? (int)strtol(words[1], NULL, 10) : 1;

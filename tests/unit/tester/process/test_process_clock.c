@@ -3,6 +3,7 @@
  * Controls the clock of programs. Most tests need no real time: the clock stands, and moves by an
  * hour when all threads wait.
  */
+#include <errno.h>
 #include <grp.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -373,6 +374,55 @@ static void a_signal_ends_a_wait(void **state)
     stop_program(&run);
 }
 
+static void start_way(struct run *run, char *what, char *way)
+{
+    char path[600];
+    char *argv[] = {path, what, way, NULL};
+    snprintf(path, sizeof path, "%s/clock_waits", folder);
+    start(run, argv, REAL_TIME);
+}
+
+static void only_a_handler_makes_a_call_fail(void **state)
+{
+    skip_without_clock();
+    for (int has_handler = 0; has_handler < 2; has_handler++) {
+        struct run run;
+        start_way(&run, "input", *state);
+        pid_t pid = (pid_t)raft_program_pid(run.program);
+        for (uint64_t speed = 0; speed < 3; speed++) {
+            expect_silence(&run);
+            change_rate(&run, speed * REAL_TIME);
+        }
+
+        /* A traced thread wakes up even for a signal that it ignores. */
+        expect_silence(&run);
+        assert_int_equal(tgkill(pid, pid, has_handler ? SIGUSR1 : SIGWINCH), 0);
+        if (!has_handler) {
+            expect_silence(&run);
+            write_line(&run);
+        }
+
+        expect_line(&run, has_handler ? strerror(EINTR) : "input");
+        stop_program(&run);
+    }
+}
+
+static void timers_that_keep_real_time_are_named(void **state)
+{
+    char *const kinds[] = {"socket", "alarm", "setitimer", "timer_create", "none"};
+    (void)state;
+    skip_without_clock();
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        struct run run;
+        start_way(&run, "timer", kinds[i]);
+        expect_line(&run, "started");
+
+        const char *name = raft_program_real_timer(run.program);
+        assert_non_null(strstr(name != NULL ? name : "none", kinds[i]));
+        stop_program(&run);
+    }
+}
+
 static void only_short_sleeps_end_on_a_stopped_clock(void **state)
 {
     struct run run;
@@ -469,6 +519,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(programs_that_it_starts_have_its_clock),
         cmocka_unit_test(python_has_its_clock),
         cmocka_unit_test(a_signal_ends_a_wait),
+        WITH(only_a_handler_makes_a_call_fail, "socket"),
+        WITH(only_a_handler_makes_a_call_fail, "epoll"),
+        cmocka_unit_test(timers_that_keep_real_time_are_named),
         cmocka_unit_test(only_short_sleeps_end_on_a_stopped_clock),
         cmocka_unit_test(deadlines_of_posix_timers_keep_their_distance),
         cmocka_unit_test(a_user_without_rights_can_stop_it),

@@ -18,8 +18,7 @@
 #include "process/inject.h"
 #include "process/tracer.h"
 #include "process/waits.h"
-
-#ifdef __x86_64__
+#include "unit/skip.h"
 
 #define RATE(n)   ((uint64_t)(n) << 32)
 #define NOTE(...) raft_text_append(calls, sizeof calls, __VA_ARGS__)
@@ -32,6 +31,7 @@ static char calls[256];
 static struct raft_tracee resumed[THREADS]; /* each thread at its last resume */
 static struct raft_inside written;          /* the clock that a thread got last */
 static struct raft_program_time cluster_time;
+static _Atomic unsigned real_timers;
 static uint64_t real;
 static int event_thread; /* the other thread of an event */
 
@@ -75,10 +75,10 @@ bool raft_tracee_write(const struct raft_tracee *thread, uintptr_t to, const voi
     return true;
 }
 
-void raft_tracee_get(const struct raft_tracee *thread, raft_tracee_registers *registers)
+void raft_tracee_get(const struct raft_tracee *thread, struct raft_registers *registers)
 {
     (void)thread;
-    *registers = (raft_tracee_registers){.orig_rax = (unsigned long long)-1}; /* in no call */
+    *registers = (struct raft_registers){.number = -1}; /* in no call */
 }
 
 void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
@@ -120,24 +120,27 @@ static void set_time(uint64_t shown, int rate, const char *wanted)
 }
 
 /* A program of Go with the threads 1 and 2. Its clock shows 100 and has real speed. */
-static int begin(void **state)
+static void begin(void)
 {
-    (void)state;
+    if (!RAFT_PROCESSOR_IS_SUPPORTED) {
+        SKIP("the tracer does not support this processor");
+    }
+
     real = 1000;
     cluster_time = (struct raft_program_time){.real = real, .shown = 100, .rate = RATE(1)};
     const struct raft_program_options options = {
         .time = cluster_time, .read_time = read_time, .is_server = true};
-    tracer = raft_tracer_begin(BASE + 1, &options);
+    tracer = raft_tracer_begin(BASE + 1, &options, &real_timers);
     calls[0] = 0;
     create(1, PTRACE_EVENT_EXEC, 1, "run1 ");
     create(1, PTRACE_EVENT_CLONE, 2, "run1 ");
     expect_stop(2, PTRACE_EVENT_STOP, SIGTRAP, "run2 ");
-    return 0;
 }
 
 static void a_new_thread_waits_until_its_parent_is_known(void **state)
 {
     (void)state;
+    begin();
     assert_true(resumed[2].pid == BASE + 1 && resumed[2].page == PAGE && resumed[2].is_go);
     expect_stop(3, PTRACE_EVENT_STOP, SIGTRAP, "");
     set_time(100, 1, "clock1 clock2 ");
@@ -150,6 +153,7 @@ static void a_new_thread_waits_until_its_parent_is_known(void **state)
 static void a_change_holds_all_threads_that_can_stop(void **state)
 {
     (void)state;
+    begin();
     expect_stop(3, PTRACE_EVENT_STOP, SIGTRAP, "");
     raft_tracer_stop(tracer);
     expect("stop1 stop2 ");
@@ -169,6 +173,7 @@ static void a_change_holds_all_threads_that_can_stop(void **state)
 static void an_exec_in_a_thread_frees_its_place(void **state)
 {
     (void)state;
+    begin();
     raft_tracer_stop(tracer);
     expect("stop1 stop2 ");
     create(1, PTRACE_EVENT_EXEC, 2, "run1 ");
@@ -183,6 +188,7 @@ static void only_steps_of_a_stopped_clock_count_as_work(void **state)
                                   {120, 0, 150, 0},  {140, 0, 150, 0},  {160, 0, 150, 10},
                                   {165, 0, 160, 15}, {200, 1, 165, 15}, {300, 0, 250, 15}};
     (void)state;
+    begin();
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         real += 50;
         set_time((uint64_t)rows[i][0], rows[i][1], "clock1 clock2 ");
@@ -198,7 +204,7 @@ static void a_pause_ends_with_the_changes_that_it_has_missed(void **state)
     (void)state;
     for (int changed = 0; changed < 4; changed++) {
         uint64_t *fields[] = {NULL, &cluster_time.real, &cluster_time.shown, &cluster_time.rate};
-        begin(NULL);
+        begin();
         expect_stop(1, PTRACE_EVENT_STOP, SIGSTOP, "listen1 ");
         real += 10;
         expect_stop(2, PTRACE_EVENT_STOP, SIGSTOP, "listen2 ");
@@ -216,20 +222,11 @@ static void a_pause_ends_with_the_changes_that_it_has_missed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_new_thread_waits_until_its_parent_is_known, begin),
-        cmocka_unit_test_setup(a_change_holds_all_threads_that_can_stop, begin),
-        cmocka_unit_test_setup(an_exec_in_a_thread_frees_its_place, begin),
-        cmocka_unit_test_setup(only_steps_of_a_stopped_clock_count_as_work, begin),
+        cmocka_unit_test(a_new_thread_waits_until_its_parent_is_known),
+        cmocka_unit_test(a_change_holds_all_threads_that_can_stop),
+        cmocka_unit_test(an_exec_in_a_thread_frees_its_place),
+        cmocka_unit_test(only_steps_of_a_stopped_clock_count_as_work),
         cmocka_unit_test(a_pause_ends_with_the_changes_that_it_has_missed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
-
-#else
-
-int main(void)
-{
-    return 0; /* Only x86-64 has the tracer. */
-}
-
-#endif

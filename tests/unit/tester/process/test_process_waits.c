@@ -19,9 +19,8 @@
 
 #include "base/clock.h"
 #include "process/calls.h"
+#include "process/restart.h"
 #include "process/waits.h"
-
-#ifdef __x86_64__
 
 #define SECOND    INT64_C(1000000000)
 #define RATE(n)   ((uint64_t)(n) << 32)
@@ -29,9 +28,10 @@
 
 /* In seconds: the program's clock, its date at 0, and the kernel's two clocks. */
 enum { SHOWN = 50, DATE = 7000, UP = 86400 + SHOWN, REAL_UP = 300, REAL_DATE = 9000 };
-enum { CALL_END = 0x1002, ERESTART_RESTARTBLOCK = 516 };
+enum { CALL_START = 0x1000, CALL_END = CALL_START + RAFT_TRACEE_CALL_BYTES };
+enum { ERESTARTSYS = 512, ERESTARTNOHAND = 514, ERESTART_RESTARTBLOCK = 516 };
 
-static raft_tracee_registers registers;
+static struct raft_registers registers;
 static struct raft_tracee thread;
 static struct raft_inside inside;
 static struct raft_timer_fds timers;
@@ -44,13 +44,13 @@ uint64_t raft_timers_read_clock(int id)
     return (uint64_t)(id == CLOCK_REALTIME ? REAL_DATE : REAL_UP) * SECOND;
 }
 
-void raft_tracee_get(const struct raft_tracee *of, raft_tracee_registers *to)
+void raft_tracee_get(const struct raft_tracee *of, struct raft_registers *to)
 {
     (void)of;
     *to = registers;
 }
 
-void raft_tracee_set(const struct raft_tracee *of, const raft_tracee_registers *from)
+void raft_tracee_set(const struct raft_tracee *of, const struct raft_registers *from)
 {
     (void)of;
     registers = *from;
@@ -59,7 +59,7 @@ void raft_tracee_set(const struct raft_tracee *of, const raft_tracee_registers *
 bool raft_tracee_read(const struct raft_tracee *of, uintptr_t from, void *to, size_t bytes)
 {
     (void)of;
-    memcpy(to, (const void *)from, bytes);
+    memcpy(to, from == CALL_START ? RAFT_PROCESSOR_CALL : (const void *)from, bytes);
     return true;
 }
 
@@ -81,8 +81,8 @@ static void begin(uint64_t rate, long number, uint64_t first, uint64_t second)
     thread = (struct raft_tracee){.tid = getpid(), .page = AT(page), .changed = -1};
     inside = (struct raft_inside){
         .real = REAL_UP * SECOND, .shown = SHOWN * SECOND, .rate = rate, .date = DATE * SECOND};
-    registers = (raft_tracee_registers){
-        .orig_rax = (uint64_t)number, .rdi = first, .rsi = second, .rip = CALL_END};
+    registers = (struct raft_registers){
+        .number = number, .argument0 = first, .argument1 = second, .instruction = CALL_END};
 }
 
 static bool enter(void)
@@ -119,8 +119,8 @@ static void each_call_waits_half_as_long_at_double_speed(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         int64_t given[2] = {rows[i].given, 0};
         begin(RATE(2), rows[i].number, rows[i].first, rows[i].second);
-        registers.r8 = CLOCK_MONOTONIC; /* of futex_waitv() */
-        unsigned long long *timeout = raft_tracee_argument(&registers, rows[i].argument);
+        registers.argument4 = CLOCK_MONOTONIC; /* of futex_waitv() */
+        uint64_t *timeout = raft_tracee_argument(&registers, rows[i].argument);
         *timeout = AT(given);
         assert_true(enter() && *timeout == AT(written));
         assert_false(enter()); /* a second stop at the same call */
@@ -128,10 +128,13 @@ static void each_call_waits_half_as_long_at_double_speed(void **state)
         assert_int_equal(written[1], rows[i].number == SYS_select ? 500000 : SECOND / 2);
         assert_int_equal(thread.deadline, (SHOWN + 3) * SECOND);
         inside.shown += 2 * SECOND;
+        registers.result = 0;
         raft_waits_leave(&thread, &inside);
         bool tells_rest = rows[i].number == SYS_ppoll || rows[i].number == SYS_select ||
                           rows[i].number == SYS_pselect6;
-        assert_true(*timeout == AT(given) && thread.changed == -1);
+        bool is_result = AT(timeout) == AT(&registers.result);
+        assert_int_equal(*timeout, is_result ? 0 : AT(given));
+        assert_true(registers.result == 0 && thread.changed == -1);
         assert_int_equal(given[0], tells_rest ? 1 : rows[i].given);
     }
 }
@@ -145,7 +148,7 @@ static void milliseconds_are_rounded_up_and_limited(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         for (int k = 0; k < 3; k++) {
-            unsigned long long *timeout = k == 0 ? &registers.rdx : &registers.r10;
+            uint64_t *timeout = k == 0 ? &registers.argument2 : &registers.argument3;
             begin(RATE(rows[i][0]), calls[k], 0, 0);
             *timeout = (uint32_t)rows[i][1];
             assert_int_equal(enter(), rows[i][0] != 1 && rows[i][1] > 0);
@@ -171,9 +174,9 @@ static void invalid_times_and_short_sleeps_stay_as_they_are(void **state)
     }
     assert_int_equal(written[0], RAFT_TIMERS_NEVER / SECOND);
     begin(RATE(2), SYS_clock_nanosleep, CLOCK_PROCESS_CPUTIME_ID, TIMER_ABSTIME);
-    registers.rdx = AT(early);
+    registers.argument2 = AT(early);
     assert_false(enter());
-    registers.rdi = CLOCK_MONOTONIC;
+    registers.argument0 = CLOCK_MONOTONIC;
     assert_true(enter() && written[0] == REAL_UP && written[1] == 0);
 }
 
@@ -200,8 +203,8 @@ static void a_system_call_reads_the_clock_of_the_program(void **state)
             fraction = 7;
         }
         assert_int_equal(time[1], fraction);
-        assert_int_equal(registers.rax, i == 2 ? DATE + SHOWN : 0);
-        assert_true((long)registers.orig_rax == -1);
+        assert_int_equal(registers.result, i == 2 ? DATE + SHOWN : 0);
+        assert_true(registers.number == -1);
     }
 }
 
@@ -212,7 +215,7 @@ static void interrupt_sleep(int64_t rest[2])
     begin(RATE(2), SYS_nanosleep, AT(given), AT(rest));
     assert_true(enter());
     inside.shown += 4 * SECOND;
-    registers.rax = (uint64_t)-ERESTART_RESTARTBLOCK;
+    registers.result = -ERESTART_RESTARTBLOCK;
     raft_waits_leave(&thread, &inside);
     assert_true(rest[0] == 6 && rest[1] == 0);
 }
@@ -221,24 +224,65 @@ static void a_restarted_wait_keeps_its_deadline_once(void **state)
 {
     int64_t rest[2] = {0};
     (void)state;
-    for (int is_continued = 0; is_continued < 2; is_continued++) {
+
+    /* A thread that stops at every exit never reaches restart_syscall. */
+    const int cases = RAFT_PROCESSOR_FORGETS_CALLS ? 1 : 2;
+    for (int is_continued = 0; is_continued < cases; is_continued++) {
         interrupt_sleep(rest);
-        registers.orig_rax = is_continued ? SYS_restart_syscall : SYS_nanosleep;
-        raft_waits_restart(&thread);
-        assert_true(registers.rip == CALL_END - 2 && registers.rax == SYS_nanosleep);
-        registers.orig_rax = SYS_nanosleep;
+        registers.number = is_continued ? SYS_restart_syscall : SYS_nanosleep;
+        raft_restart_call(&thread);
+        assert_true(registers.number == SYS_nanosleep && registers.result == -ERESTARTNOHAND);
+
+        registers = thread.wait;
         assert_true(enter() && written[0] == 3);
         raft_waits_leave(&thread, &inside);
+
+        registers = thread.wait;
         assert_true(enter() && written[0] == 5);
     }
-    begin(RATE(1), SYS_close, 0, 0);
-    registers.rax = (uint64_t)-EINTR;
-    raft_waits_restart(&thread);
-    assert_int_equal(registers.rip, CALL_END);
-    registers.orig_rax = SYS_read;
-    registers.rax = (uint64_t)-EAGAIN;
-    raft_waits_restart(&thread);
-    assert_int_equal(registers.rip, CALL_END);
+}
+
+static void only_an_interrupted_call_is_repeated(void **state)
+{
+    static const long rows[][3] = {/* the call, its result, and the result for the kernel */
+                                   {SYS_recvfrom, -EINTR, -ERESTARTNOHAND},
+                                   {SYS_ppoll, -ERESTARTNOHAND, -ERESTARTNOHAND},
+                                   {SYS_read, -ERESTARTSYS, -ERESTARTSYS}, /* for SA_RESTART */
+                                   {SYS_read, -EAGAIN, -EAGAIN},
+                                   {SYS_close, -EINTR, -EINTR},
+                                   {-1, -EINTR, -EINTR}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        begin(RATE(1), rows[i][0], 0, 0);
+        registers.result = rows[i][1];
+        raft_restart_call(&thread);
+        assert_int_equal(registers.result, rows[i][2]);
+        assert_true(registers.instruction == CALL_END && !thread.is_again);
+    }
+}
+
+/* The kernel does this to repeat a call. */
+static void move_back(void)
+{
+    registers.next_number = registers.number;
+    registers.number = -1;
+    registers.instruction = CALL_START;
+}
+
+static void a_wait_of_go_fails_even_after_the_kernel_has_moved_it_back(void **state)
+{
+    (void)state;
+    for (int is_moved_back = 0; is_moved_back < 2; is_moved_back++) {
+        begin(RATE(1), SYS_futex, 0, FUTEX_WAIT_PRIVATE);
+        thread.is_go = true;
+        registers.result = -ERESTART_RESTARTBLOCK;
+        if (is_moved_back) {
+            move_back();
+        }
+
+        raft_restart_call(&thread);
+        assert_true(registers.result == -EINTR && registers.instruction == CALL_END);
+    }
 }
 
 static void ignore(int number)
@@ -251,13 +295,18 @@ static void only_a_signal_with_a_handler_ends_a_wait(void **state)
     int64_t rest[2] = {0};
     (void)state;
     assert_true(signal(SIGUSR1, ignore) != SIG_ERR && signal(SIGUSR2, SIG_IGN) != SIG_ERR);
-    interrupt_sleep(rest);
-    raft_waits_signal(&thread, SIGUSR2);
-    assert_true(thread.is_again && registers.rip == CALL_END - 2);
-    raft_waits_signal(&thread, SIGUSR1);
-    assert_true(!thread.is_again && registers.rip == CALL_END);
-    assert_true(registers.orig_rax == SYS_nanosleep &&
-                (long)registers.rax == -ERESTART_RESTARTBLOCK);
+    for (int is_moved_back = 0; is_moved_back < 2; is_moved_back++) {
+        interrupt_sleep(rest);
+        raft_restart_before_signal(&thread, SIGUSR2);
+        assert_true(thread.is_again && registers.result == -ERESTARTNOHAND);
+        if (is_moved_back) {
+            move_back();
+        }
+
+        raft_restart_before_signal(&thread, SIGUSR1);
+        assert_true(!thread.is_again && registers.instruction == CALL_END);
+        assert_int_equal(registers.result, is_moved_back ? -EINTR : -ERESTARTNOHAND);
+    }
 }
 
 int main(void)
@@ -268,16 +317,9 @@ int main(void)
         cmocka_unit_test(invalid_times_and_short_sleeps_stay_as_they_are),
         cmocka_unit_test(a_system_call_reads_the_clock_of_the_program),
         cmocka_unit_test(a_restarted_wait_keeps_its_deadline_once),
+        cmocka_unit_test(only_an_interrupted_call_is_repeated),
+        cmocka_unit_test(a_wait_of_go_fails_even_after_the_kernel_has_moved_it_back),
         cmocka_unit_test(only_a_signal_with_a_handler_ends_a_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
-
-#else
-
-int main(void)
-{
-    return 0; /* Only x86-64 has the tracer. */
-}
-
-#endif

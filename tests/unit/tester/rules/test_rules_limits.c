@@ -176,7 +176,6 @@ static void a_request_for_a_vote_may_be_uncertain(void **state)
     raft_program_requests_finish(&requests);
 }
 
-#ifdef __x86_64__
 static void the_real_time_until_a_deadline_follows_the_rate(void **state)
 {
 #define RATE(times) ((uint64_t)((times)*4294967296.0))
@@ -212,7 +211,6 @@ static void each_timer_of_each_process_has_one_place(void **state)
     assert_int_equal(value.it_interval.tv_nsec, 300);
     assert_true(value.it_value.tv_sec == 0 && value.it_value.tv_nsec == 1); /* 0 would stop it. */
 }
-#endif
 
 int main(void)
 {
@@ -222,10 +220,8 @@ int main(void)
         cmocka_unit_test(a_reply_finds_the_newest_requests_only),
         cmocka_unit_test(two_requests_with_one_id_must_be_equal),
         cmocka_unit_test(a_request_for_a_vote_may_be_uncertain),
-#ifdef __x86_64__
         cmocka_unit_test(the_real_time_until_a_deadline_follows_the_rate),
         cmocka_unit_test(each_timer_of_each_process_has_one_place),
-#endif
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
