@@ -31,8 +31,12 @@ jobs:
           name: failures
           path: build/failures
   readme:
-    name: The two README commands, as an ordinary user on Ubuntu
-    runs-on: ubuntu-24.04
+    name: The two README commands, as an ordinary user on ${{ matrix.runner }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5

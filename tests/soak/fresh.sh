@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # fresh [SYSTEM...]
-#     raftctl on new systems: Debian, Ubuntu, conda-forge, a container, arm64 (tests/soak/systems/fresh)
+#     raftctl on new systems: Debian, Ubuntu, conda-forge, a container (tests/soak/systems/fresh)
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
