@@ -128,6 +128,8 @@ static void add_trouble(struct raft_json *note)
             (void)snprintf(text, sizeof text, "its last probe failed: %s", said);
         } else if (source->is_error && run->status != 0) {
             (void)snprintf(text, sizeof text, "its probe got HTTP %ld: %s", run->status, said);
+        } else if (source->is_error && probes.recipe.probes[i].source == RAFT_RECIPE_GRPC) {
+            (void)snprintf(text, sizeof text, "its probe got %s", said);
         } else if (source->is_error) {
             (void)snprintf(text, sizeof text, "its probe command exited with an error: %s", said);
         }

@@ -9,8 +9,8 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "grpc/steps.h"
 #include "probes.h"
-#include "spec/program.h"
 #include "traffic/tap.h"
 #include "traffic_note.h"
 
@@ -153,20 +153,14 @@ const struct raft_relay_decoder *traffic_open(void)
                                                   take_message, keep_early,
                                                   skip_bytes,   traffic_note_has_verdict};
     const struct raft_spec *spec = &server.parts->spec;
-    char path[PATH_MAX] = "";
     char why[RAFT_SHM_DETAIL];
 
     if (!raft_program_names_add(&adapter.names, spec->program_fields, why, sizeof why)) {
         adapter_tell(&adapter.common, 0, why);
     }
 
-    if (spec->proto[0] != 0) {
-        traffic.proto = raft_proto_load(spec->proto, why, sizeof why);
-        if (traffic.proto == NULL) {
-            adapter_tell(&adapter.common, 0, why);
-        }
-    } else if (raft_spec_find_only_proto(spec, path)) {
-        traffic.proto = raft_proto_load(path, why, sizeof why);
+    if (!raft_grpc_load_proto(spec, &traffic.proto, why, sizeof why)) {
+        adapter_tell(&adapter.common, 0, why);
     }
 
     traffic.node =

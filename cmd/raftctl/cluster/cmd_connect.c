@@ -242,6 +242,11 @@ static int run_connect(struct call *call)
                              !options_given(&call->options, "cluster") &&
                              strcmp(up.file->spec.name, call->paths.name) != 0;
 
+    const char *refusal = up_refuse_proto(&up, &up.file->spec);
+    if (refusal != NULL) {
+        fatal(call, EXIT_USAGE, "%s", refusal);
+    }
+
     if (uses_name_of_file) {
         must(call_choose(call, up.file->spec.name));
     }

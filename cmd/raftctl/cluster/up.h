@@ -58,6 +58,8 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
 void up_read_names(struct up *up);
 /* Returns why these options do not fit the cluster; NULL = they do. */
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec);
+/* The part of that check that concerns the .proto file and the recipe's grpc steps. */
+const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec);
 /* Puts the names into a cluster; with is_file_new also those of the file. True: they are new. */
 bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new);
 

@@ -357,6 +357,11 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
               call->paths.name, up->path, call->paths.name);
     }
 
+    const char *refusal = up_refuse_names(up, &edited);
+    if (refusal != NULL) {
+        fatal(call, EXIT_USAGE, "%s", refusal);
+    }
+
     *spec = edited;
     spec->file = up->file->digest;
     write_spec(call, spec);

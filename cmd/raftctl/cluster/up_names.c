@@ -3,9 +3,12 @@
  * stored data depends on them. */
 #include "cluster/up.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "dialect/names.h"
+#include "grpc/steps.h"
 #include "spec/program.h"
 #include "traffic/proto.h"
 #include "view/traffic.h"
@@ -40,6 +43,36 @@ void up_read_names(struct up *up)
     }
 }
 
+/* Checks the steps against the .proto file that the cluster is going to have. */
+static const char *refuse_grpc_steps(const struct up *up, const struct raft_spec *spec,
+                                     const struct raft_recipe *recipe)
+{
+    static char refusal[2 * PATH_MAX];
+    struct raft_spec named = *spec;
+    if (up->proto[0] != 0) {
+        memcpy(named.proto, up->proto, sizeof named.proto);
+    } else if (up->file != NULL && up->file->spec.proto[0] != 0) {
+        memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
+    }
+
+    struct raft_proto *proto = NULL;
+    if (!raft_grpc_load_proto(&named, &proto, refusal, sizeof refusal)) {
+        return refusal;
+    }
+
+    char why[900];
+    const struct raft_recipe_step *misfit =
+        raft_grpc_find_misfit(proto, spec, recipe, why, sizeof why);
+    raft_proto_free(&proto);
+    if (misfit == NULL) {
+        return NULL;
+    }
+
+    raft_text_format(refusal, sizeof refusal, "%s:%u: %s", up->path != NULL ? up->path : "recipe",
+                     misfit->line, why);
+    return refusal;
+}
+
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
 {
     if (options_given(&up->call->options, "fields") && spec->is_embedded) {
@@ -48,11 +81,25 @@ const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
     if (options_given(&up->call->options, "fields") && !raft_spec_runs_program(spec)) {
         return "--fields needs a PROGRAM";
     }
-    if (up->proto[0] != 0 && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {
-        return "--proto requires a socket server that uses {port} and has no probe, so that "
+    return up_refuse_proto(up, spec);
+}
+
+const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
+{
+    /* An invalid recipe is reported where it is used. */
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    char why[256];
+    bool has_grpc = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
+                    raft_grpc_is_used(recipe);
+    const char *refusal = has_grpc ? refuse_grpc_steps(up, spec, recipe) : NULL;
+    free(recipe);
+
+    if (up->proto[0] != 0 && !has_grpc && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {
+        return "--proto requires a grpc step, or a socket server that uses {port} and has no "
+               "probe, so that "
                "raftctl decodes its traffic";
     }
-    return NULL;
+    return refusal;
 }
 
 /* Precedence: the option, a value in the file, the stored value. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Parses and checks recipes. A "step" is one request to the server: a probe, which asks for its
- * state, or put, get, cas or a part of a sequence. It has a "source" (http, tcp, command or file),
+ * state, or put, get, cas or a part of a sequence. It has a "source" (such as http or command),
  * and "rules" that find values in the answer. A "word" is a placeholder in a text, such as {port}.
  * Two tables (tree/fields.h) describe the keys of a recipe and of a step. raft_spec_take_recipe()
  * copies them from a cluster file into spec->recipe as JSON; raft_recipe_read() parses that.
@@ -47,6 +47,7 @@ static const struct raft_fields_row step_rows[] = {
         RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP},
+    {"grpc", STEP(target), .given = 1 << RAFT_RECIPE_GRPC},
     {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP},
     {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND},
     {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE},
@@ -62,6 +63,11 @@ static const struct raft_fields_row step_rows[] = {
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule)
 {
     return step_rows[rule].name;
+}
+
+bool raft_recipe_is_path(const char *rule)
+{
+    return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == NULL;
 }
 
 void raft_recipe_check_value(struct raft_fields *fields, const struct raft_tree *value,
@@ -92,6 +98,22 @@ static bool is_http_target(const char *text)
     return has_scheme_or_port && strpbrk(url, " \t\r\n") == NULL && strchr(url, '/') != NULL;
 }
 
+/* Checks the form "{port}/package.Service/Method". The method is looked up in the .proto file
+ * later. */
+static void check_grpc_target(struct raft_fields *fields, const struct raft_tree *value)
+{
+    const char *text = value->text;
+    if (raft_text_starts_with(text, "https://") || raft_text_starts_with(text, "grpcs://")) {
+        raft_fields_complain(fields, value, RAFT_RECIPE_NO_GRPC_TLS);
+        return;
+    }
+
+    bool has_port = raft_text_starts_with(text, "{port") || strspn(text, "0123456789") > 0;
+    if (!has_port || text[strcspn(text, ":./")] != '/') {
+        raft_fields_expect(fields, value, "a port and a method, such as '{port}/kv.Store/Put'");
+    }
+}
+
 static void check_target(struct raft_fields *fields, const struct raft_tree *map,
                          const struct raft_recipe_step *step)
 {
@@ -101,6 +123,8 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
     if (step->source == RAFT_RECIPE_HTTP && !is_http_target(text)) {
         raft_fields_expect(fields, raft_tree_find(map, "http"),
                            "a method, a port and a path, such as \"GET {port}/status\"");
+    } else if (step->source == RAFT_RECIPE_GRPC) {
+        check_grpc_target(fields, raft_tree_find(map, "grpc"));
     } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
                strspn(text, "0123456789") == 0) {
         raft_fields_expect(fields, raft_tree_find(map, "tcp"), "a port, such as '{port}'");
@@ -124,8 +148,9 @@ static void check_source(struct raft_fields *fields, const struct raft_tree *ite
 
     if (strcmp(item->key, "send") == 0 || strcmp(item->key, "until") == 0) {
         raft_fields_complain(fields, item, "this field requires tcp");
-    } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP) {
-        raft_fields_complain(fields, item, "this field requires http or tcp");
+    } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP &&
+               source != RAFT_RECIPE_GRPC) {
+        raft_fields_complain(fields, item, "this field requires http, grpc or tcp");
     }
 }
 
@@ -139,7 +164,7 @@ static void check_request_words(struct raft_fields *fields, const struct raft_tr
         place |= RAFT_RECIPE_IN_CLIENT;
     }
 
-    bool is_target = strcmp(item->text, step->target) == 0; /* http, tcp, command or file */
+    bool is_target = strcmp(item->text, step->target) == 0;
     if (strcmp(item->key, "send") == 0) {
         raft_recipe_check_value(fields, item, place | RAFT_RECIPE_IN_SEND);
     } else if (strcmp(item->key, "body") == 0 || is_target) {
@@ -195,7 +220,7 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
 
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
-        raft_fields_complain(fields, map, "expected exactly one of http, tcp%s",
+        raft_fields_complain(fields, map, "expected exactly one of http, grpc, tcp%s",
                              needed_rule != NULL ? " and command" : ", command and file");
         return;
     }

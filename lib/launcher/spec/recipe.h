@@ -38,6 +38,9 @@ enum {
 
 #define RAFT_RECIPE_SHARED_FOLDER "nodes-shared" /* beside the folders of the nodes */
 
+#define RAFT_RECIPE_NO_GRPC_TLS                                                                    \
+    "a grpc step cannot use TLS; use a command step, or a port without TLS"
+
 /* With has_rest: a put command that follows this byte is sent as the HTTP request PUT /KEY, with
  * the value as its body. */
 enum { RAFT_RECIPE_REST_MARK = 0xff };
@@ -69,6 +72,7 @@ enum raft_recipe_rule {
 enum raft_recipe_source {
     RAFT_RECIPE_NONE, /* the recipe has no such step */
     RAFT_RECIPE_HTTP,
+    RAFT_RECIPE_GRPC,
     RAFT_RECIPE_TCP,
     RAFT_RECIPE_COMMAND,
     RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
@@ -78,7 +82,7 @@ enum raft_recipe_source {
 struct raft_recipe_step {
     enum raft_recipe_source source;
     uint32_t line;                       /* in the cluster file */
-    char target[RAFT_RECIPE_TEXT_BYTES]; /* the text of http, tcp, command or file */
+    char target[RAFT_RECIPE_TEXT_BYTES]; /* the text of http, grpc, tcp, command or file */
     char body[RAFT_RECIPE_TEXT_BYTES];
     char send[RAFT_RECIPE_TEXT_BYTES];
     char until[RAFT_RECIPE_RULE_BYTES]; /* tcp: a regular expression that ends the answer */
@@ -162,6 +166,9 @@ bool raft_recipe_is_etcd(const struct raft_spec *spec);
 /* Returns the key of a rule, such as "term". */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 
+/* Returns whether a rule is a JSON path such as ".a.0". "." and ".*" are regular expressions. */
+bool raft_recipe_is_path(const char *rule);
+
 /* Returns the highest N of the words {port} to {portN} in a text; 0 if it has none. */
 uint32_t raft_recipe_count_ports(const char *text);
 
@@ -193,6 +200,7 @@ struct raft_recipe_words {
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
     struct raft_span key, value, old;  /* of a client; old is what cas expects */
+    uint64_t request_number;           /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */
     char (*kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; NULL = they are files */
     uint64_t random;                       /* {random}; 0 = it is drawn */
@@ -224,8 +232,8 @@ const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *r
 /* A step with all words replaced. */
 struct raft_recipe_request {
     char method[16]; /* http */
-    char *target;    /* http: the whole URL; tcp: the port; file: its name */
-    char *data;      /* http: the body; tcp: what is sent. NULL = nothing */
+    char *target;    /* http: the whole URL; grpc and tcp: the port; file: its name */
+    char *data;      /* http and grpc: the body; tcp: what is sent. NULL = nothing */
     size_t data_bytes;
     bool is_json;              /* the body is JSON */
     struct raft_words command; /* its arguments */

@@ -55,10 +55,15 @@ static const char *const names[NO_WORD] = {
     "count", "host",  "folder",  "shared_folder", "all",   "peers", "key",   "value",
     "old",   "key64", "value64", "old64",         "body",  "bytes", "random"};
 
+/* These words exist only in http, grpc and tcp steps. Elsewhere they are text. */
+static const char *const length_words[CLIENT_TEXTS] = {"{key_bytes}", "{value_bytes}",
+                                                       "{old_bytes}"};
+static const char request_word[] = "{request_number}";
+
 /* How the bytes of a client are written. */
 enum escape {
     PLAIN,   /* only letters, digits and a few harmless characters are allowed */
-    RAW,     /* the value is all of a body whose length is sent */
+    RAW,     /* the length of the value is sent too */
     PERCENT, /* a URL or a form */
     JSON
 };
@@ -66,6 +71,7 @@ enum escape {
 /* The state while the words of one request or text are replaced. */
 struct expansion {
     const struct raft_recipe_words *words;
+    const struct raft_recipe_step *step; /* NULL = the text is not part of a request */
     enum escape escape;
     struct raft_span body; /* for {body} and {bytes} */
     uint64_t random;       /* the same in all of one request */
@@ -240,6 +246,41 @@ static bool write_value(FILE *out, struct raft_span value, enum escape escape, b
     return true;
 }
 
+/* Writes the value of a length or of {request_number}, even after a $, with which Redis begins a
+ * length. Returns the length of the word at `at`; 0 = it is none of these. */
+static size_t write_step_word(FILE *out, const struct expansion *expansion, const char *at)
+{
+    const struct raft_recipe_words *words = expansion->words;
+    if (expansion->step == NULL || expansion->step->source == RAFT_RECIPE_COMMAND) {
+        return 0;
+    }
+
+    const struct raft_span texts[CLIENT_TEXTS] = {words->key, words->value, words->old};
+    for (size_t i = 0; i < CLIENT_TEXTS; i++) {
+        if (raft_text_starts_with(at, length_words[i])) {
+            fprintf(out, "%zu", texts[i].bytes);
+            return strlen(length_words[i]);
+        }
+    }
+
+    /* It fits an int32, and is never 0, which servers take for a missing id. */
+    if (raft_text_starts_with(at, request_word)) {
+        fprintf(out, "%u", (unsigned)(1 + words->request_number % INT32_MAX));
+        return strlen(request_word);
+    }
+    return 0;
+}
+
+static bool sends_length(const struct raft_recipe_step *step, enum word word)
+{
+    if (step == NULL || word >= KEY64) {
+        return false;
+    }
+
+    const char *length = length_words[word - KEY];
+    return strstr(step->send, length) != NULL || strstr(step->body, length) != NULL;
+}
+
 static void write_client_text(FILE *out, struct expansion *expansion, enum word word,
                               bool is_in_string)
 {
@@ -251,7 +292,13 @@ static void write_client_text(FILE *out, struct expansion *expansion, enum word 
         value = (struct raft_span){encoded, strlen(encoded)};
     }
 
-    if (!write_value(out, value, expansion->escape, is_in_string)) {
+    /* No byte can end a text early if the server knows its length. */
+    enum escape escape = expansion->escape;
+    if (escape == PLAIN && sends_length(expansion->step, word)) {
+        escape = RAW;
+    }
+
+    if (!write_value(out, value, escape, is_in_string)) {
         expansion->refused = names[word];
     }
     free(encoded);
@@ -387,6 +434,12 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             continue;
         }
 
+        size_t word_bytes = write_step_word(out, expansion, at);
+        if (word_bytes > 0) {
+            at += word_bytes;
+            continue;
+        }
+
         if (word <= HOST || word == NO_WORD) {
             at = write_node_word_or_char(out, words->spec, words->node, text, at);
             continue;
@@ -477,6 +530,18 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
                           message, message_bytes);
 }
 
+static bool begins_with_word(const char *text)
+{
+    for (size_t i = 0; i < CLIENT_TEXTS; i++) {
+        if (raft_text_starts_with(text, length_words[i])) {
+            return true;
+        }
+    }
+
+    char name[16];
+    return raft_text_starts_with(text, request_word) || read_word(text, text, name) != NO_WORD;
+}
+
 /* Chooses the escape by the form of a body: a single word, JSON, an HTTP form, or other text.
  * has_length: the length of the body is sent, so no byte can end the body early. */
 static enum escape choose_escape(const char *text, bool has_length, bool is_http)
@@ -495,7 +560,7 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     }
 
     /* A text that begins with a word such as {key} also begins with a brace, but is no JSON. */
-    if (*first != 0 && strchr("{[\"", *first) != NULL && read_word(text, first, name) == NO_WORD) {
+    if (*first != 0 && strchr("{[\"", *first) != NULL && !begins_with_word(first)) {
         return JSON;
     }
 
@@ -531,7 +596,8 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     struct raft_recipe_request *request, char *message,
                                     size_t message_bytes)
 {
-    struct expansion expansion = {.words = words};
+    struct expansion expansion = {.words = words, .step = step};
+    bool is_grpc = step->source == RAFT_RECIPE_GRPC;
     bool is_http = step->source == RAFT_RECIPE_HTTP;
     memset(request, 0, sizeof *request);
 
@@ -549,7 +615,11 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         return RAFT_INVALID;
     }
 
-    if (step->body[0] != 0) {
+    if (is_grpc) {
+        expansion.escape = JSON;
+        request->data =
+            expand(&expansion, step->body[0] != 0 ? step->body : "{}", &request->data_bytes);
+    } else if (step->body[0] != 0) {
         bool has_length = is_http || strstr(step->send, "{bytes}") != NULL;
         expansion.escape = choose_escape(step->body, has_length, is_http);
         request->is_json = expansion.escape == JSON;
@@ -569,6 +639,9 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         expand_http(&expansion, step->target, request);
     } else {
         request->target = raft_recipe_text(words, step->target);
+    }
+    if (is_grpc) {
+        request->target[strcspn(request->target, "/")] = 0;
     }
 
     if (expansion.kept != NULL) {

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "json/bytes.h"
 #include "json/large.h"
+#include "json/scalar.h"
 
 enum { TEXT_BYTES_MAX = 2 << 20, DEPTH_MAX = 64, REAL_DIGITS = 15 };
 
@@ -231,6 +232,16 @@ int64_t raft_json_integer_at(const struct raft_json *array, size_t i, int64_t fa
 {
     const json_t *value = json_array_get(unwrap_value(array), i);
     return json_is_integer(value) ? json_integer_value(value) : fallback;
+}
+
+const char *raft_json_as_string(const struct raft_json *value)
+{
+    return json_string_value(unwrap_value(value));
+}
+
+double raft_json_as_number(const struct raft_json *value)
+{
+    return json_number_value(unwrap_value(value));
 }
 
 enum raft_json_kind raft_json_kind(const struct raft_json *value)

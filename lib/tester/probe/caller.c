@@ -8,7 +8,10 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/random.h"
 #include "base/text.h"
+#include "grpc/message.h"
+#include "grpc/steps.h"
 
 enum { SECRET_BYTES_MIN = 4 }; /* A shorter value would be found in any text. */
 
@@ -30,12 +33,39 @@ static bool compile_sequence(struct raft_probe_sequence *sequence, char *why, si
     return true;
 }
 
+/* `up` has checked the steps, but the .proto file may have changed since. */
+static bool load_proto(struct raft_probe_caller *caller, char *why, size_t why_bytes)
+{
+    const struct raft_recipe_words *words = &caller->words;
+    if (caller->proto != NULL || !raft_grpc_is_used(words->recipe)) {
+        return true;
+    }
+
+    if (!raft_grpc_load_proto(words->spec, &caller->loaded_proto, why, why_bytes)) {
+        return false;
+    }
+    caller->proto = caller->loaded_proto;
+
+    char reason[400];
+    const struct raft_recipe_step *misfit =
+        raft_grpc_find_misfit(caller->proto, words->spec, words->recipe, reason, sizeof reason);
+    if (misfit != NULL) {
+        raft_text_format(why, why_bytes, "line %u of the recipe: %s", misfit->line, reason);
+    }
+    return misfit == NULL;
+}
+
 bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t why_bytes)
 {
     const struct raft_recipe *recipe = caller->words.recipe;
     caller->setup = (struct raft_probe_sequence){caller, "setup", .steps = &recipe->setup};
     caller->after_start =
         (struct raft_probe_sequence){caller, "after_start", .steps = &recipe->after_start};
+
+    /* In real time the processes share no counter, so each begins at a random number. */
+    if (caller->words.request_number == 0) {
+        caller->words.request_number = raft_random_system();
+    }
 
     for (int op = 0; op < RAFT_PROBE_OPS; op++) {
         const struct raft_recipe_step *step = raft_probe_find_step(recipe, op);
@@ -54,7 +84,7 @@ bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t 
         }
     }
 
-    return compile_sequence(&caller->setup, why, why_bytes) &&
+    return load_proto(caller, why, why_bytes) && compile_sequence(&caller->setup, why, why_bytes) &&
            compile_sequence(&caller->after_start, why, why_bytes);
 }
 
@@ -74,12 +104,18 @@ void raft_probe_caller_finish(struct raft_probe_caller *caller)
         free(caller->headers[i]);
         caller->headers[i] = NULL;
     }
+
+    raft_proto_free(&caller->loaded_proto);
+    caller->proto = NULL;
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Adds the headers, and passes the request to the host. Returns its refusal, or NULL. */
-static const char *send_request(struct raft_probe_caller *caller, struct raft_probe_request request)
+/* Adds the headers, and passes the request to the host. Returns its refusal, or NULL. `method` is
+ * that of a grpc step, or NULL. */
+static const char *send_request(struct raft_probe_caller *caller,
+                                const struct raft_proto_method *method,
+                                struct raft_probe_request request)
 {
     const struct raft_spec *spec = caller->words.spec;
     const struct raft_recipe *recipe = caller->words.recipe;
@@ -108,14 +144,28 @@ static const char *send_request(struct raft_probe_caller *caller, struct raft_pr
         request.headers[count] = cluster;
     }
 
-    return caller->host->send(caller, &request);
+    if (method != NULL) {
+        const char *authority = request.url + strlen("http://");
+        request.grpc =
+            raft_grpc_open(&(struct raft_grpc_request){.method = method,
+                                                       .authority = {authority, strlen(authority)},
+                                                       .headers = request.headers,
+                                                       .headers_count = RAFT_PROBE_HEADERS,
+                                                       .message = request.body});
+        request.body = (struct raft_span){0};
+    }
+
+    const char *refusal = caller->host->send(caller, &request);
+    if (refusal != NULL) {
+        raft_grpc_close(&request.grpc);
+    }
+    return refusal;
 }
 
-static const char *send_step(struct raft_probe_caller *caller,
-                             const struct raft_recipe_words *words,
-                             const struct raft_recipe_step *step,
-                             const struct raft_recipe_request *filled,
-                             struct raft_probe_request request)
+static const char *
+send_step(struct raft_probe_caller *caller, const struct raft_recipe_words *words,
+          const struct raft_recipe_step *step, const struct raft_recipe_request *filled,
+          const struct raft_proto_method *method, struct raft_probe_request request)
 {
     char *argv[RAFT_WORDS_MAX + 1] = {NULL};
     char address[300];
@@ -142,7 +192,30 @@ static const char *send_step(struct raft_probe_caller *caller,
     request.body = (struct raft_span){filled->data, filled->data_bytes};
     request.is_json = filled->is_json;
     request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
-    return send_request(caller, request);
+    return send_request(caller, method, request);
+}
+
+/* Replaces the JSON of a grpc step with its encoding. Returns the step's method; NULL = see `why`.
+ */
+static const struct raft_proto_method *encode_body(const struct raft_probe_caller *caller,
+                                                   const struct raft_recipe_step *step,
+                                                   struct raft_recipe_request *filled, char *why)
+{
+    const struct raft_proto_method *method =
+        raft_grpc_find_method(caller->proto, step, why, RAFT_PROBE_TEXT_BYTES);
+    if (method == NULL) {
+        return NULL;
+    }
+
+    const struct raft_span json = {filled->data, filled->data_bytes};
+    struct raft_http_text message = {0};
+    bool is_valid =
+        raft_grpc_encode(method->messages[0].type, json, &message, why, RAFT_PROBE_TEXT_BYTES);
+
+    free(filled->data);
+    filled->data = message.data;
+    filled->data_bytes = message.bytes;
+    return is_valid ? method : NULL;
 }
 
 bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
@@ -162,7 +235,15 @@ bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_
     struct raft_recipe_request filled;
     bool is_filled =
         raft_recipe_request(&words, step, &filled, why, RAFT_PROBE_TEXT_BYTES) == RAFT_OK;
-    const char *refusal = is_filled ? send_step(caller, &words, step, &filled, request) : NULL;
+
+    const struct raft_proto_method *method = NULL;
+    if (is_filled && step->source == RAFT_RECIPE_GRPC) {
+        method = encode_body(caller, step, &filled, why);
+        is_filled = method != NULL;
+    }
+
+    const char *refusal =
+        is_filled ? send_step(caller, &words, step, &filled, method, request) : NULL;
     if (refusal != NULL) {
         raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "line %u of the recipe %s", step->line,
                          refusal);

@@ -50,6 +50,7 @@ struct raft_probe_sequence {
 /* The owner sets the members up to `trace`; all others begin as zeros. */
 struct raft_probe_caller {
     struct raft_recipe_words words; /* of the node */
+    const struct raft_proto *proto; /* NULL = it is loaded if a step needs it */
     const struct raft_probe_host *host;
     void *context;   /* of the host */
     bool *is_set_up; /* `setup` has succeeded; the owner shares this with the other nodes */
@@ -58,6 +59,7 @@ struct raft_probe_caller {
     void (*warn)(const struct raft_probe_caller *caller, const char *text);
     void (*trace)(const struct raft_probe_caller *caller, const char *text);
 
+    struct raft_proto *loaded_proto;
     char *headers[RAFT_RECIPE_HEADERS_MAX]; /* as last sent; NULL = a value of `setup` is missing */
     struct raft_probe_rules rules[RAFT_PROBE_OPS];
     uint32_t open_count; /* requests of clients that wait for the server */
@@ -69,7 +71,7 @@ struct raft_probe_caller {
 /* The host in real time. Its context is a struct raft_probe (ask.h). */
 extern const struct raft_probe_host raft_probe_real_time;
 
-/* Compiles the rules. False: one is invalid, and `why` names it. In any case, call
+/* Compiles the steps. False: one is invalid, and `why` names it. In any case, call
  * raft_probe_caller_finish() once the host has ended all requests. */
 bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t why_bytes);
 void raft_probe_caller_finish(struct raft_probe_caller *caller);

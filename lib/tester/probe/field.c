@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "spec/recipe.h"
 
 /* A search may use this processor time and memory. It reads the clock after so many steps. */
 enum { SEARCH_NS = 100000000, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
@@ -21,6 +22,7 @@ enum { SEARCH_NS = 100000000, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
 struct raft_probe_field {
     uint64_t status;  /* the rule is this HTTP status; 0 = it is another kind */
     pcre2_code *code; /* the rule is this regular expression; NULL = it is another kind */
+    const struct raft_grpc_status *grpc_status; /* the same for a status of gRPC */
     char rule[];
 };
 
@@ -28,12 +30,6 @@ struct field_search {
     uint64_t steps;
     uint64_t end_ns; /* processor time; 0 = not set yet */
 };
-
-static bool is_path(const char *rule)
-{
-    /* ".a.0" is a path, but "." and ".*" are regular expressions. */
-    return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == NULL;
-}
 
 struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size_t why_bytes)
 {
@@ -45,7 +41,7 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
     memcpy(field->rule, rule, length + 1);
 
     bool may_be_status = length == 3 && rule[0] != '0';
-    if (is_path(rule) || (may_be_status && raft_text_number(rule, &field->status))) {
+    if (raft_recipe_is_path(rule) || (may_be_status && raft_text_number(rule, &field->status))) {
         return field;
     }
 
@@ -59,6 +55,18 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
         raft_probe_field_free(&field);
     }
 
+    return field;
+}
+
+struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why, size_t why_bytes)
+{
+    const struct raft_grpc_status *status = raft_grpc_status_named(rule);
+    if (status == NULL) {
+        return raft_probe_field_make(rule, why, why_bytes);
+    }
+
+    struct raft_probe_field *field = raft_calloc(1, sizeof *field + 1);
+    field->grpc_status = status;
     return field;
 }
 
@@ -188,7 +196,9 @@ char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_pr
     }
 
     char *value = NULL;
-    if (field != NULL && field->status == 0) {
+    if (field != NULL && field->grpc_status != NULL) {
+        value = field->grpc_status == text->grpc_status ? strdup(field->grpc_status->name) : NULL;
+    } else if (field != NULL && field->status == 0) {
         value = read_path(field->rule, text);
     } else if (field != NULL && (long)field->status == text->status) {
         value = strdup(field->rule);
@@ -217,7 +227,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
     list->words[0] = 0;
     if (field != NULL && field->code != NULL) {
         is_found = find_last(field->code, text, list).data != NULL;
-    } else if (field != NULL && field->status == 0) {
+    } else if (field != NULL && raft_recipe_is_path(field->rule)) {
         char *value = read_path(field->rule, text);
         is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");

@@ -5,6 +5,7 @@
  * A rule is one of these:
  *   .a.b.0   a path in JSON; null counts as missing
  *   404      three digits: an HTTP status
+ *   ABORTED  in a grpc step: the name of a status
  *   others   a regular expression; the value is the first group of its last match that took part,
  *            or the whole match. ^ and $ match at each line
  *
@@ -14,6 +15,7 @@
 #ifndef RAFT_PROBE_FIELD_H
 #define RAFT_PROBE_FIELD_H
 
+#include "grpc/status.h"
 #include "json/json.h"
 
 #define RAFT_PROBE_LIMIT                                                                           \
@@ -27,10 +29,13 @@ struct raft_probe_text {
     bool has_hit_limit;     /* a rule was given up, so it is not known whether it matches */
     bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
+    const struct raft_grpc_status *grpc_status; /* NULL = none */
 };
 
 /* Returns NULL if the rule is wrong; `why` then has the reason. */
 struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size_t why_bytes);
+/* The same for a rule of a grpc step. */
+struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why, size_t why_bytes);
 void raft_probe_field_free(struct raft_probe_field **field); /* NULL is allowed */
 
 /* Returns the value, which the caller frees. NULL: there is none, it has a NUL byte, or the field

@@ -36,8 +36,14 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
     for (int i = 0; i <= RAFT_RECIPE_RULES; i++) { /* The extra round is for `until`. */
         const char *rule = i < RAFT_RECIPE_RULES ? step->rules[i] : step->until;
         struct raft_probe_field **field = i < RAFT_RECIPE_RULES ? &rules->fields[i] : &rules->until;
-        *field = rule[0] != 0 ? raft_probe_field_make(rule, reason, sizeof reason) : NULL;
-        if (rule[0] != 0 && *field == NULL) {
+        if (rule[0] == 0) {
+            continue;
+        }
+
+        *field = step->source == RAFT_RECIPE_GRPC
+                     ? raft_probe_field_make_grpc(rule, reason, sizeof reason)
+                     : raft_probe_field_make(rule, reason, sizeof reason);
+        if (*field == NULL) {
             (void)snprintf(why, why_bytes, "line %u of the recipe: %s", step->line, reason);
             return false;
         }

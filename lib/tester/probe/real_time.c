@@ -25,6 +25,7 @@ static const char *send_request(struct raft_probe_caller *caller,
     request->cert = choose(recipe->tls_cert, NULL);
     request->key = choose(recipe->tls_key, NULL);
 
+    caller->words.request_number++;
     raft_probe_ask(caller->context, request);
     return NULL;
 }

@@ -85,6 +85,10 @@ static bool matches(const struct step_request *request, enum raft_recipe_rule ru
 /* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
 static bool is_rejection(const struct raft_probe_answer *answer)
 {
+    if (answer->failure == NULL && answer->text.grpc_status != NULL) {
+        return answer->text.grpc_status->is_rejection;
+    }
+
     long status = answer->failure == NULL ? answer->text.status : 0;
     return (status >= 400 && status <= 405) || (status >= 413 && status <= 415);
 }
@@ -129,10 +133,13 @@ static char *read_value(const struct raft_probe_caller *caller, struct raft_prob
 
 /* For an answer to a get without a value: returns why a retry cannot help, or NULL if it may. A
  * node that does not lead may give any answer, so a retry may help there. */
-static const char *find_lasting_failure(const struct raft_probe_caller *caller, long status)
+static const char *find_lasting_failure(const struct raft_probe_caller *caller,
+                                        const struct raft_probe_text *text)
 {
+    const struct raft_grpc_status *grpc = text->grpc_status;
+    long status = text->status;
     bool leads = caller->leads(caller);
-    if (status / 100 == 2) {
+    if (status / 100 == 2 || (grpc != NULL && grpc->is_ok)) {
         return leads ? "the recipe's value rule does not match: " : NULL;
     }
 
@@ -145,17 +152,20 @@ static const char *find_lasting_failure(const struct raft_probe_caller *caller, 
     }
 
     /* The statuses 401, 403, 404 and 405 say that the request itself is denied or wrong. */
-    return status == 401 || (status >= 403 && status <= 405)
-               ? "none of the recipe's get rules matches: "
-               : NULL;
+    bool is_wrong = status == 401 || (status >= 403 && status <= 405);
+
+    /* Followers use many statuses of gRPC to turn a client away, so only the leader's counts. */
+    if (grpc != NULL && leads) {
+        is_wrong = grpc->is_rejection || grpc == raft_grpc_status_named("NOT_FOUND");
+    }
+    return is_wrong ? "none of the recipe's get rules matches: " : NULL;
 }
 
 static void take_get_answer(const struct step_request *request, struct raft_probe_answer *answer)
 {
     size_t bytes = 0;
     char *value = read_value(request->caller, answer, &bytes);
-    const char *why =
-        value == NULL ? find_lasting_failure(request->caller, answer->text.status) : NULL;
+    const char *why = value == NULL ? find_lasting_failure(request->caller, &answer->text) : NULL;
 
     if (value != NULL && bytes > RAFT_KV_VALUE_BYTES_MAX) {
         reject(request, "the value exceeds 1 MiB, the limit of raftctl get", NULL);

@@ -109,8 +109,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     struct raft_probe_caller *caller = run->caller;
     bool was_redirected =
         is_setup(run) && is_redirected(&run->steps->steps[run->done], answer->text.status);
+    bool is_grpc_error = answer->text.grpc_status != NULL && !answer->is_success;
     bool is_ok =
-        answer->failure == NULL && !was_redirected &&
+        answer->failure == NULL && !is_grpc_error && !was_redirected &&
         raft_probe_field_holds(run->rules[run->done].fields[RAFT_RECIPE_OK], &answer->text);
 
     run->is_asking = false;

@@ -22,7 +22,35 @@ struct raft_proto {
     size_t types_count, types_room;
     struct raft_proto_method *methods;
     size_t methods_count, methods_room;
+    char package[RAFT_PROTO_NAME_BYTES]; /* of the definitions that are being read */
+    size_t first_type, first_method;     /* of the file that is being read */
+    size_t oneofs_count;
 };
+
+static const struct {
+    const char *name;
+    enum raft_proto_kind kind;
+    enum raft_proto_wire wire;
+    unsigned bits;
+} scalars[] = {
+    {"bool", RAFT_PROTO_BOOL, RAFT_PROTO_VARINT, 64},
+    {"int32", RAFT_PROTO_SIGNED, RAFT_PROTO_VARINT, 32},
+    {"int64", RAFT_PROTO_SIGNED, RAFT_PROTO_VARINT, 64},
+    {"sfixed32", RAFT_PROTO_SIGNED, RAFT_PROTO_FIXED32, 32},
+    {"sfixed64", RAFT_PROTO_SIGNED, RAFT_PROTO_FIXED64, 64},
+    {"sint32", RAFT_PROTO_ZIGZAG, RAFT_PROTO_VARINT, 32},
+    {"sint64", RAFT_PROTO_ZIGZAG, RAFT_PROTO_VARINT, 64},
+    {"uint32", RAFT_PROTO_UNSIGNED, RAFT_PROTO_VARINT, 32},
+    {"uint64", RAFT_PROTO_UNSIGNED, RAFT_PROTO_VARINT, 64},
+    {"fixed32", RAFT_PROTO_UNSIGNED, RAFT_PROTO_FIXED32, 32},
+    {"fixed64", RAFT_PROTO_UNSIGNED, RAFT_PROTO_FIXED64, 64},
+    {"float", RAFT_PROTO_REAL, RAFT_PROTO_FIXED32, 32},
+    {"double", RAFT_PROTO_REAL, RAFT_PROTO_FIXED64, 64},
+    {"string", RAFT_PROTO_STRING, RAFT_PROTO_LENGTH, 0},
+    {"bytes", RAFT_PROTO_BYTES, RAFT_PROTO_LENGTH, 0},
+};
+
+static const struct raft_proto_type empty_type = {.name = "Empty", .package = "google.protobuf"};
 
 struct statement {
     char words[WORDS_MAX][RAFT_PROTO_NAME_BYTES];
@@ -69,7 +97,7 @@ static const char *read_statement(const char *at, struct statement *statement)
     int brackets = 0; /* around the options of a field */
     *statement = (struct statement){.count = 0};
     while (*at != 0 && (brackets > 0 || strchr(";{}", *at) == NULL)) {
-        int bytes = 0;
+        int bytes = *at == '-' ? 1 : 0; /* The value of an enum may be negative. */
         while (isalnum((unsigned char)at[bytes]) || at[bytes] == '_' || at[bytes] == '.') {
             bytes++;
         }
@@ -90,10 +118,39 @@ static const char *read_statement(const char *at, struct statement *statement)
     return skip(at);
 }
 
-/* [LABEL] TYPE NAME = NUMBER, or in an enum NAME = NUMBER. */
-static void add_field(struct raft_proto_type *type, const struct statement *statement,
-                      bool is_in_oneof)
+/* The earlier types may move. */
+static struct raft_proto_type *add_type(struct raft_proto *proto, const char *name)
 {
+    proto->types = raft_array_reserve(proto->types, &proto->types_room, proto->types_count + 1,
+                                      sizeof *proto->types);
+    struct raft_proto_type *type = &proto->types[proto->types_count++];
+
+    raft_text_format(type->name, sizeof type->name, "%s", name);
+    return type;
+}
+
+/* Defines the message for an entry of map<KEY, VALUE>, under a name that no file can use. */
+static void add_map_entry(struct raft_proto *proto, const char *scope,
+                          const struct statement *statement, struct raft_proto_field *map)
+{
+    char name[RAFT_PROTO_NAME_BYTES];
+    raft_text_format(map->type_name, sizeof map->type_name, "#%zu", proto->types_count);
+    raft_text_format(name, sizeof name, "%s.%s", scope, map->type_name);
+
+    struct raft_proto_type *entry = add_type(proto, name);
+    entry->count = 2;
+    entry->fields = raft_calloc(entry->count, sizeof *entry->fields);
+    entry->fields[0] = (struct raft_proto_field){.name = "key", .number = 1};
+    entry->fields[1] = (struct raft_proto_field){.name = "value", .number = 2};
+    memcpy(entry->fields[0].type_name, statement->words[1], RAFT_PROTO_NAME_BYTES);
+    memcpy(entry->fields[1].type_name, statement->words[2], RAFT_PROTO_NAME_BYTES);
+}
+
+/* [LABEL] TYPE NAME = NUMBER, or in an enum NAME = NUMBER. */
+static void add_field(struct raft_proto *proto, const struct proto_block *block,
+                      const struct statement *statement)
+{
+    struct raft_proto_type *type = &proto->types[block->type];
     size_t count = statement->count;
     if (count < (type->is_enum ? 2 : 3) || is_word(statement, 0, "option") ||
         is_word(statement, 0, "reserved") || is_word(statement, 0, "extensions")) {
@@ -105,13 +162,19 @@ static void add_field(struct raft_proto_type *type, const struct statement *stat
     struct raft_proto_field *field = &type->fields[type->count++];
 
     memcpy(field->name, statement->words[count - 2], sizeof field->name);
-    if (!type->is_enum && !is_word(statement, 0, "map")) {
+    if (!type->is_enum) {
         memcpy(field->type_name, statement->words[count - 3], sizeof field->type_name);
     }
 
     field->number = strtoull(statement->words[count - 1], NULL, 0);
-    field->is_repeated = is_word(statement, 0, "repeated") || is_word(statement, 0, "map");
-    field->is_optional = is_in_oneof || is_word(statement, 0, "optional");
+    field->oneof = block->kind == ONEOF ? proto->oneofs_count : 0;
+    field->is_map = !type->is_enum && is_word(statement, 0, "map");
+    field->is_repeated = field->is_map || is_word(statement, 0, "repeated");
+    field->is_optional = field->oneof != 0 || is_word(statement, 0, "optional");
+
+    if (field->is_map) {
+        add_map_entry(proto, type->name, statement, field);
+    }
 }
 
 /* rpc NAME ([stream] TYPE) returns ([stream] TYPE) */
@@ -145,44 +208,143 @@ static struct proto_block open_block(struct raft_proto *proto, const struct prot
         block.kind = SERVICE;
     } else if (is_word(statement, 0, "oneof") && outer->kind == TYPE) {
         block.kind = ONEOF;
+        proto->oneofs_count++;
     } else if (is_word(statement, 0, "message") || is_word(statement, 0, "enum")) {
         block.kind = TYPE;
-        block.type = proto->types_count++;
-        proto->types = raft_array_reserve(proto->types, &proto->types_room, proto->types_count,
-                                          sizeof *proto->types);
-        memcpy(proto->types[block.type].name, block.name, sizeof block.name);
-        proto->types[block.type].is_enum = is_word(statement, 0, "enum");
+        block.type = proto->types_count;
+        add_type(proto, block.name)->is_enum = is_word(statement, 0, "enum");
     }
 
     return block;
 }
 
-static const struct raft_proto_type *find_type(const struct raft_proto *proto, const char *name)
+/* Gives the definitions of a file their package, which may be declared after them. */
+static void end_file(struct raft_proto *proto)
 {
-    for (size_t i = 0; i < proto->types_count; i++) {
-        if (strcmp(proto->types[i].name, name) == 0) {
-            return &proto->types[i];
+    const char *package = proto->package;
+    while (proto->first_type < proto->types_count) {
+        memcpy(proto->types[proto->first_type++].package, package, RAFT_PROTO_NAME_BYTES);
+    }
+
+    while (proto->first_method < proto->methods_count) {
+        struct raft_proto_method *method = &proto->methods[proto->first_method++];
+        memcpy(method->package, package, RAFT_PROTO_NAME_BYTES);
+        raft_text_format(method->full_name, sizeof method->full_name, "%s%s%s", package,
+                         package[0] != 0 ? "." : "", method->path);
+    }
+
+    proto->package[0] = 0;
+}
+
+/* Reads a statement outside of all braces. In concatenated files, a syntax or a second package
+ * begins the next file. */
+static void read_header(struct raft_proto *proto, const struct statement *statement)
+{
+    bool is_package = is_word(statement, 0, "package");
+    if (is_word(statement, 0, "syntax") || (is_package && proto->package[0] != 0)) {
+        end_file(proto);
+    }
+
+    if (is_package) {
+        memcpy(proto->package, statement->words[1], sizeof proto->package);
+    }
+}
+
+/* name: "package.Outer.Inner" */
+static bool has_full_name(const struct raft_proto_type *type, const char *name)
+{
+    size_t bytes = strlen(type->package);
+    if (bytes == 0) {
+        return strcmp(name, type->name) == 0;
+    }
+
+    return strncmp(name, type->package, bytes) == 0 && name[bytes] == '.' &&
+           strcmp(name + bytes + 1, type->name) == 0;
+}
+
+/* Looks for a type from the innermost scope outwards. A leading dot means the outermost scope. */
+static const struct raft_proto_type *find_type(const struct raft_proto *proto, const char *scope,
+                                               const char *name)
+{
+    size_t bytes = name[0] == '.' ? 0 : strlen(scope);
+    for (;;) {
+        char joined[3 * RAFT_PROTO_NAME_BYTES];
+        raft_text_format(joined, sizeof joined, "%.*s.%s", (int)bytes, scope, name);
+        const char *full_name = joined + strspn(joined, ".");
+
+        for (size_t i = 0; i < proto->types_count; i++) {
+            if (has_full_name(&proto->types[i], full_name)) {
+                return &proto->types[i];
+            }
+        }
+
+        if (bytes == 0) {
+            return has_full_name(&empty_type, full_name) ? &empty_type : NULL;
+        }
+
+        const char *dot = memrchr(scope, '.', bytes);
+        bytes = dot != NULL ? (size_t)(dot - scope) : 0;
+    }
+}
+
+/* Looks for a type regardless of its package. The user may have pasted it from an imported file,
+ * which is a good enough guess for a summary. */
+static const struct raft_proto_type *guess_type(const struct raft_proto *proto, const char *name)
+{
+    for (const char *at = name; at != NULL; at = strchr(at, '.')) {
+        at += strspn(at, ".");
+        for (size_t i = 0; i < proto->types_count; i++) {
+            if (strcmp(proto->types[i].name, at) == 0) {
+                return &proto->types[i];
+            }
         }
     }
 
     return NULL;
 }
 
-/* Looks for the type of a field from the innermost scope outwards, and then without its package. */
 static void resolve(const struct raft_proto *proto, const char *scope,
                     struct raft_proto_field *field)
 {
-    char name[2 * RAFT_PROTO_NAME_BYTES];
-    for (const char *end = scope + strlen(scope); end != NULL && field->type == NULL;
-         end = memrchr(scope, '.', (size_t)(end - scope))) {
-        raft_text_format(name, sizeof name, "%.*s.%s", (int)(end - scope), scope, field->type_name);
-        field->type = find_type(proto, name);
+    for (size_t i = 0; i < sizeof scalars / sizeof scalars[0]; i++) {
+        if (strcmp(field->type_name, scalars[i].name) == 0) {
+            field->kind = scalars[i].kind;
+            field->wire = scalars[i].wire;
+            field->bits = scalars[i].bits;
+            return;
+        }
     }
 
-    for (const char *at = field->type_name; at != NULL && field->type == NULL;
-         at = strchr(at, '.')) {
-        at += strspn(at, ".");
-        field->type = find_type(proto, at);
+    field->type = find_type(proto, scope, field->type_name);
+    if (field->type == NULL) {
+        field->kind = RAFT_PROTO_IMPORTED;
+        field->type = guess_type(proto, field->type_name);
+    } else if (field->type->is_enum) {
+        field->kind = RAFT_PROTO_ENUM;
+        field->wire = RAFT_PROTO_VARINT;
+        field->bits = 32;
+    } else {
+        field->kind = RAFT_PROTO_MESSAGE;
+        field->wire = RAFT_PROTO_LENGTH;
+    }
+}
+
+static void resolve_all(struct raft_proto *proto)
+{
+    for (size_t i = 0; i < proto->types_count; i++) {
+        struct raft_proto_type *type = &proto->types[i];
+        char scope[2 * RAFT_PROTO_NAME_BYTES];
+        raft_text_format(scope, sizeof scope, "%s.%s", type->package, type->name);
+
+        for (size_t k = 0; k < type->count && !type->is_enum; k++) {
+            resolve(proto, scope, &type->fields[k]);
+        }
+    }
+
+    for (size_t i = 0; i < proto->methods_count; i++) {
+        struct raft_proto_method *method = &proto->methods[i];
+        resolve(proto, method->package, &method->messages[0]);
+        resolve(proto, method->package, &method->messages[1]);
     }
 }
 
@@ -204,20 +366,15 @@ struct raft_proto *raft_proto_parse(const char *text)
         } else if (statement.end == '}' && depth > 0) {
             depth--;
         } else if (block->kind == TYPE || block->kind == ONEOF) {
-            add_field(&proto->types[block->type], &statement, block->kind == ONEOF);
+            add_field(proto, block, &statement);
+        } else if (depth == 0) {
+            read_header(proto, &statement);
         }
     }
 
     /* A type may be used before its definition, so the names are resolved at the end. */
-    for (size_t i = 0; i < proto->types_count; i++) {
-        for (size_t k = 0; k < proto->types[i].count; k++) {
-            resolve(proto, proto->types[i].name, &proto->types[i].fields[k]);
-        }
-    }
-    for (size_t i = 0; i < proto->methods_count; i++) {
-        resolve(proto, "", &proto->methods[i].messages[0]);
-        resolve(proto, "", &proto->methods[i].messages[1]);
-    }
+    end_file(proto);
+    resolve_all(proto);
 
     if (proto->methods_count == 0) {
         raft_proto_free(&proto);
@@ -273,4 +430,9 @@ const struct raft_proto_method *raft_proto_find(const struct raft_proto *proto, 
     }
 
     return NULL;
+}
+
+const struct raft_proto_method *raft_proto_method_at(const struct raft_proto *proto, size_t i)
+{
+    return i < proto->methods_count ? &proto->methods[i] : NULL;
 }

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "traffic/readers.h"
 
-enum { VARINT = 0, FIXED64 = 1, LENGTH = 2, FIXED32 = 5 };
 enum { NESTING_MAX = 3 }; /* A deeper message stays a text. */
 
 static uint64_t read_varint(struct raft_reader *reader)
@@ -26,23 +25,23 @@ static uint64_t read_varint(struct raft_reader *reader)
     return 0;
 }
 
-static uint64_t read_number(struct raft_reader *reader, uint64_t encoding)
+uint64_t raft_proto_read_number(struct raft_reader *reader, enum raft_proto_wire wire)
 {
     /* Fixed numbers have their lowest byte first, but the reader takes the highest one first. */
-    if (encoding == FIXED64) {
+    if (wire == RAFT_PROTO_FIXED64) {
         return __builtin_bswap64(raft_reader_number(reader, 8));
     }
 
-    if (encoding == FIXED32) {
+    if (wire == RAFT_PROTO_FIXED32) {
         return (uint64_t)(int32_t)__builtin_bswap32((uint32_t)raft_reader_number(reader, 4));
     }
 
-    raft_reader_require(reader, encoding == VARINT || encoding == LENGTH);
+    raft_reader_require(reader, wire == RAFT_PROTO_VARINT || wire == RAFT_PROTO_LENGTH);
     return read_varint(reader);
 }
 
-static const struct raft_proto_field *find_field(const struct raft_proto_type *type,
-                                                 uint64_t number)
+const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_type *type,
+                                                      uint64_t number)
 {
     for (size_t i = 0; type != NULL && i < type->count; i++) {
         if (type->fields[i].number == number) {
@@ -61,7 +60,7 @@ static bool has_type(const struct raft_proto_field *field, const char *name)
 static void add_number(struct raft_json *to, const char *key, const struct raft_proto_field *field,
                        uint64_t number)
 {
-    const struct raft_proto_field *constant = find_field(field->type, number);
+    const struct raft_proto_field *constant = raft_proto_find_number(field->type, number);
     if (constant != NULL) {
         raft_json_add_string(to, key, constant->name);
     } else if (has_type(field, "bool")) {
@@ -108,8 +107,8 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
 
     while (reader.left > 0 && !reader.bad) {
         uint64_t tag = read_varint(&reader);
-        uint64_t number = read_number(&reader, tag % 8);
-        const struct raft_proto_field *field = find_field(type, tag / 8);
+        uint64_t number = raft_proto_read_number(&reader, (enum raft_proto_wire)(tag % 8));
+        const struct raft_proto_field *field = raft_proto_find_number(type, tag / 8);
         if (field == NULL) {
             raft_text_format(unnamed.name, sizeof unnamed.name, "field%u", (unsigned)(tag / 8));
             field = &unnamed;
@@ -122,13 +121,13 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
             key = NULL;
         }
 
-        if (tag % 8 != LENGTH) {
+        if (tag % 8 != RAFT_PROTO_LENGTH) {
             add_number(to, key, field, number);
             continue;
         }
 
         struct raft_span content = raft_reader_span(&reader, number);
-        if (field->type == NULL || field->type->is_enum || depth == NESTING_MAX) {
+        if (field->type == NULL || field->type->is_enum || field->is_map || depth == NESTING_MAX) {
             raft_traffic_add_text(to, key, content);
         } else if (key == NULL) {
             raft_json_add_null(to, key);

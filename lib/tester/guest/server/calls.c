@@ -31,6 +31,7 @@ struct raft_guest_call {
     bool is_accepted;
     bool is_too_large;
     struct raft_http_text received;
+    const struct raft_grpc_response *grpc_response; /* NULL = none has arrived */
     /* For HTTP: */
     struct raft_http_reader http;
     size_t parsed; /* bytes of `received` that the reader has got */
@@ -123,6 +124,22 @@ static void send_frame(const struct raft_guest_call *call, enum raft_frame_kind 
     }
 }
 
+static void send_data(const struct raft_guest_call *call, struct raft_span bytes)
+{
+    for (size_t at = 0; at < bytes.bytes; at += RAFT_FRAME_BYTES) {
+        const struct raft_span part = {(const char *)bytes.data + at,
+                                       MIN(bytes.bytes - at, RAFT_FRAME_BYTES)};
+        send_frame(call, RAFT_FRAME_DATA, part);
+    }
+}
+
+static void send_grpc_output(const struct raft_guest_call *call)
+{
+    const struct raft_span output = raft_grpc_output(call->request.grpc);
+    send_data(call, output);
+    raft_grpc_note_sent(call->request.grpc, output.bytes);
+}
+
 static void begin_call(struct raft_guest_node *node, const struct raft_probe_request *request,
                        struct raft_frame_address to, struct raft_span bytes)
 {
@@ -144,12 +161,13 @@ static void begin_call(struct raft_guest_node *node, const struct raft_probe_req
         .deadline = node->adapter.now + (raft_time)request->timeout_ms * US_PER_MS};
     host->calls = call;
     host->caller.words.random = raft_hash_u64(RAFT_HASH_SEED, id) | 1; /* for the next call */
+    host->caller.words.request_number = id;
 
     send_frame(call, RAFT_FRAME_OPEN, (struct raft_span){0});
-    for (size_t at = 0; at < bytes.bytes; at += RAFT_FRAME_BYTES) {
-        const struct raft_span part = {(const char *)bytes.data + at,
-                                       MIN(bytes.bytes - at, RAFT_FRAME_BYTES)};
-        send_frame(call, RAFT_FRAME_DATA, part);
+    if (request->grpc != NULL) {
+        send_grpc_output(call);
+    } else {
+        send_data(call, bytes);
     }
 }
 
@@ -200,7 +218,9 @@ static void finish(struct raft_guest_call *call, const char *failure, bool is_se
                                        .is_success = failure == NULL,
                                        .text.bytes = read_from(&call->received, call->parsed)};
 
-    if (call->is_http && failure == NULL) {
+    if (call->grpc_response != NULL) {
+        answer = raft_probe_grpc_answer(call->grpc_response);
+    } else if (call->is_http && failure == NULL) {
         answer.text.status = strtol(call->http.target + 1, NULL, 10);
         answer.is_success = answer.text.status / 100 == 2;
         if (!raft_traffic_is_open_ended(&call->http)) {
@@ -217,6 +237,7 @@ static void finish(struct raft_guest_call *call, const char *failure, bool is_se
 
     raft_json_free(&answer.text.json);
     raft_http_reader_next(&call->http);
+    raft_grpc_close(&call->request.grpc);
     free(call->received.data);
     free(call);
 }
@@ -285,6 +306,16 @@ static void take_data(struct raft_guest_call *call, struct raft_span data)
     }
 }
 
+static void take_grpc_data(struct raft_guest_call *call, struct raft_span data)
+{
+    call->grpc_response = raft_grpc_receive(call->request.grpc, data);
+    if (call->grpc_response != NULL) {
+        close_and_finish(call, call->grpc_response->failure);
+    } else {
+        send_grpc_output(call);
+    }
+}
+
 /* Without a length or the rule `until`, an answer ends with its connection. */
 static bool is_whole_at_end(const struct raft_guest_call *call)
 {
@@ -323,6 +354,8 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
 
     if (frame->kind == RAFT_FRAME_ACCEPT) {
         call->is_accepted = true;
+    } else if (frame->kind == RAFT_FRAME_DATA && call->request.grpc != NULL) {
+        take_grpc_data(call, data);
     } else if (frame->kind == RAFT_FRAME_DATA) {
         take_data(call, data);
     } else if (frame->kind == RAFT_FRAME_END) {

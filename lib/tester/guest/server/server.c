@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "grpc/steps.h"
 #include "guest/server/internal.h"
 #include "spec/program.h"
 
@@ -265,21 +266,6 @@ static bool compile_rules(struct raft_guest_server *server, char *why, size_t wh
     return is_valid;
 }
 
-/* A file that the user has not named may be for something else, so its errors do not count. */
-static bool load_proto(struct raft_guest_server *server, char *why, size_t why_bytes)
-{
-    char path[PATH_MAX];
-    if (server->spec.proto[0] != '\0') {
-        server->proto = raft_proto_load(server->spec.proto, why, why_bytes);
-        return server->proto != NULL;
-    }
-
-    if (raft_spec_find_only_proto(&server->spec, path)) {
-        server->proto = raft_proto_load(path, why, why_bytes);
-    }
-    return true;
-}
-
 static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *end)
 {
     char why[RAFT_VIRTUAL_TEXT];
@@ -293,7 +279,8 @@ static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *e
         return fail(end, RAFT_VIRTUAL_FILES, server->abilities.no_start);
     }
 
-    if (!compile_rules(server, why, sizeof why) || !load_proto(server, why, sizeof why)) {
+    if (!compile_rules(server, why, sizeof why) ||
+        !raft_grpc_load_proto(&server->spec, &server->proto, why, sizeof why)) {
         return fail(end, RAFT_VIRTUAL_NO_PROGRAM, why);
     }
     return raft_guest_find_cluster(server, server->spec.nodes_count, end) != NULL;

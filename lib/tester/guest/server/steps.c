@@ -58,12 +58,15 @@ void raft_guest_steps_start(struct raft_guest_node *node)
     host->caller = (struct raft_probe_caller){
         .words = {&server->recipe, spec, &spec->nodes[node->adapter.id - 1], RAFT_VIRTUAL_FOLDER,
                   .kept = servers->kept, .random = ++servers->count},
+        .proto = server->proto,
         .host = &virtual_time,
         .context = node,
         .is_set_up = &servers->is_set_up,
         .leads = leads,
         .warn = trace,
         .trace = trace};
+    host->caller.words.request_number = servers->count;
+
     char why[RAFT_PROBE_TEXT_BYTES];
     if (!raft_probe_caller_init(&host->caller, why, sizeof why)) {
         trace(&host->caller, why); /* server.c has checked the rules, but only for n1. */

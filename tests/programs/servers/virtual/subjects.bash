@@ -3,8 +3,9 @@
 # shellcheck disable=SC2034 # The variables are for the caller.
 
 subjects_folder=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")")
-correct_subjects=(udp-python tcp-python http-python tcp-go http-js etcd)
-buggy_subjects=(http-js:stale http-js:short http-js:nosync tcp-python:blocks etcd:serializable)
+correct_subjects=(udp-python tcp-python http-python tcp-go http-js grpc-python etcd)
+buggy_subjects=(http-js:stale http-js:short http-js:nosync tcp-python:blocks grpc-python:minority grpc-python:nosync
+  etcd:serializable)
 
 # choose_subject NAME[:BUG] sets `subject` to the options of `raftctl sim` for that server. It may write a
 # recipe or a program into the current directory.
@@ -25,6 +26,11 @@ choose_subject() {
       cp "$here/rpc_raft.yaml" .
       go build -o rpc_raft "$here/rpc_raft.go"
       subject=(-f rpc_raft.yaml)
+      ;;
+    grpc-python)
+      cp "$here"/../grpc/{grpc_raft.py,grpc_raft.yaml,raft.proto} "$here/../family/figure2.py" .
+      protoc --python_out=. raft.proto
+      subject=(-f grpc_raft.yaml)
       ;;
     etcd)
       subject=(--like etcd)

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks the grpc steps of a recipe before any server starts. A body is checked by encoding it with
+ * sample values for its placeholders.
+ */
+#include "grpc/steps.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/assert.h"
+#include "base/text.h"
+#include "grpc/message.h"
+#include "grpc/status.h"
+#include "spec/program.h"
+
+enum { STEPS_MAX = 3 * RAFT_RECIPE_STEPS_MAX + 3 };
+
+/* The message types that a method uses, each once. */
+struct grpc_types {
+    const struct raft_proto_type **list;
+    size_t count, room;
+};
+
+bool raft_grpc_load_proto(const struct raft_spec *spec, struct raft_proto **proto, char *why,
+                          size_t why_bytes)
+{
+    if (spec->proto[0] != 0) {
+        *proto = raft_proto_load(spec->proto, why, why_bytes);
+        return *proto != NULL;
+    }
+
+    /* A file that the user has not named may be for something else, so its errors do not count. */
+    char path[PATH_MAX];
+    *proto = raft_spec_find_only_proto(spec, path) ? raft_proto_load(path, why, why_bytes) : NULL;
+    return true;
+}
+
+/* Adds the message types of these fields. Returns the first field with an imported type, or NULL.
+ */
+static const struct raft_proto_field *add_types(struct grpc_types *types,
+                                                const struct raft_proto_field *fields, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (fields[i].kind == RAFT_PROTO_IMPORTED) {
+            return &fields[i];
+        }
+
+        size_t place = 0;
+        while (place < types->count && types->list[place] != fields[i].type) {
+            place++;
+        }
+
+        if (fields[i].kind == RAFT_PROTO_MESSAGE && place == types->count) {
+            types->list = raft_array_reserve(types->list, &types->room, place + 1, sizeof(void *));
+            types->list[types->count++] = fields[i].type;
+        }
+    }
+    return NULL;
+}
+
+bool raft_grpc_can_call(const struct raft_proto_method *method, char *why, size_t why_bytes)
+{
+    if (method->messages[0].is_repeated || method->messages[1].is_repeated) {
+        raft_text_format(why, why_bytes, "%s uses a stream, but a grpc step makes only unary calls",
+                         method->full_name);
+        return false;
+    }
+
+    struct grpc_types types = {0};
+    const struct raft_proto_field *imported = add_types(&types, method->messages, 2);
+    for (size_t i = 0; imported == NULL && i < types.count; i++) {
+        imported = add_types(&types, types.list[i]->fields, types.list[i]->count);
+    }
+    free(types.list);
+
+    if (imported != NULL) {
+        raft_text_format(
+            why, why_bytes,
+            "%s uses the imported type %s, but imports are not followed; use a copy of "
+            "the .proto file with the imported file appended to it",
+            method->full_name, imported->type_name);
+    }
+    return imported == NULL;
+}
+
+const struct raft_proto_method *raft_grpc_find_method(const struct raft_proto *proto,
+                                                      const struct raft_recipe_step *step,
+                                                      char *why, size_t why_bytes)
+{
+    if (proto == NULL) {
+        raft_text_format(why, why_bytes, "a grpc step requires a .proto file; add proto: FILE");
+        return NULL;
+    }
+
+    const char *name =
+        strchr(step->target, '/') + 1; /* The recipe's parser has checked the form. */
+    const struct raft_proto_method *method = NULL;
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+        if (strcmp(method->full_name, name) == 0) {
+            return raft_grpc_can_call(method, why, why_bytes) ? method : NULL;
+        }
+    }
+
+    raft_text_format(why, why_bytes, "the .proto file has no method %s; it has", name);
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+        raft_text_append(why, why_bytes, "%s %s", i > 0 ? "," : "", method->full_name);
+    }
+    raft_text_mark_cut(why, why_bytes);
+    return NULL;
+}
+
+static bool check_body(const struct raft_proto_type *type, struct raft_recipe_words words,
+                       const struct raft_recipe_step *step, char *why, size_t why_bytes)
+{
+    /* "1" fits a string or a number but is not base64, so {key} in a bytes field is refused. A kept
+     * value may be base64 already. */
+    words.key = words.value = words.old = (struct raft_span){"1", 1};
+    words.kept = raft_calloc(RAFT_RECIPE_KEPT_MAX, sizeof *words.kept);
+    for (size_t i = 0; i < RAFT_RECIPE_KEPT_MAX; i++) {
+        raft_text_format(words.kept[i], sizeof words.kept[i], "1234");
+    }
+
+    struct raft_recipe_request request;
+    struct raft_http_text message = {0};
+    bool is_valid = raft_recipe_request(&words, step, &request, why, why_bytes) == RAFT_OK &&
+                    raft_grpc_encode(type, (struct raft_span){request.data, request.data_bytes},
+                                     &message, why, why_bytes);
+
+    free(message.data);
+    free(words.kept);
+    raft_recipe_request_finish(&request);
+    return is_valid;
+}
+
+/* A path with a misspelled field would never match. Other rules are not checked. */
+static bool check_rule(const struct raft_proto_type *type, const char *rule, char *why,
+                       size_t why_bytes)
+{
+    if (!raft_recipe_is_path(rule)) {
+        return true;
+    }
+
+    char path[RAFT_RECIPE_RULE_BYTES];
+    raft_text_format(path, sizeof path, "%s", rule + 1);
+    for (char *rest = path; rest != NULL;) {
+        const struct raft_proto_field *field =
+            raft_grpc_find_field(type, strsep(&rest, "."), why, why_bytes);
+        if (field == NULL) {
+            return false;
+        }
+        if (field->kind != RAFT_PROTO_MESSAGE || field->is_map) {
+            break;
+        }
+
+        if (field->is_repeated) {
+            (void)strsep(&rest, "."); /* Skips the index. */
+        }
+        type = field->type;
+    }
+    return true;
+}
+
+static bool check_rules(const struct raft_proto_type *type, const struct raft_recipe_step *step,
+                        char *why, size_t why_bytes)
+{
+    for (size_t i = 0; i < RAFT_RECIPE_RULES; i++) {
+        if (!check_rule(type, step->rules[i], why, why_bytes)) {
+            return false;
+        }
+    }
+
+    const struct raft_grpc_status *status = raft_grpc_status_named(step->rules[RAFT_RECIPE_OK]);
+    if (status != NULL && !status->is_ok) {
+        raft_text_format(why, why_bytes, "the ok rule requires the status OK, so %s cannot match",
+                         status->name);
+        return false;
+    }
+    return true;
+}
+
+/* Returns the number of grpc steps. The unused steps of a recipe have no source. */
+static size_t list_steps(const struct raft_recipe *recipe,
+                         const struct raft_recipe_step *steps[STEPS_MAX])
+{
+    const struct raft_recipe_step *all[STEPS_MAX] = {&recipe->put, &recipe->get, &recipe->cas};
+    for (size_t i = 0, next = 3; i < RAFT_RECIPE_STEPS_MAX; i++) {
+        all[next++] = &recipe->probes[i];
+        all[next++] = &recipe->setup.steps[i];
+        all[next++] = &recipe->after_start.steps[i];
+    }
+
+    size_t count = 0;
+    for (size_t i = 0; i < STEPS_MAX; i++) {
+        if (all[i]->source == RAFT_RECIPE_GRPC) {
+            steps[count++] = all[i];
+        }
+    }
+    return count;
+}
+
+const struct raft_recipe_step *raft_grpc_find_misfit(const struct raft_proto *proto,
+                                                     const struct raft_spec *spec,
+                                                     const struct raft_recipe *recipe, char *why,
+                                                     size_t why_bytes)
+{
+    const struct raft_recipe_words words = {.recipe = recipe, .spec = spec, .node = spec->nodes};
+    const struct raft_recipe_step *steps[STEPS_MAX];
+    size_t count = list_steps(recipe, steps);
+
+    /* The step would send its headers and its data in the clear. */
+    if (count > 0 && (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0)) {
+        raft_text_format(why, why_bytes, "the recipe has tls, but " RAFT_RECIPE_NO_GRPC_TLS);
+        return steps[0];
+    }
+
+    for (size_t i = 0; i < count; i++) {
+        const struct raft_proto_method *method =
+            raft_grpc_find_method(proto, steps[i], why, why_bytes);
+        if (method == NULL ||
+            !check_body(method->messages[0].type, words, steps[i], why, why_bytes) ||
+            !check_rules(method->messages[1].type, steps[i], why, why_bytes)) {
+            return steps[i];
+        }
+    }
+    return NULL;
+}
+
+bool raft_grpc_is_used(const struct raft_recipe *recipe)
+{
+    const struct raft_recipe_step *steps[STEPS_MAX];
+    return list_steps(recipe, steps) > 0;
+}
