@@ -46,6 +46,7 @@ struct raft_channel {
     uint8_t is_go;
     uint8_t is_server;
     uint8_t has_no_limits; /* see raft_virtual_lift_limits() */
+    uint8_t input_ends;    /* `input` has the stdin of a server, and nothing follows it */
     char working[4096];    /* the working folder; "" = that of the node */
     uint64_t seed;
     int64_t date;      /* added to the date of the life */
