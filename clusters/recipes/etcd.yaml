@@ -1,4 +1,4 @@
-# etcd 3.4 to 3.6: raftctl up 3 --like etcd; etcdctl --endpoints "$(raftctl port)" endpoint status
+# etcd 3.4 or later: raftctl up 3 --like etcd; etcdctl --endpoints "$(raftctl port)" endpoint status
 run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls http://{host}:{port} --listen-peer-urls
   http://{host}:{port} --advertise-client-urls http://{host}:{port2} --listen-client-urls http://{host}:{port2}
 package: apt-get install etcd-server etcd-client

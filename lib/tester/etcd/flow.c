@@ -16,6 +16,7 @@
  * After a stop (flow->is_plain) further bytes pass unchanged. Inside a stream that is not possible,
  * because its chunks were rewritten: then flow->is_broken is set too, and nothing passes.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -201,11 +202,22 @@ static const char *find_after(struct raft_span head, const char *text)
     return found != NULL ? found + strlen(text) : NULL;
 }
 
-static bool has_known_version(struct raft_span head)
+/* Any version from 3.4 on is tried, and given up only if its messages do not parse. */
+static bool has_usable_version(struct raft_span head)
 {
-    return find_after(head, "\nX-Server-Version: 3.4.") != NULL ||
-           find_after(head, "\nX-Server-Version: 3.5.") != NULL ||
-           find_after(head, "\nX-Server-Version: 3.6.") != NULL;
+    const char *digits = find_after(head, "\nX-Server-Version: ");
+    if (digits == NULL || !isdigit((unsigned char)*digits)) {
+        return false;
+    }
+
+    char *end;
+    unsigned long major = strtoul(digits, &end, 10);
+    if (end[0] != '.' || !isdigit((unsigned char)end[1])) {
+        return false;
+    }
+
+    unsigned long minor = strtoul(end + 1, NULL, 10);
+    return major > 3 || (major == 3 && minor >= 4);
 }
 
 static bool asks_for_appends(const struct raft_etcd_flow *flow)
@@ -246,8 +258,8 @@ static const char *read_head(const struct raft_etcd_flow *flow, struct raft_span
         head->body_bytes = strtoul(digits, NULL, 10);
     }
 
-    if ((head->is_post || head->is_stream) && !has_known_version(text)) {
-        return "the version is not 3.4, 3.5 or 3.6";
+    if ((head->is_post || head->is_stream) && !has_usable_version(text)) {
+        return "the version is not 3.4 or later";
     }
 
     return NULL;

@@ -9,6 +9,9 @@
  *
  *     08 08    10 02    18 01    20 05
  *     type 8   to 2     from 1   term 5
+ *
+ * A missing field counts as 0. Up to 3.6, etcd writes every number, but 3.7 omits unset ones, such
+ * as the type of a normal entry.
  */
 #include <stdio.h>
 
@@ -33,8 +36,6 @@ enum message_field {
 };
 
 enum entry_field { ENTRY_TYPE = 1, ENTRY_TERM = 2, ENTRY_INDEX = 3, ENTRY_DATA = 4 };
-
-enum { ENTRY_BYTES_MIN = 6 }; /* etcd always writes the type, term and index of an entry. */
 
 /* Terms and indexes stay below this, so that sums of them fit into int64_t. */
 #define NUMBER_END (UINT64_C(1) << 62)
@@ -121,10 +122,6 @@ static struct proto_field read_field(struct raft_reader *reader)
 /* Decodes an entry and adds it to the message. Returns false if it is malformed. */
 static bool add_entry(struct etcd_message *message, struct raft_span bytes)
 {
-    if (bytes.bytes < ENTRY_BYTES_MIN) {
-        return false;
-    }
-
     struct raft_reader reader = {.next = bytes.data, .left = bytes.bytes};
     struct raft_entry entry = {.index = 0};
     bool is_config = false;
@@ -230,7 +227,8 @@ static bool is_valid(const struct etcd_message *message)
     /* The entries of an append follow its previous entry. Those of a proposal have no index yet. */
     if (message->kind->type == RAFT_MESSAGE_APPEND) {
         for (uint32_t i = 0; i < message->entries_count; i++) {
-            if (message->entries[i].index != message->index + i + 1) {
+            if (message->entries[i].index != message->index + i + 1 ||
+                message->entries[i].term == 0) {
                 return false;
             }
         }

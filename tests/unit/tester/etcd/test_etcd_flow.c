@@ -125,12 +125,29 @@ static void tls_passes_as_bytes(void **state)
     expect_plain(*state, SPAN("\x16\x03\x01"), "its peers use TLS");
 }
 
-static void another_version_passes_as_bytes(void **state)
+static void an_older_version_passes_as_bytes(void **state)
 {
     expect_plain(
         *state,
-        SPAN("POST /raft HTTP/1.1\r\nX-Server-Version: 4.0.0\r\nContent-Length: 8\r\n\r\n" VOTE),
-        "the version is not 3.4, 3.5 or 3.6");
+        SPAN("POST /raft HTTP/1.1\r\nX-Server-Version: 3.3.27\r\nContent-Length: 8\r\n\r\n" VOTE),
+        "the version is not 3.4 or later");
+}
+
+/* These messages omit the fields that 3.7 leaves unset. */
+static void later_versions_are_decoded(void **state)
+{
+#define LATER(version, length)                                                                     \
+    "POST /raft HTTP/1.1\r\nX-Server-Version: " version "\r\nContent-Length: " #length "\r\n\r\n"
+#define EMPTY_ENTRY "\x08\x03\x18\x01\x20\x02\x28\x01\x30\x04\x3a\x04\x10\x02\x18\x05"
+#define PROPOSAL    "\x08\x02\x18\x01\x3a\x03\x22\x01x"
+    struct seen *seen = *state;
+    raft_etcd_flow_write(&seen->flow, SPAN(LATER("3.7.1", 16) EMPTY_ENTRY));
+    raft_etcd_flow_write(&seen->flow, SPAN(LATER("3.10.0", 9) PROPOSAL));
+    raft_etcd_flow_write(&seen->flow, SPAN(LATER("4.0.0", 8) VOTE));
+    assert_null(seen->flow.problem);
+    assert_string_equal(seen->messages, "append: term 2, 1 after 4^1, commit 0\n"
+                                        "other: proposal\n"
+                                        "vote: term 7, log ends with 0^0\n");
 }
 
 static void an_unknown_type_passes_as_bytes(void **state)
@@ -295,12 +312,12 @@ static void the_response_to_another_request_passes_as_bytes(void **state)
     write_bytewise(seen, SPAN(STREAM "1\r\n\1\r\n"), SPAN(STREAM "1\r\n\1\r\n"));
 }
 
-static void a_stream_of_another_version_passes_as_bytes(void **state)
+static void a_stream_of_an_older_version_passes_as_bytes(void **state)
 {
     struct seen *seen = *state;
     raft_etcd_flow_read(&seen->flow, SPAN("GET /raft/stream/message/1 HTTP/1.1"));
-    expect_plain(seen, SPAN("HTTP/1.1 200 OK\r\nX-Server-Version: 4.0.0\r\n\r\n"),
-                 "the version is not 3.4, 3.5 or 3.6");
+    expect_plain(seen, SPAN("HTTP/1.1 200 OK\r\nX-Server-Version: 3.3.27\r\n\r\n"),
+                 "the version is not 3.4 or later");
 }
 
 int main(void)
@@ -309,7 +326,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(recordings_are_decoded),
         TEST(tls_passes_as_bytes),
-        TEST(another_version_passes_as_bytes),
+        TEST(an_older_version_passes_as_bytes),
+        TEST(later_versions_are_decoded),
         TEST(an_unknown_type_passes_as_bytes),
         TEST(a_message_may_follow_a_snapshot),
         TEST(a_short_append_without_a_long_one_breaks_the_stream),
@@ -323,7 +341,7 @@ int main(void)
         TEST(each_message_of_a_stream_becomes_one_chunk),
         TEST(a_refused_stream_passes_as_bytes),
         TEST(the_response_to_another_request_passes_as_bytes),
-        TEST(a_stream_of_another_version_passes_as_bytes),
+        TEST(a_stream_of_an_older_version_passes_as_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
