@@ -336,7 +336,7 @@ static struct raft_environment *find_open(const char *directory)
 }
 
 /* Allocates the lock file's blocks: LMDB maps it without them, so a full disk would raise SIGBUS.
- * Returns ENOSPC, EDQUOT or 0; LMDB reports other errors itself. */
+ * Returns ENOSPC, EDQUOT, the error of a sync, or 0; LMDB reports other errors itself. */
 static int reserve_lock_file(const struct raft_table_options *options)
 {
     char path[PATH_MAX];
@@ -352,9 +352,15 @@ static int reserve_lock_file(const struct raft_table_options *options)
         raft_disk_overwrite_in_place(fd);
     }
 
-    int code = fd >= 0 && fallocate(fd, 0, 0, LOCK_FILE_BYTES) == 0 ? 0 : errno;
+    int code = 0;
+    if (fd < 0 || fallocate(fd, 0, 0, LOCK_FILE_BYTES) != 0) {
+        code = errno == ENOSPC || errno == EDQUOT ? errno : 0;
+    } else if (fsync(fd) != 0) { /* After a power cut, the disk may have no blocks left for it. */
+        code = errno;
+    }
+
     raft_file_close(&fd);
-    return code == ENOSPC || code == EDQUOT ? code : 0;
+    return code;
 }
 
 /* Returns 0 or a code of LMDB; after an error there is no environment. */
