@@ -44,6 +44,8 @@ const char *adapter_name_timer(const struct raft_node *node, raft_time due);
 
 /* node.c: returns what the status table has of the promises of earlier processes. */
 struct raft_program_promise adapter_read_promise(void);
+/* Keeps the term of a request for votes for the node's later processes. */
+void adapter_note_campaign(struct raft_adapter *common, raft_term term);
 
 /* clock.c: gives the program its time, if the cluster's clock or a fault has changed that. */
 void adapter_follow_clock(void);

@@ -9,6 +9,7 @@
 
 #include "adapter.h"
 #include "base/clock.h"
+#include "rules/rules.h"
 
 enum { STEP_MS = 200 }; /* the time in which a frozen program must answer one message */
 enum { READ_MS = 5 };   /* Output may be endless: after this time other inputs have their turn. */
@@ -34,10 +35,33 @@ struct raft_program_promise adapter_read_promise(void)
         .term = record.promised_term, .vote = record.promised_vote, .last = record.promised_index};
 }
 
+static raft_term read_campaign(void)
+{
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_CAMPAIGN, adapter.slot);
+    raft_term term = (raft_term)raft_json_integer(note, "term", 0);
+    raft_json_free(&note);
+    return term;
+}
+
+void adapter_note_campaign(struct raft_adapter *common, raft_term term)
+{
+    (void)common;
+    if (term <= read_campaign()) {
+        return;
+    }
+
+    struct raft_json *note = raft_json_object();
+    raft_json_add_count(note, "term", term);
+
+    /* The election goes on even if the table has no room for the note. */
+    (void)adapter_write_note(RAFT_SHM_NOTE_CAMPAIGN, adapter.slot, note);
+}
+
 static enum raft_error start(struct raft_node *node, raft_time now)
 {
     const struct raft_program_promise promised = adapter_read_promise();
     (void)node;
+    raft_rules_recall_campaign(adapter.common.facts, read_campaign());
     return raft_adapter_start(&adapter.common, &promised, now);
 }
 
@@ -202,6 +226,7 @@ const struct raft_adapter_host adapter_host = {
     .notice = adapter_tell,
     .lesson = adapter_take_lesson,
     .unread = adapter_publish_checked,
+    .campaigns = adapter_note_campaign,
     .leads = adapter_compare_leaders,
     .entry = adapter_note_entry,
     .applied = adapter_take_applied,

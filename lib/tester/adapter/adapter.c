@@ -387,6 +387,11 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
         raft_adapter_count_snapshots(adapter, message);
     }
 
+    bool asks_for_vote = message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre;
+    if (asks_for_vote && adapter->host->campaigns != NULL) {
+        adapter->host->campaigns(adapter, message->meaning.term);
+    }
+
     /* Only a leader sends appends, so the first one of a term shows that this node leads it. */
     bool is_first_append_of_term =
         message->meaning.type == RAFT_MESSAGE_APPEND && message->meaning.term > adapter->led;

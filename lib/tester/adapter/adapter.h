@@ -45,6 +45,8 @@ struct raft_adapter_host {
     void (*lesson)(struct raft_adapter *adapter, const struct raft_program_lesson *lesson);
     /* The results of raft_adapter_unread() have changed. May be NULL. */
     void (*unread)(struct raft_adapter *adapter);
+    /* A request for votes in this term is about to leave. May be NULL. */
+    void (*campaigns)(struct raft_adapter *adapter, raft_term term);
     /* The program has sent its first append of the term `led`, with this msg_id. */
     void (*leads)(struct raft_adapter *adapter, int64_t id);
     /* Gets the first append in which the program sends an entry, as a note for raft_live_proof().

@@ -365,9 +365,12 @@ static void note_campaign(struct raft_program_rules *rules, raft_term term,
     const struct raft_program_had *had = &rules->had;
     const struct raft_message *meaning = &message->meaning;
     raft_index claimed_last = meaning->vote.last_index;
-    bool has_unseen_past = rules->process == 1 && rules->restart_term > 0;
-    if (rules->campaign == 0 && has_unseen_past) {
-        rules->unread_term = meaning->term; /* An earlier process may have got votes. */
+
+    /* A process that these facts have not seen may have received and stored votes, but only in a
+     * term that began before the restart. */
+    bool is_earlier_term = meaning->term <= MAX(rules->restart_term, rules->earlier_campaign);
+    if (rules->process == 1 && is_earlier_term) {
+        rules->unread_term = meaning->term;
     }
 
     bool still_has_entry = rules->appends_term <= had->term && had->process == rules->process;
@@ -696,6 +699,11 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
             (ull)index, (ull)term, is_reply ? "answer to message" : "message", ID_TEXT(id),
             (ull)committed_term);
     }
+}
+
+void raft_rules_recall_campaign(struct raft_facts *facts, raft_term term)
+{
+    facts->rules.earlier_campaign = term;
 }
 
 void raft_rules_restart(struct raft_facts *facts)

@@ -84,6 +84,7 @@ struct raft_program_refusals {
 struct raft_program_rules {
     uint32_t process;       /* the number of the present process; 1 = the first one that was seen */
     raft_term restart_term; /* an earlier process has promised something in this term */
+    raft_term earlier_campaign; /* see raft_rules_recall_campaign(); 0 = none */
     struct raft_program_vote votes[RAFT_PROGRAM_VOTES]; /* at term % RAFT_PROGRAM_VOTES */
     struct raft_program_had had;
     struct raft_program_kept kept;
@@ -114,6 +115,10 @@ struct raft_program_rules {
     raft_term resumed_term; /* an earlier process may have led it and got acknowledgements */
     raft_term reported[RAFT_PROGRAM_RULE_COUNT]; /* by rule: the last term with a report, + 1 */
 };
+
+/* For facts that are created anew with each process: notes the highest term in which an earlier
+ * process has asked for votes. */
+void raft_rules_recall_campaign(struct raft_facts *facts, raft_term term);
 
 /* A new process begins. facts->promised is still that of the former one. */
 void raft_rules_restart(struct raft_facts *facts);

@@ -450,3 +450,14 @@ if body["type"] == "write":
   until raftctl put 1 2 --via "$killed" -t 5; do poll_pause; done
   assert_equal "$(raftctl get 1)" 2
 }
+
+@test "own nodes: a restarted node that leads with only its own vote is reported" {
+  sed 's/^        self.open_file(init.*/&\n        self.majority = 1 if self.current_term else self.majority/' \
+    "$root/clusters/own/raft.py" > alone.py
+  cluster_up 2 -- python3 alone.py
+  raftctl put a 1
+  raftctl kill all
+  raftctl start n1
+  wait_for event 'with 1 of 2 votes' --after 0
+  run -10 raftctl check
+}

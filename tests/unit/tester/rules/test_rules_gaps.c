@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "raft/known.h"
+#include "rules/rules.h"
 #include "unit/tester/rules/rules_fixture.h"
 
 static const struct raft_program_promise has_led = {.term = 4, .vote = 1};
@@ -77,6 +78,7 @@ static void candidate_has_stored_its_votes(void **state)
     for (int has_won = 0; has_won <= 1; has_won++) {
         struct program p;
         program_start(&p, 1, 5, has_won ? &has_led : &(struct raft_program_promise){.term = 3});
+        raft_rules_recall_campaign(p.facts, 4);
         for (raft_id to = 2; to <= 5; to++) {
             ask(&p, to, 4, 3);
         }
@@ -84,6 +86,17 @@ static void candidate_has_stored_its_votes(void **state)
         heartbeat(&p, 4, false);
         program_end(&p, "");
     }
+}
+
+static void a_term_that_began_after_the_restart_needs_a_majority(void **state)
+{
+    (void)state;
+    struct program p;
+    program_start(&p, 1, 3, &(struct raft_program_promise){.term = 3});
+    raft_rules_recall_campaign(p.facts, 3);
+    ask(&p, 2, 4, 3);
+    heartbeat(&p, 4, false);
+    program_end(&p, "n1 leads term 4 (its message 4) with 1 of 3 votes, its own included\n");
 }
 
 static void leader_has_stored_its_acknowledgements(void **state)
@@ -461,6 +474,7 @@ int main(void)
         cmocka_unit_test(leader_goes_on_after_a_restart),
         cmocka_unit_test(restart_does_not_excuse_missing_votes),
         cmocka_unit_test(candidate_has_stored_its_votes),
+        cmocka_unit_test(a_term_that_began_after_the_restart_needs_a_majority),
         cmocka_unit_test(leader_has_stored_its_acknowledgements),
         cmocka_unit_test(candidate_asks_again_without_entries_that_it_had_not_stored),
         cmocka_unit_test(first_leader_may_have_the_term_0),
