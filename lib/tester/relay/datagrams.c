@@ -122,6 +122,18 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
     }
 }
 
+/* Is the last queued datagram for this peer waiting for a later one? */
+static bool awaits_overtaking(const struct raft_relay *relay, uint32_t slot)
+{
+    bool is_reordered = false;
+    for (const struct raft_relay_datagram *at = relay->datagrams; at != NULL; at = at->next) {
+        if (at->to.slot == slot) {
+            is_reordered = at->is_reordered && relay->newest_sent[slot] < at->id;
+        }
+    }
+    return is_reordered;
+}
+
 /* Applies the faults and queues the datagram. A corrupt one is lost: its checksum would fail. */
 static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_relay_target *to,
                          const struct msghdr *message)
@@ -138,7 +150,10 @@ static void send_to_peer(struct raft_relay *relay, int fd, const struct raft_rel
     }
 
     for (int copies = draw_fault(relay, &link, RAFT_LINK_DUP) ? 2 : 1; copies > 0; copies--) {
-        queue_copy(relay, fd, to, message, id, draw_fault(relay, &link, RAFT_LINK_REORDER));
+        /* If consecutive datagrams were all held back, they would keep their order. */
+        bool is_reordered =
+            draw_fault(relay, &link, RAFT_LINK_REORDER) && !awaits_overtaking(relay, to->slot);
+        queue_copy(relay, fd, to, message, id, is_reordered);
     }
 
     raft_relay_run_datagrams(relay); /* at once: the program may close its socket next */
