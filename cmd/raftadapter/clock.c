@@ -107,8 +107,24 @@ uint64_t adapter_find_date(void)
     return raft_clock_read(CLOCK_REALTIME) - raft_shm_now(adapter.shm) * NS_PER_US;
 }
 
+/* Faults of the clock's rate warn of such a timer (view/missed.h). */
+static void note_real_timer(void)
+{
+    static bool is_noted;
+    if (is_noted || adapter.lines.program == NULL) {
+        return;
+    }
+
+    if (raft_program_real_timer(adapter.lines.program) != NULL) {
+        adapter_note_clock();
+        is_noted = true;
+    }
+}
+
 void adapter_follow_clock(void)
 {
+    note_real_timer();
+
     const struct raft_program_time *old = &adapter.time;
     const struct raft_program_time time =
         raft_shm_is_gated(adapter.shm, adapter.slot) ? find_frozen_time() : adapter_read_time();

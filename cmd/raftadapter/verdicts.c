@@ -266,10 +266,11 @@ void adapter_take_applied(struct raft_adapter *common, const struct raft_program
     raft_json_free(&note);
 }
 
-/* Publishes whether the program runs without the cluster's clock. */
+/* Publishes whether the program runs without the cluster's clock, or has a timer that does. */
 void adapter_note_clock(void)
 {
     struct raft_json *note = raft_json_object();
     raft_json_add_bool(note, "is_off", !raft_program_has_clock(adapter.lines.program));
-    (void)adapter_write_note(RAFT_SHM_NOTE_CLOCK, adapter.slot, note); /* Only freeze needs it. */
+    raft_json_add_string(note, "real_timer", raft_program_real_timer(adapter.lines.program));
+    (void)adapter_write_note(RAFT_SHM_NOTE_CLOCK, adapter.slot, note); /* The node still works. */
 }

@@ -22,6 +22,7 @@
 #include "spec/program.h"
 #include "traced.h"
 #include "traffic.h"
+#include "view/missed.h"
 #include "wire.h"
 
 /* A server has started if it still runs SETTLE_MS after it has opened a port. Without a port, it
@@ -72,8 +73,15 @@ void server_note_missed(const char *key, const char *text)
 
 static void report_missed(uint32_t kind, const char *text)
 {
-    char key[16];
-    (void)snprintf(key, sizeof key, "%u", kind);
+    const char *word = "";
+    if (raft_relay_is_bypass(kind)) {
+        word = RAFT_MISSED_BYPASS;
+    } else if (raft_relay_is_stream(kind)) {
+        word = RAFT_MISSED_STREAM;
+    }
+
+    char key[24];
+    (void)snprintf(key, sizeof key, "%s%u", word, kind);
     server_note_missed(key, text);
     adapter_tell(&adapter.common, 0, text);
 }

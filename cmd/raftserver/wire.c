@@ -30,6 +30,7 @@
 #include "probes.h"
 #include "raft/known.h"
 #include "shm/cause.h"
+#include "view/missed.h"
 
 /* A probe's answer may be older than the messages, so it overrules them only after differing for
  * LATE_MS. A higher term cannot be old: HIGHER_TERM_MS only lets earlier messages arrive. */
@@ -284,8 +285,10 @@ static void take_sent(void *state, struct raft_span bytes)
     raft_etcd_flow_write(&link->flow, bytes);
 
     if (link->flow.problem != NULL && !wire.is_plain) {
-        server_note_missed("wire", "loss, dup, reorder and corrupt have no effect on traffic that "
-                                   "is not read as etcd's messages; delays and cuts have");
+        const char *text = "loss, dup, reorder and corrupt have no effect on traffic that is not "
+                           "read as etcd's messages; delays and cuts have";
+        server_note_missed(RAFT_MISSED_WIRE, text);
+        adapter_tell(&adapter.common, 0, text);
     }
 
     if (link->flow.problem != NULL) {

@@ -23,6 +23,7 @@ static int review_cluster(struct call *call)
     int code = call_open(call, true);
     if (code == EXIT_DONE && call->shm != NULL) {
         test_review_present_run(call);
+        test_review_effects(call);
     }
     return code;
 }

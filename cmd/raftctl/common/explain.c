@@ -11,6 +11,7 @@
 #include "common/inactive_nodes.h"
 #include "common/status_table.h"
 #include "spec/recipe.h"
+#include "view/missed.h"
 #include "view/traffic.h"
 
 bool explain_find(const struct call *call, struct raft_reason *reason)
@@ -200,6 +201,16 @@ void explain_status(const struct call *call, const struct raft_target *only)
     explain_unlisted(call);
 }
 
+static bool has_decoding_failed(const struct call *call)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        if (call->shm == NULL || !raft_missed_messages(call->shm, call->view->nodes[i].slot)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const char *explain_unread_messages(const struct call *call)
 {
     static struct raft_spec spec; /* too large for a stack */
@@ -212,7 +223,8 @@ const char *explain_unread_messages(const struct call *call)
     bool is_read = !raft_view_has_servers(call->view) ||
                    (raft_view_reads_traffic(call->view) &&
                     (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
-                   (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec));
+                   (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec) &&
+                    !has_decoding_failed(call));
     return is_read ? NULL
                    : "raftctl cannot decode the messages of this server (raftctl help servers)";
 }

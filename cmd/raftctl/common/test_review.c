@@ -11,6 +11,7 @@
 #include "common/run.h"
 #include "common/test_warnings.h"
 #include "shm/run.h"
+#include "view/idle_faults.h"
 
 struct step_name {
     char text[48];
@@ -68,6 +69,39 @@ void test_review_finished_runs(const struct call *call)
         }
     }
     free(segments.list);
+}
+
+static void review_unused_breakpoint(const struct call *call, const struct raft_break *breakpoint)
+{
+    /* Only the end of the test shows that a server's traffic never became readable. */
+    if (breakpoint->point == RAFT_POINT_ROLE && !raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+        test_record(TEST_WARNINGS,
+                    "b%" PRIu64 " of cluster %s could not trigger, because no role was ever known",
+                    breakpoint->id, call->paths.name);
+        return;
+    }
+
+    test_record(TEST_NOTES, "b%" PRIu64 " of cluster %s never triggered: %s", breakpoint->id,
+                call->paths.name, breakpoint->text);
+}
+
+void test_review_effects(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
+        const struct raft_break *breakpoint = &view->breaks.list[i];
+        if (breakpoint->id != 0 && view->hits[i] <= breakpoint->skip) {
+            review_unused_breakpoint(call, breakpoint);
+        }
+    }
+
+    const struct raft_idle_faults idle = raft_idle_faults_read(call->shm, &view->faults);
+    if (idle.brief_partition != 0) {
+        test_record(TEST_NOTES,
+                    "f%" PRIu64 " of cluster %s was shorter than a heartbeat interval, so no node "
+                    "may have noticed it; use partition --wait before you heal it",
+                    idle.brief_partition, call->paths.name);
+    }
 }
 
 void test_review_present_run(const struct call *call)

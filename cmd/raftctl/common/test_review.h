@@ -20,4 +20,7 @@ void test_review_finished_runs(const struct call *call);
 /* Reviews the run of the call's open cluster, as `check` does. */
 void test_review_present_run(const struct call *call);
 
+/* Records the breakpoints and partitions of that run that seem to have had no effect. */
+void test_review_effects(const struct call *call);
+
 #endif

@@ -89,6 +89,18 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...)
     }
 }
 
+void test_note(const struct call *call, const char *format, ...)
+{
+    char text[WARNING_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(text, sizeof text, format, arguments);
+    va_end(arguments);
+
+    test_record(TEST_NOTES, "raftctl: %s: note: %s", call->command->name, text);
+    call_warn(call, "%s", text);
+}
+
 bool test_repeats(const char *step)
 {
     char marker[PATH_MAX];

@@ -36,6 +36,10 @@ void test_warn(const struct call *call, const char *format, ...)
 void test_warn_on_terminal(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Prints a warning like call_warn(), and records it as a note, which fails no test. */
+void test_note(const struct call *call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Notes that the test has taken this step, in a file beside its warnings, and returns whether it
  * had done so before. Outside a test it returns false. */
 bool test_repeats(const char *step);

@@ -112,6 +112,11 @@ static int run_partition(struct call *call)
         refuse_kind(call);
     }
 
+    if (!has_shape || shape != RAFT_PARTITION_RANDOM) {
+        call_warn_ignored(call, "this kind of partition; for a random target, set RAFTCTL_SEED",
+                          "seed");
+    }
+
     line.adds = options_given(&call->options, "add");
     line.seed = options_number(&call->options, "seed", call->view->cluster.seed ^ call->view->seq);
     return fault_make(call, &line);

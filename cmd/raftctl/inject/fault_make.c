@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/disk_faults.h"
 #include "common/successor.h"
@@ -17,6 +18,7 @@
 #include "shm/clients.h"
 #include "spec/spec_faults.h"
 #include "view/checks.h"
+#include "view/missed.h"
 
 enum { TIMEOUT_MS = 30000, PING_MS = 5000 };
 
@@ -292,6 +294,74 @@ static void warn_of_clients_apart(const struct call *call, const struct raft_fau
                                         names);
 }
 
+static void warn_if_missed(const struct call *call, const struct raft_fault *fault)
+{
+    char text[RAFT_SHM_DETAIL];
+    if (!raft_missed_by_fault(call->shm, call->view->faults.ids, fault, text)) {
+        return;
+    }
+
+    /* For links, check_links() has printed the reason, so a script needs no second message. */
+    if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
+        test_warn(call, "%s", text);
+    } else {
+        test_warn_on_terminal(call, "%s", text);
+    }
+}
+
+/* Adds the earlier faults on the link between two slots to *total. Returns their positions. */
+static uint64_t add_earlier_faults(const struct raft_faults *faults, uint32_t from, uint32_t to,
+                                   struct raft_link *total)
+{
+    uint64_t found = 0;
+    for (uint64_t left = faults->used; left != 0; left &= left - 1) {
+        int position = __builtin_ctzll(left);
+        const struct raft_fault *old = &faults->list[position];
+        if (raft_fault_kind_of(old) == RAFT_FAULT_LINK && (old->row[from] >> to & 1) != 0) {
+            raft_link_combine(total, &old->link);
+            found |= UINT64_C(1) << position;
+        }
+    }
+    return found;
+}
+
+/* Prints the total if a new link fault adds to earlier ones. If its links differ, that is the
+ * highest value of each impairment. */
+static void print_total(const struct call *call, const struct raft_fault *fault)
+{
+    const struct raft_faults *faults = &call->view->faults;
+    struct raft_link most = {{0}};
+    uint64_t on_any = 0;
+    uint64_t on_all = UINT64_MAX;
+
+    for (uint32_t from = 0; from < RAFT_NODES_MAX; from++) {
+        for (uint64_t to = fault->row[from] & ~RAFT_FAULT_LATER_BIT; to != 0; to &= to - 1) {
+            struct raft_link sum = fault->link;
+            uint64_t found = add_earlier_faults(faults, from, (uint32_t)__builtin_ctzll(to), &sum);
+            on_any |= found;
+            on_all &= found;
+            for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+                most.quality[i] = MAX(most.quality[i], sum.quality[i]);
+            }
+        }
+    }
+
+    if (on_any == 0) {
+        return;
+    }
+
+    char ids[512] = "";
+    for (uint64_t left = on_any; left != 0; left &= left - 1) {
+        append(ids, sizeof ids, " f%" PRIu64, faults->list[__builtin_ctzll(left)].id);
+    }
+
+    char text[RAFT_LINK_TEXT];
+    raft_link_text(&most, text, sizeof text);
+    fflush(stdout); /* The result comes first, even if both streams go to one file. */
+    say(call, "with earlier faults, the total is %s%s; to remove them, run raftctl heal%s",
+        on_any == on_all ? "" : "up to ", text, ids);
+}
+
 int fault_make(struct call *call, const struct raft_fault_line *line)
 {
     struct raft_fault_site site = make_site(call);
@@ -329,6 +399,8 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     add_fault(request, call->view, &fault);
     raft_json_add_count(request, "for_ms", line->duration / 1000);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
+    fault.id = (uint64_t)raft_json_integer(answer, "id", 0);
+    warn_if_missed(call, &fault);
 
     if (line->kind == RAFT_FAULT_PARTITION) {
         /* A client of `exec --drop` applies a cut itself. This command waits for that. */
@@ -355,6 +427,9 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
                  fault.kind, text);
     if (!keeps_cuts) {
         name_replaced(call, &fault);
+    }
+    if (line->kind == RAFT_FAULT_LINK) {
+        print_total(call, &fault);
     }
     return waits && !call->json ? successor_wait(call, NULL) : code;
 }

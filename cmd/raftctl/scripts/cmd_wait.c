@@ -10,6 +10,7 @@
 #include "common/test_warnings.h"
 #include "common/waiting.h"
 #include "scripts/offending_rows.h"
+#include "scripts/open_outage.h"
 #include "view/condition_term.h"
 
 static int run_wait(struct call *call);
@@ -209,12 +210,41 @@ static void warn_of_pending_failover(const struct call *call,
         }
     }
 
-    struct raft_reach reach;
-    raft_view_reach(call->view, &reach);
-    if (!raft_condition_is_holding(&later) && raft_reach_can_elect(&reach) &&
+    if (!raft_condition_is_holding(&later) &&
         !depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER)) {
         test_warn_on_terminal(call, "\"failovers\" does not count the failover that is under way; "
                                     "wait for \"new-leader\" or \"healthy\" first");
+    }
+}
+
+static void warn_of_open_outage(struct call *call, const struct raft_condition *condition)
+{
+    bool expects_outage = depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER);
+    if (!expects_outage && raft_view_knows_voters(call->view)) {
+        open_outage_warn(call, condition);
+    }
+}
+
+/* Nothing has happened after a future event, so every upper bound holds. */
+static void warn_of_future_event(const struct call *call, const struct raft_condition *condition)
+{
+    if (raft_condition_asks_about_run(condition) && condition->figures_after > call->view->seq) {
+        test_warn_on_terminal(call,
+                              "--after %" PRIu64 " excludes the whole run, whose last event is "
+                              "%" PRIu64 "; pass a seq that a command has printed",
+                              condition->figures_after, call->view->seq);
+    }
+}
+
+/* A shell's arithmetic turns an unset variable into 0, as in "commit>=$((count))". */
+static void note_empty_bounds(const struct call *call, const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        const struct raft_condition_term *term = &condition->terms[i];
+        if (term->test == RAFT_BREAK_LEAST && term->number == 0 && !term->negated) {
+            test_record(TEST_NOTES, "raftctl: %s: note: \"%s\" is always true", call->command->name,
+                        term->text);
+        }
     }
 }
 
@@ -262,18 +292,22 @@ static void warn_of_earlier_failover(const struct call *call,
 
 /* Prints the result with --json. Warns if a true condition names a node that does not exist: that
  * is no error, but it may be a typing mistake. */
-static void print_result(const struct call *call, const struct raft_condition *condition, int code)
+static void print_result(struct call *call, const struct raft_condition *condition, int code)
 {
+    uint64_t seq = call->view->seq; /* warn_of_open_outage() may refresh the view. */
     char message[512];
     if (code == EXIT_DONE &&
         raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
-        call_warn(call, "%s", message);
+        test_note(call, "%s", message);
     }
 
     if (code == EXIT_DONE) {
         warn_of_lost_majority(call, condition);
         warn_of_pending_failover(call, condition);
         warn_of_frozen_health(call, condition);
+        warn_of_future_event(call, condition);
+        note_empty_bounds(call, condition);
+        warn_of_open_outage(call, condition);
     }
 
     if (!call->json) {
@@ -286,7 +320,7 @@ static void print_result(const struct call *call, const struct raft_condition *c
     } else {
         raft_json_add_bool(json, "holds", code == EXIT_DONE);
     }
-    raft_json_add_count(json, "seq", call->view->seq);
+    raft_json_add_count(json, "seq", seq);
     print_object(json);
 }
 
@@ -353,7 +387,7 @@ static void warn_of_past(const struct call *call, const struct raft_condition *c
     }
 
     if (raft_condition_holds(&present, call->view) != holds) {
-        call_warn(call,
+        test_note(call,
                   "the result depends on an earlier substate; use --after %" PRIu64
                   " to test only the current one",
                   call->view->seq);

@@ -9,6 +9,7 @@
 #include "common/command.h"
 #include "common/explain.h"
 #include "common/print.h"
+#include "common/test_warnings.h"
 #include "faults/compare.h"
 #include "status/status_json.h"
 #include "view/traffic.h"
@@ -133,23 +134,23 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
                                              : point == RAFT_POINT_BEFORE_PROCESS;
 
     if ((breakpoint->types & of_clients) != 0 && raft_view_has_servers(call->view)) {
-        call_warn(call, "request and reply match only raftctl's own put, get and cas; to hold back "
+        test_note(call, "request and reply match only raftctl's own put, get and cas; to hold back "
                         "your client, run it with raftctl exec and use partition one-way");
     }
 
     if (point == RAFT_POINT_SUBSTATE || point == RAFT_POINT_AFTER_APPLY) {
-        call_warn(call,
+        test_warn(call,
                   "this breakpoint will never trigger: only built-in nodes report this point");
     } else if (point == RAFT_POINT_ROLE) {
         if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) &&
             !raft_view_reads_traffic(call->view)) {
-            call_warn(call, "this breakpoint will never trigger: the recipe has no probe (raftctl "
+            test_warn(call, "this breakpoint will never trigger: the recipe has no probe (raftctl "
                             "help servers)");
         }
     } else if (unread != NULL && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
-        call_warn(call, "this breakpoint will never trigger: %s", unread);
+        test_warn(call, "this breakpoint will never trigger: %s", unread);
     } else if (unread != NULL && !sees_types) {
-        call_warn(call, "this breakpoint will never trigger on a message between nodes: %s",
+        test_warn(call, "this breakpoint will never trigger on a message between nodes: %s",
                   unread);
     }
 }
@@ -168,7 +169,7 @@ static void warn_of_unknown_fields(const struct call *call, const struct raft_br
         }
 
         if (!is_known) {
-            call_warn(call,
+            test_note(call,
                       "no node reports the field %s, so the condition is false until one does (see "
                       "raftctl help raftctl-time)",
                       names[part.terms[0].field]);
@@ -228,7 +229,7 @@ static int add_break(struct call *call)
 
     if (options_given(&call->options, "once") && !options_given(&call->options, "count") &&
         breakpoint.action != RAFT_BREAK_FREEZE) {
-        call_warn(call, "--once has no effect because this action does not freeze the cluster; use "
+        test_note(call, "--once has no effect because this action does not freeze the cluster; use "
                         "--count 1 to act on only one hit");
     }
 

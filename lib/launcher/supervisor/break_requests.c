@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "control/control.h"
+#include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
 
 enum { MESSAGE_BYTES = 512 };
@@ -28,6 +29,7 @@ static void apply_change(struct raft_supervisor *supervisor, const struct raft_b
                                    .data.change = change};
     snprintf(event.data.detail, sizeof event.data.detail, "%s", breakpoint->text);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
+    raft_missed_nodes_check(supervisor);
 
     if (change != RAFT_SHM_CHANGE_ADDED) {
         (void)raft_breaks_remove(&supervisor->breaks, breakpoint->id); /* It is there. */
@@ -178,7 +180,7 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_id(answer, "break", 'b', breakpoint.id);
     raft_json_add_count(answer, "id", breakpoint.id);
-    return answer;
+    return raft_missed_clients_deliver(supervisor, answer);
 }
 
 static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
@@ -209,7 +211,7 @@ static struct raft_json *remove_breaks(struct raft_supervisor *supervisor,
     raft_shm_breaks_write(supervisor->shm, breaks);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "removed", removed);
-    return answer;
+    return raft_missed_clients_deliver(supervisor, answer);
 }
 
 struct raft_json *raft_request_break(struct raft_supervisor *supervisor,

@@ -19,6 +19,7 @@
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
+#include "view/idle_faults.h"
 
 static void report_fault(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                          enum raft_shm_change change)
@@ -32,15 +33,18 @@ static void report_fault(struct raft_supervisor *supervisor, const struct raft_f
  * caused so far. Returns the time of the change. */
 static raft_time begin_change(struct raft_supervisor *supervisor, struct raft_faults *former)
 {
+    raft_missed_nodes_check(supervisor); /* The change may remove a fault. */
+
     raft_time now = raft_shm_now(supervisor->shm);
     raft_faults_settle_clocks(&supervisor->faults, now);
     *former = supervisor->faults;
     return now;
 }
 
-/* Publishes the faults. Writes an event with `change` for each fault that is only in `former`. */
+/* Publishes the faults. Writes an event with `change` for each fault that is only in `former`.
+ * `seq` is the first event of the change. */
 static void publish_faults(struct raft_supervisor *supervisor, const struct raft_faults *former,
-                           enum raft_shm_change change)
+                           enum raft_shm_change change, uint64_t seq)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         bool gone = former->list[i].id != 0; /* 0: the entry was free */
@@ -50,6 +54,7 @@ static void publish_faults(struct raft_supervisor *supervisor, const struct raft
         if (gone) {
             report_fault(supervisor, &former->list[i], change);
             raft_missed_clients_check(supervisor, &former->list[i], former->ids);
+            raft_idle_faults_end(supervisor->shm, &former->list[i], seq);
         }
     }
 
@@ -180,7 +185,8 @@ void raft_fault_end_expired(struct raft_supervisor *supervisor)
 
     raft_time now = begin_change(supervisor, &former);
     if (raft_faults_expire(&supervisor->faults, now) > 0) {
-        publish_faults(supervisor, &former, RAFT_SHM_CHANGE_EXPIRED);
+        publish_faults(supervisor, &former, RAFT_SHM_CHANGE_EXPIRED,
+                       raft_shm_seq(supervisor->shm) + 1);
     }
 }
 
@@ -292,7 +298,9 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
                                  RAFT_FAULTS_MAX);
     }
 
-    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_REPLACED);
+    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_REPLACED, fault.since);
+    raft_idle_faults_begin(supervisor->shm, &supervisor->faults, &fault);
+    raft_missed_nodes_begin(supervisor, &fault);
     report_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
 
     struct raft_json *answer = raft_control_ok(fault.since);
@@ -329,7 +337,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
         raft_shm_reset_announce(supervisor->shm);
     }
 
-    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED);
+    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED, seq);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);
     return raft_missed_clients_deliver(supervisor, answer);

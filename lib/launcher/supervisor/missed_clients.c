@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "shm/clients.h"
+#include "view/missed.h"
 
 enum { WARNINGS_MAX = 16 }; /* that wait for a command; the events list all */
 
@@ -118,9 +119,54 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
     }
 }
 
+void raft_missed_nodes_begin(struct raft_supervisor *supervisor, const struct raft_fault *fault)
+{
+    const struct raft_faults *faults = &supervisor->faults;
+    char text[RAFT_SHM_DETAIL];
+    if (!raft_missed_by_fault(supervisor->shm, faults->ids, fault, text)) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (faults->list[i].id == fault->id) {
+            supervisor->warned_faults[i] = fault->id;
+        }
+    }
+}
+
+void raft_missed_nodes_check(struct raft_supervisor *supervisor)
+{
+    char text[RAFT_SHM_DETAIL];
+    if (!raft_spec_is_foreign(&supervisor->spec)) {
+        return;
+    }
+
+    const struct raft_faults *faults = &supervisor->faults;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &faults->list[i];
+        bool is_new = fault->id > supervisor->warned_faults[i];
+        if (is_new && raft_missed_by_fault(supervisor->shm, faults->ids, fault, text)) {
+            supervisor->warned_faults[i] = fault->id;
+            report_miss(supervisor, text);
+        }
+    }
+
+    const struct raft_breaks *breaks = &supervisor->breaks;
+    for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
+        const struct raft_break *breakpoint = &breaks->list[i];
+        bool is_new = breakpoint->id > supervisor->warned_breaks[i];
+        if (is_new && raft_missed_by_break(supervisor->shm, breaks->ids, breakpoint, text)) {
+            supervisor->warned_breaks[i] = breakpoint->id;
+            report_miss(supervisor, text);
+        }
+    }
+}
+
 void raft_missed_clients_check_all(struct raft_supervisor *supervisor)
 {
     const struct raft_faults *faults = &supervisor->faults;
+    raft_missed_nodes_check(supervisor);
+
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         raft_missed_clients_check(supervisor, &faults->list[__builtin_ctzll(left)], faults->ids);
     }

@@ -4,8 +4,11 @@
  * anything. The supervisor checks each fault when it ends, because only the supervisor sees all the
  * ways in which that happens.
  *
+ * It also detects faults and breakpoints that miss a node's traffic or timers (view/missed.h),
+ * which the node may find out at any time.
+ *
  * A miss becomes an event and a warning. No command is running when a fault expires, so warnings
- * wait for the next response to partition, link, heal or down.
+ * wait for the next response to partition, link, heal, break or down.
  */
 #ifndef RAFT_SUPERVISOR_MISSED_CLIENTS_H
 #define RAFT_SUPERVISOR_MISSED_CLIENTS_H
@@ -15,6 +18,12 @@
 /* Checks a fault that is ending. `ids` are the nodes in its slots. */
 void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                                const raft_id ids[RAFT_NODES_MAX]);
+
+/* Notes a new fault. Its command warns of what it is already known to miss. */
+void raft_missed_nodes_begin(struct raft_supervisor *supervisor, const struct raft_fault *fault);
+
+/* Checks the active faults and breakpoints, and warns once for each. */
+void raft_missed_nodes_check(struct raft_supervisor *supervisor);
 
 /* Checks the faults that end because the cluster goes down. */
 void raft_missed_clients_check_all(struct raft_supervisor *supervisor);

@@ -99,6 +99,9 @@ struct raft_supervisor {
     struct raft_shm_cluster record;
     struct raft_faults faults;
     struct raft_json *missed_clients; /* warnings that wait for a command; NULL = none */
+    /* By position in their lists: the ids of those that are known to miss a server's traffic. */
+    uint64_t warned_faults[RAFT_FAULTS_MAX];
+    uint64_t warned_breaks[RAFT_BREAKS_MAX];
     struct raft_breaks breaks;
     struct raft_supervisor_record run_record;
     int lock;       /* data/lock: makes this the only supervisor */

@@ -157,6 +157,28 @@ static bool read_word(struct parser *parser, char *word, size_t bytes)
     return true;
 }
 
+/* Appends the rest of a comparison that is written with spaces, as in "outage < 2s". */
+static void complete_comparison(struct parser *parser, char *word, size_t bytes)
+{
+    struct parser ahead = *parser;
+    while (next_word(&ahead)) {
+        size_t used = strlen(word);
+        bool lacks_value = strchr("=<>+", word[used - 1]) != NULL;
+        bool is_operator = strchr("=<>+", *ahead.at) != NULL || strncmp(ahead.at, "!=", 2) == 0;
+
+        /* In `leader=$unset healthy`, the next argument is not the missing value. */
+        bool is_value = lacks_value && ahead.argument == parser->argument;
+        if (!is_value && !is_operator) {
+            return;
+        }
+
+        if (!read_word(&ahead, word + used, bytes - used)) {
+            return;
+        }
+        *parser = ahead;
+    }
+}
+
 static bool skip_not(struct parser *parser)
 {
     if (strncmp(parser->at, "not", 3) == 0 && word_bytes(parser->at) == 3) {
@@ -275,6 +297,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
                       term->text);
     }
 
+    complete_comparison(parser, word, sizeof word);
     raft_text_append(term->text, sizeof term->text, " %s", word);
 
     /* The word is "n2=follower" for state and substate, and "n2>=7" for last. */
@@ -324,6 +347,8 @@ static bool is_node_next(const struct parser *parser)
         !read_word(&ahead, word, sizeof word)) {
         return false;
     }
+
+    complete_comparison(&ahead, word, sizeof word);
 
     /* Without a comparison, these two are names that a node may have. */
     if (strcmp(word, "outage") == 0 || strcmp(word, "failovers") == 0) {
@@ -401,6 +426,11 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
     size_t bytes = strcspn(term->text, "=!<>+");
     if (!find_kind(term->text, bytes, &term->kind)) {
         return refuse(parser, "unknown condition:", term->text);
+    }
+
+    /* A regular expression may begin with any character. */
+    if (kinds[term->kind].follows != REGEX) {
+        complete_comparison(parser, term->text, sizeof term->text);
     }
 
     const char *rest = term->text + bytes;

@@ -195,8 +195,10 @@ static bool read_clock(struct raft_fault_site *site, struct raft_fault_line *lin
 
         /* Stories have this form, in which the monotonic clock jumps. */
         if (word[0] == '+') {
-            return raft_fault_site_fail(
-                site, "only a simulated clock can jump; to shift the date, use offset=%s", word);
+            return raft_fault_site_fail(site,
+                                        "only a simulated clock can jump; use rate=4 to speed it "
+                                        "up (stdio nodes and socket servers also accept offset=%s)",
+                                        word);
         }
 
         if (effect.value == NULL) {

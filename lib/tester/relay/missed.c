@@ -17,6 +17,19 @@
 
 enum { PROTOCOL_MPTCP = 262 };
 
+bool raft_relay_is_bypass(uint32_t kind)
+{
+    const uint32_t bypasses = 1U << RAFT_RELAY_UNSEEN | 1U << RAFT_RELAY_UNIX |
+                              1U << RAFT_RELAY_GROUP | 1U << RAFT_RELAY_PROTOCOL |
+                              1U << RAFT_RELAY_SHARED | 1U << RAFT_RELAY_CONNECTED;
+    return (bypasses >> kind & 1) != 0;
+}
+
+bool raft_relay_is_stream(uint32_t kind)
+{
+    return kind == RAFT_RELAY_RELIABLE;
+}
+
 /* Finds the status of a path as the program sees it. */
 static bool stat_as_program(const struct raft_relay_call *call, struct raft_span path,
                             struct stat *status)

@@ -231,3 +231,15 @@ total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1")))
   raftctl down
   run -3 raftctl link n1 loss=1%
 }
+
+@test "link prints the total if faults add up" {
+  cluster_up 3
+  run -0 raftctl link n1:n2 delay=2ms loss=10%
+  refute_output --partial total
+  run -0 raftctl link n1:n2 delay=5ms loss=10%
+  assert_output --partial 'total is loss=19% delay=7ms'
+  run -0 raftctl link n2:n1 delay=1ms
+  refute_output --partial total
+  run -0 raftctl link all delay=10ms
+  assert_output --regexp 'total is up to loss=19% delay=17ms.* heal f1 f2 f3'
+}

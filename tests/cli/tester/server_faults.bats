@@ -37,6 +37,7 @@ up_script() {
   check large
   run -0 raftctl partition n1
   assert_line --regexp '^n.: faults miss its traffic with n.'
+  grep 'does not fully apply' "$RAFTCTL_TEST_WARNINGS"
 }
 
 @test "servers: a broadcast to a subnet is reported" {
@@ -89,6 +90,7 @@ END
   raftctl wait event 'messages are not checked' --after 0 -t 60
   run -0 raftctl link all loss=100%
   assert_output --partial 'no effect on traffic that is not read'
+  until run -1 raftctl trace --election && [[ $output == *'cannot decode'* ]]; do poll_pause; done
 }
 
 @test "servers: bytes wait at a frozen node, and pass step by step" {

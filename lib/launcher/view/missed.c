@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+/* Compares what a fault or a breakpoint needs with the reports of its nodes. */
+#include "view/missed.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "faults/clients.h"
+#include "faults/kinds.h"
+#include "view/checks.h"
+
+/* Returns the first report whose key begins with this word, or NULL. */
+static const char *find_report(const struct raft_json *note, const char *word)
+{
+    const char *key;
+    for (size_t i = 0; (key = raft_json_key(note, i)) != NULL; i++) {
+        if (raft_text_starts_with(key, word)) {
+            return raft_json_string(note, key, "");
+        }
+    }
+    return NULL;
+}
+
+static const char *find_obstacle(const struct raft_json *note, const struct raft_fault *fault)
+{
+    static const struct {
+        const char *word;
+        bool stops_all; /* otherwise it stops only the faults of single messages */
+    } obstacles[] = {{RAFT_MISSED_RELAY, true},
+                     {RAFT_MISSED_WIRE, false},
+                     {RAFT_MISSED_STREAM, false},
+                     {RAFT_MISSED_BYPASS, true}};
+    bool needs_messages = raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL;
+
+    for (size_t i = 0; i < sizeof obstacles / sizeof obstacles[0]; i++) {
+        const char *report = find_report(note, obstacles[i].word);
+        if (report != NULL && (obstacles[i].stops_all || needs_messages)) {
+            return report;
+        }
+    }
+    return NULL;
+}
+
+static bool misses_traffic(const struct raft_shm *shm, uint32_t slot,
+                           const struct raft_fault *fault, char why[RAFT_SHM_DETAIL])
+{
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_MISSED, slot);
+    const char *obstacle = find_obstacle(note, fault);
+    bool is_missed = obstacle != NULL;
+    if (is_missed) {
+        raft_text_format(why, RAFT_SHM_DETAIL, "%s", obstacle);
+    }
+
+    raft_json_free(&note);
+    return is_missed;
+}
+
+static bool misses_timer(const struct raft_shm *shm, uint32_t slot, char why[RAFT_SHM_DETAIL])
+{
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_CLOCK, slot);
+    const char *timer = raft_json_string(note, "real_timer", NULL);
+    bool is_missed = timer != NULL;
+    if (is_missed) {
+        raft_text_format(why, RAFT_SHM_DETAIL, "it uses %s, which keeps its real speed", timer);
+    }
+
+    raft_json_free(&note);
+    return is_missed;
+}
+
+bool raft_missed_by_fault(const struct raft_shm *shm, const raft_id ids[RAFT_NODES_MAX],
+                          const struct raft_fault *fault, char text[RAFT_SHM_DETAIL])
+{
+    /* A client's own relay applies its faults. */
+    bool has_links = raft_fault_scope_stored(fault->kind) == RAFT_FAULT_OF_LINKS &&
+                     !raft_fault_is_of_clients(fault, ids);
+    if (!has_links && fault->clock.rate_permille == 0) {
+        return false;
+    }
+
+    uint64_t slots = raft_fault_slots(fault);
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (ids[slot] == 0 || (slots >> slot & 1) == 0) {
+            continue;
+        }
+
+        char why[RAFT_SHM_DETAIL];
+        if (has_links ? misses_traffic(shm, slot, fault, why) : misses_timer(shm, slot, why)) {
+            raft_text_format(text, RAFT_SHM_DETAIL, "f%" PRIu64 " does not fully apply to n%u: %s",
+                             fault->id, ids[slot], why);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool needs_decoding(const struct raft_break *breakpoint)
+{
+    /* Probes show the role too. */
+    if (breakpoint->point == RAFT_POINT_ROLE) {
+        return false;
+    }
+
+    /* Bytes that are not decoded have the type `other`, and only the point before-process. */
+    uint64_t seen = 1U << RAFT_BREAK_REQUEST | 1U << RAFT_BREAK_REPLY;
+    if (breakpoint->point == RAFT_POINT_BEFORE_PROCESS) {
+        return (breakpoint->types & ~(seen | 1U << RAFT_BREAK_OTHER)) != 0;
+    }
+    return breakpoint->types == 0 || (breakpoint->types & ~seen) != 0;
+}
+
+bool raft_missed_by_break(const struct raft_shm *shm, const raft_id ids[RAFT_NODES_MAX],
+                          const struct raft_break *breakpoint, char text[RAFT_SHM_DETAIL])
+{
+    if (!needs_decoding(breakpoint)) {
+        return false;
+    }
+
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (ids[slot] != 0 && raft_missed_messages(shm, slot)) {
+            raft_text_format(text, RAFT_SHM_DETAIL,
+                             "b%" PRIu64 " may never trigger, because raftctl cannot decode the "
+                             "messages of n%u (raftctl events shows why)",
+                             breakpoint->id, ids[slot]);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool raft_missed_messages(const struct raft_shm *shm, uint32_t slot)
+{
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_MISSED, slot);
+    bool is_missed =
+        find_report(note, RAFT_MISSED_WIRE) != NULL || find_report(note, RAFT_MISSED_RELAY) != NULL;
+    raft_json_free(&note);
+    return is_missed;
+}
