@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "cluster/cluster_file.h"
+#include "common/ignored_options.h"
 #include "common/print.h"
 #include "option_advice.h"
 
@@ -45,6 +46,7 @@ int command_line_run(struct call *call, int argc, char **argv)
     check_arguments(call);
     join_targets(call);
     choose_cluster(call);
+    ignored_options_note(call);
     return call->command->run(call);
 }
 
@@ -174,6 +176,13 @@ static void check_arguments(const struct call *call)
               "unexpected argument \"%s\"; to stop a node, use raftctl stop NODE, and to choose a "
               "cluster, use raftctl down -c NAME",
               call->argv[0]);
+    }
+
+    if (command == &command_rate && call->argc == 2) {
+        fatal(call, EXIT_USAGE,
+              "unexpected argument \"%s\": rate applies to the whole cluster; for single nodes, "
+              "use raftctl clock TARGET rate=FACTOR",
+              call->argv[1]);
     }
 
     if (command->args_max >= 0 && call->argc > command->args_max) {

@@ -7,6 +7,7 @@
 
 #include "cluster/cluster_file.h"
 #include "cluster/export/export.h"
+#include "common/ignored_options.h"
 #include "common/print.h"
 #include "comms/endpoint.h"
 #include "spec/recipe.h"
@@ -269,6 +270,10 @@ static int run_config(struct call *call)
     }
 
     const struct raft_spec_file *file = cluster_file_read(call, path, true);
+    if (!raft_spec_has_servers(&file->spec)) {
+        ignored_options_note_cluster(call, "with a file that is not a recipe");
+    }
+
     if (export_is_local(&file->spec) || raft_spec_is_connected(&file->spec)) {
         export_fill(&plan, file); /* the checks of `up` */
     } else {

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "common/command.h"
+#include "common/test_warnings.h"
 #include "process/process.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -624,7 +625,7 @@ void call_warn_ignored(const struct call *call, const char *mode, const char *na
     char name[16];
     for (int bytes = 0; sscanf(names, "%15s%n", name, &bytes) == 1; names += bytes) {
         if (options_typed(&call->options, name)) {
-            call_warn(call, "--%s has no effect with %s", name, mode);
+            test_note(call, "--%s has no effect with %s", name, mode);
         }
     }
 }

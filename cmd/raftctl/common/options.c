@@ -178,6 +178,14 @@ uint64_t options_number(const struct options *options, const char *name, uint64_
     return value->given ? value->number : fallback;
 }
 
+void options_set(struct options *options, const char *name, const char *text)
+{
+    struct option_value *value = &options->values[find_value(options, name) - options->values];
+    ASSERT(value->row->kind == OPTION_TEXT);
+    value->given = true;
+    value->text = text;
+}
+
 bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
 {
     const uint64_t us_max = UINT64_C(1000000000000000); /* 31 years: as ns it does not overflow. */

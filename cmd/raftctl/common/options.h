@@ -93,6 +93,9 @@ bool options_typed(const struct options *options, const char *name); /* on the c
 const char *options_text(const struct options *options, const char *name, const char *fallback);
 uint64_t options_number(const struct options *options, const char *name, uint64_t fallback);
 
+/* Gives a text option a value that the command has derived. The text is borrowed. */
+void options_set(struct options *options, const char *name, const char *text);
+
 /* Parses "30", "1.5s", "500ms", "2m" or "1h". unit_ms is the unit of a number without one. */
 bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms);
 

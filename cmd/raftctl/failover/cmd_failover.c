@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/ignored_options.h"
 #include "failover/plot.h"
 #include "failover/vary.h"
 #include "record/report.h"
@@ -219,6 +220,11 @@ static void check_options(const struct call *call, const struct failover_plan *p
     }
     if (!varies && options_given(&call->options, "file")) {
         fatal(call, EXIT_USAGE, "--file needs --vary, such as --vary nodes=3,5");
+    }
+
+    if (plan->times == 0) {
+        call_warn_ignored(call, "--times 0", "by keep-fault timeout");
+        ignored_options_note_cluster(call, "with --times 0");
     }
 }
 

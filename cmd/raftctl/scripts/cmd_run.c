@@ -167,11 +167,11 @@ static void store_output(struct script_run *run, const char *name)
 static int run_child(struct script_run *run, const struct script_line *line, char *message,
                      size_t message_bytes)
 {
-    const char *cluster = options_text(&run->call->options, "cluster", NULL);
     char *argv[RAFT_WORDS_MAX + FIXED_WORDS] = {"raftctl"};
     size_t count = 1;
 
-    if (cluster != NULL) {
+    /* The command inherits RAFTCTL_CLUSTER, which `sim` treats differently from -c. */
+    if (options_typed(&run->call->options, "cluster")) {
         argv[count++] = "-c";
         argv[count++] = run->call->paths.name;
     }

@@ -21,6 +21,7 @@
 #include "record/report.h"
 #include "sim/minimise.h"
 #include "sim/sim.h"
+#include "simulate/sim_cluster.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
@@ -141,6 +142,8 @@ static const char sim_details[] =
     "\n"
     "A socket server is described as for `up`: with placeholders such as `{port}` in\n"
     "PROGRAM, with a recipe, or with `--like`. See `raftctl help servers`.\n"
+    "Otherwise, `sim` tests the program of the cluster that `-c` or `./raftctl.yaml`\n"
+    "names, if it has one.\n"
     "\n"
     "Exit codes:\n"
     "  10  Safety was violated.\n"
@@ -233,8 +236,26 @@ static int write_recording(struct call *call, const struct raft_sim_recording *r
 static void print_line(void *file, const char *text);
 static void report_crash(const char *file, int line, const char *text);
 
+/* `up` takes the number of nodes as an argument, but here that would be a story. */
+static void refuse_node_count(const struct call *call)
+{
+    uint64_t count;
+    if (call->options.plain == 0 || !raft_text_number(call->argv[0], &count)) {
+        return;
+    }
+
+    if (access(call->argv[0], F_OK) != 0) {
+        fatal(call, EXIT_USAGE,
+              "unexpected argument \"%s\"; to set the number of nodes, use --nodes %s",
+              call->argv[0], call->argv[0]);
+    }
+}
+
 static int run_sim(struct call *call)
 {
+    refuse_node_count(call);
+    sim_choose_cluster(call);
+
     const struct options *options = &call->options;
     struct sim_request request = {
         .story = options_text(options, "story", NULL),
@@ -330,6 +351,7 @@ static int run_request(struct call *call, const struct sim_request *request)
         return sim_search_run(call);
     }
     if (request->story != NULL && request->story[0] == '\0') {
+        call_warn_ignored(call, "the list of stories", WORLD_OPTIONS RECORD_OPTIONS "time trace");
         return sim_stories_list(call, false);
     }
     if (request->story != NULL) {
@@ -349,6 +371,11 @@ static int run_request(struct call *call, const struct sim_request *request)
     if (request->is_shown && request->replay == NULL) {
         call_warn_ignored(call, "--top, --svg and --report", "choices");
         return sim_open_trial(call, &trial);
+    }
+
+    /* Scripts read the lines of the result, so only a terminal gets this one. */
+    if (isatty(STDERR_FILENO)) {
+        say(call, "testing raftctl's own Raft");
     }
     return run_trials(call, &trial, request->replay, request->seeds);
 }

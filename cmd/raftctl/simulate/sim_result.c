@@ -200,6 +200,10 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     const struct raft_guest_report *report = find_report(search);
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
 
+    char subject[RAFT_SPEC_PROGRAM_BYTES];
+    sim_write_subject(search, subject, sizeof subject);
+    add_text(json, "program", subject);
+
     /* A run that held is no pass if it was interrupted, or if a wipe has ended its checks. */
     bool is_unchecked = search->worst.unchecked[0] != '\0';
     bool is_unsure = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;

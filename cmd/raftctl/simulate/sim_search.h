@@ -269,6 +269,8 @@ struct coverage sim_coverage(const struct sim_search *search);
 
 /* Sets search->words and search->name. */
 void sim_name_program(struct sim_search *search);
+/* Writes the command line that is tested, or the option --lab; "" for our Raft. */
+void sim_write_subject(const struct sim_search *search, char *text, size_t bytes);
 /* Writes the command that plays this seed of the search alone. */
 void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes);
 

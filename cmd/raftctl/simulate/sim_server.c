@@ -46,7 +46,7 @@ static bool read_stored(const char *path, struct raft_spec_file *file)
     return true;
 }
 
-/* Unlike `up`, a search reads ./raftctl.yaml only if -f names it. */
+/* Unlike `up`, a search does not combine a PROGRAM with ./raftctl.yaml (sim_cluster.h). */
 static void read_file(struct up *up)
 {
     static struct raft_spec_file stored;
@@ -57,6 +57,11 @@ static void read_file(struct up *up)
 
     up->path = cluster_file_like(call);
     up->file = read_stored(up->path, &stored) ? &stored : cluster_file_read(call, up->path, true);
+
+    /* A stored description always lists its nodes, even if the user has only given their number. */
+    if (options_given(&call->options, "nodes")) {
+        stored.given = RAFT_SPEC_GIVEN_COUNT;
+    }
 }
 
 static const char *keep_unless_empty(const char *text)

@@ -388,6 +388,16 @@ static void print_caveats(const struct sim_search *search)
     }
 }
 
+static void print_subject(const struct sim_search *search)
+{
+    char subject[160];
+    sim_write_subject(search, subject, sizeof subject);
+
+    printf("Tested: ");
+    raft_text_print(stdout, subject[0] != '\0' ? subject : "raftctl's own Raft");
+    printf("\n");
+}
+
 void sim_print_summary(const struct sim_search *search)
 {
     uint64_t runs = search->counts.runs;
@@ -410,6 +420,7 @@ void sim_print_summary(const struct sim_search *search)
     print_checked(search);
     print_unfinished(search, "Cut short for too much work", &search->cut_short);
     print_unfinished(search, "Cut off by --for", &search->cut_off);
+    print_subject(search);
 
     if (options_given(&search->call->options, "report")) {
         printf("No HTML report was written, because the search found no bug.\n");

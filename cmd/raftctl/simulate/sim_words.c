@@ -86,6 +86,24 @@ void sim_name_program(struct sim_search *search)
     }
 }
 
+void sim_write_subject(const struct sim_search *search, char *text, size_t bytes)
+{
+    const struct options *options = &search->call->options;
+    text[0] = '\0';
+
+    if (search->spec != NULL) {
+        append(text, bytes, "%s", search->spec->program);
+    } else if (options_given(options, "lab")) {
+        append(text, bytes, "--lab %s", raft_quote_word(options_text(options, "lab", "")).text);
+    } else {
+        for (int i = 0; i < options->argc; i++) {
+            raft_text_join(text, bytes, " ", "%s", raft_quote_word(options->argv[i]).text);
+        }
+    }
+
+    raft_text_mark_cut(text, bytes);
+}
+
 void sim_write_command(const struct sim_search *search, uint64_t seed, char *text, size_t bytes)
 {
     static const char *const names[] = {"nodes", "time", "faults", "snapshot-every", "without"};

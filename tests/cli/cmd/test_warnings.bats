@@ -80,3 +80,19 @@ assert_recorded() {
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
   assert_recorded 'this test has already waited for the election of' wait new-leader
 }
+
+@test "steps that have probably tested nothing are noted, and fail no test" {
+  raftctl assert 'commit>=0' 'not up n9'
+  raftctl break add term=1000 --then mark
+  raftctl continue -t 5
+  raftctl rate 0.001
+  raftctl partition isolate "$old"
+  raftctl heal
+  raftctl review
+
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  run -0 cat "$RAFTCTL_TEST_WARNINGS.notes"
+  for text in 'always true' n9 'never triggered' 'timeout has no effect' 'shorter than a heartbeat'; do
+    assert_output --partial "$text"
+  done
+}
