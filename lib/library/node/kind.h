@@ -19,6 +19,7 @@
 struct raft_node {
     const struct raft_node_kind *kind;
     struct raft_node_observer *observers; /* a list; the kind calls them */
+    struct raft_message vote_request;     /* the last one, if the kind gives reasons for refusals */
 };
 
 struct raft_node_kind {

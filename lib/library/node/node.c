@@ -450,7 +450,8 @@ static void read_clock(struct raft_native *node)
     }
 }
 
-/* Remembers the entries of this event: the core's persist effect names them only by index. */
+/* Remembers what the core's effects only refer to: the entries of this event, or its request for a
+ * vote. */
 static void remember_source(struct raft_native *node, const struct raft_event *event)
 {
     if (event->type == RAFT_EVENT_PROPOSE) {
@@ -461,6 +462,8 @@ static void remember_source(struct raft_native *node, const struct raft_event *e
         node->source = event->receive->append.entries;
         node->source_count = event->receive->append.count;
         node->source_proposed = false;
+    } else if (event->type == RAFT_EVENT_RECEIVE && event->receive->type == RAFT_MESSAGE_VOTE) {
+        node->base.vote_request = *event->receive;
     }
 }
 
