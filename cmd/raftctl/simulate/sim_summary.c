@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "simulate/sim_draft.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
@@ -363,7 +364,7 @@ static void print_totals(const struct sim_search *search)
     if (counts->cuts > 0) {
         printf(", %" PRIu64 " with a power cut", counts->cuts);
     }
-    puts(".");
+    puts(lacks_requests(search) ? "; the log was not tested." : ".");
 }
 
 /* Says why the pass of a program proves less than it seems to. */
@@ -398,6 +399,13 @@ static void print_subject(const struct sim_search *search)
     printf("\n");
 }
 
+static void print_next_step(const struct sim_search *search)
+{
+    if (lacks_requests(search)) {
+        sim_print_draft(search);
+    }
+}
+
 void sim_print_summary(const struct sim_search *search)
 {
     uint64_t runs = search->counts.runs;
@@ -405,6 +413,7 @@ void sim_print_summary(const struct sim_search *search)
     if (failed > 0) {
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, runs);
         print_totals(search);
+        print_next_step(search);
         return;
     }
 
@@ -425,4 +434,5 @@ void sim_print_summary(const struct sim_search *search)
     if (options_given(&search->call->options, "report")) {
         printf("No HTML report was written, because the search found no bug.\n");
     }
+    print_next_step(search);
 }

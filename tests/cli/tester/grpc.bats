@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # The grpc step against protoc, gRPC for Python and etcd. `bin/soak sockets` runs the searches.
 # bats file_tags=tester,needs:grpc
-# shellcheck disable=SC1083 # The braces are placeholders.
+# shellcheck disable=SC1083,SC2154 # The braces are placeholders, and subjects.bash sets `subject`.
 load ../cli.bash
 load ../../programs/servers/virtual/subjects.bash
 
@@ -114,4 +114,15 @@ END
   run -0 raftctl sim --story s.story "${subject[@]}"
   BUG=minority run -10 raftctl sim --story s.story "${subject[@]}"
   BUG=nosync run -10 raftctl sim --story s.story "${subject[@]}"
+}
+
+@test "grpc: a search without writes says so, and prints a recipe that writes" {
+  story 'verify all'
+  run -0 raftctl sim --nodes 3 --seeds 1..1 --each '127.0.0.1:{port}' -- /usr/bin/python3 grpc_raft.py {host}:{port} {peers}
+  assert_line --regexp '^No finding .*the log was not tested'
+
+  sed '1,/^$/d' <<< "$output" > recipe.yaml
+  run -0 raftctl sim --story s.story --trace -f recipe.yaml
+  assert_line --regexp 'answers the write .*: ok$'
+  assert_line --regexp 'answers the read .*: no such key$'
 }
