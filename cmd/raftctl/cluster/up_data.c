@@ -138,6 +138,10 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
                         "upper end of the range has no effect");
     }
 
+    if (raft_spec_kind(spec) == RAFT_KIND_STDIO) {
+        call_warn_ignored(call, "stdio nodes, which run their own elections", "paper");
+    }
+
     const char *refusal = up_refuse_names(up, spec);
     if (refusal != NULL) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", refusal);
