@@ -26,6 +26,8 @@ refute_warning() {
   raftctl kill leader --wait
   refute_warning 'outage < 1h'
 
+  raftctl put a 2
+  raftctl wait converged
   seq=$(seq_of kill followers)
   assert_warning 'still open' 'outage<1h'
   assert_warning 'still open' 'not outage>1h'

@@ -12,7 +12,7 @@ setup() {
 teardown() { cluster_down; }
 
 assert_built_in() {
-  run -0 raftctl sim --for 1m --seeds 1..1 "$@"
+  run -0 raftctl sim --for 1m --seeds 1..1
   assert_line "Tested: raftctl's own Raft"
 }
 

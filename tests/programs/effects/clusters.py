@@ -21,7 +21,6 @@ RAFTCTL = os.environ["RAFTCTL_BIN"]
 PATIENCE = 60  # seconds for something that must happen
 WINDOW = 0.3  # seconds for something that must not happen
 PIDFD_GETFD = 438
-MARK = "unsynced"
 MARKS = 4096  # They fill 64 sectors, so a torn write keeps some and loses some.
 
 
@@ -65,8 +64,13 @@ class Cluster:
     folder = Path("data/default/n1")
     request = "GET /status HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
+    def make_mark(self):
+        """Each attempt has its own mark, because earlier ones may reach the disk at any time."""
+        self.mark = os.urandom(4).hex()
+        return self.mark
+
     def count_marks(self):
-        return sum(file.read_bytes().count(MARK.encode()) for file in self.folder.rglob("*") if file.is_file())
+        return sum(file.read_bytes().count(self.mark.encode()) for file in self.folder.rglob("*") if file.is_file())
 
     def recover(self):
         for line in "heal", "break rm all", "resume paused", "start down":
@@ -122,8 +126,7 @@ class Puppets(Cluster):
         return self.order("store('x', True)", seconds) == "stored"
 
     def leave_unsynced(self):
-        self.marks_before = self.count_marks()
-        assert self.order(f"store('{MARK}' * {MARKS}, False)") == "stored"
+        assert self.order(f"store('{self.make_mark()}' * {MARKS}, False)") == "stored"
 
     def expect_failed_sync(self, inject):
         inject()
@@ -202,10 +205,9 @@ class BuiltIn(Cluster):
         def attempt():
             self.recover()
             raftctl(f"wait converged -t {PATIENCE}")
-            self.marks_before = self.count_marks()
             raftctl("disk n1 hold")
-            raftctl(f"{self.write_command} {MARK * MARKS} -t 2", check=False)
-            return self.count_marks() >= self.marks_before + MARKS
+            raftctl(f"{self.write_command} {self.make_mark() * MARKS} -t 2", check=False)
+            return self.count_marks() >= MARKS
         eventually(attempt)
 
     def expect_failed_sync(self, inject):

@@ -99,7 +99,7 @@ def no_space(cluster, inject):
 def count_survivors(cluster, inject):
     cluster.leave_unsynced()
     inject()
-    return cluster.count_marks() - cluster.marks_before
+    return cluster.count_marks()
 
 
 def loses_all(cluster, inject):
@@ -199,7 +199,9 @@ def check_cell(cluster, command, witness, cell):
         witness(cluster, lambda: raftctl(command))
     else:
         raftctl(command)
-        assert cluster.communicates(PATIENCE)
+
+        # When the second message arrives, the nodes have finished examining the first.
+        assert cluster.communicates(PATIENCE) and cluster.communicates(PATIENCE)
 
     cluster.recover()
     assert bool(warnings.read_text()) == (cell == "w"), f"warnings: {warnings.read_text()!r}"
