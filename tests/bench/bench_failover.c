@@ -10,9 +10,12 @@
 #include <stdlib.h>
 
 #include "base/random.h"
+#include "sim/internal.h"
+#include "sim/process.h"
 #include "sim/sim.h"
 
 enum { MS = 1000, RUNS = 2000 };
+enum { DEFAULT_RANGES = 0 }; /* in place of a percentage: the nodes draw, as real ones do */
 
 struct setting {
     const char *name;
@@ -24,12 +27,17 @@ struct setting {
 static const struct setting settings[] = {
     {"local network", 500 * MS, MS / 10, MS / 2},
     {"wide network", 2000 * MS, 20 * MS, 100 * MS},
+    {"slow links", 500 * MS, 100 * MS, 100 * MS},
 };
 
 /* Draws all election timeouts from [T, T + T * percent / 100). */
 static void draw_timeouts(struct raft_sim *sim, struct raft_random *random, raft_time timeout,
                           uint32_t percent)
 {
+    if (percent == DEFAULT_RANGES) {
+        return;
+    }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         raft_sim_timeout(sim, id, timeout + raft_random_below(random, timeout * percent / 100));
     }
@@ -74,6 +82,7 @@ static double measure(const struct setting *setting, uint32_t nodes, uint32_t pe
     options.disk_max = 2 * MS;
     struct raft_sim *sim = raft_sim_create(&options);
     for (raft_id id = 1; id <= nodes; id++) {
+        raft_sim_process(sim, id)->draws_timeouts = percent == DEFAULT_RANGES;
         raft_sim_start(sim, id);
     }
     raft_term term = run_election(sim, &random, setting, percent, 0);
@@ -98,6 +107,11 @@ static int compare(const void *a, const void *b)
 static void print_row(const struct setting *setting, uint32_t nodes, uint32_t percent,
                       uint32_t runs)
 {
+    char range[32] = "default";
+    if (percent != DEFAULT_RANGES) {
+        (void)snprintf(range, sizeof range, "[T, %.2f T)", 1 + percent / 100.0);
+    }
+
     uint64_t elections = 0;
     double *took = calloc(runs, sizeof *took);
     for (uint32_t i = 0; took != NULL && i < runs; i++) {
@@ -105,16 +119,16 @@ static void print_row(const struct setting *setting, uint32_t nodes, uint32_t pe
     }
     if (took != NULL) {
         qsort(took, runs, sizeof *took, compare);
-        printf("%-13s  %u nodes  [T, %.2f T)  median %.2f T  p99 %.2f T  %.3f elections\n",
-               setting->name, nodes, 1 + percent / 100.0, took[runs / 2],
-               took[(uint64_t)runs * 99 / 100], (double)elections / runs);
+        printf("%-13s  %u nodes  %-11s  median %.3f T  p99 %.2f T  %.3f elections\n", setting->name,
+               nodes, range, took[runs / 2], took[(uint64_t)runs * 99 / 100],
+               (double)elections / runs);
     }
     free(took);
 }
 
 int main(int argc, char **argv)
 {
-    static const uint32_t percents[] = {100, 50, 25};
+    static const uint32_t percents[] = {100, 50, DEFAULT_RANGES};
     uint32_t runs = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : RUNS;
     for (size_t s = 0; s < sizeof settings / sizeof settings[0]; s++) {
         for (uint32_t nodes = 3; nodes <= 5; nodes += 2) {

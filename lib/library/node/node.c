@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "faults/clocks.h"
 #include "node/internal.h"
+#include "raft/backoff.h"
 
 enum {
     TAIL_BYTES_DEFAULT = 8 * 1024 * 1024,
@@ -66,6 +67,12 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
     size_t bytes = raft_layout(&options->limits);
     void *memory = raft_malloc(bytes);
     node->core = raft_init(memory, bytes, &options->limits, &options->core);
+
+    /* Without pre-vote, the range of timeouts is that of the Raft paper. A host that supplies the
+     * entropy has chosen its own range. */
+    if (options->core.pre_vote && options->entropy == NULL) {
+        raft_backoff_enable(node->core);
+    }
 
     raft_tail_init(&node->tail, 1);
     raft_outbox_init(&node->outbox, OUTBOX_MAX);
@@ -423,9 +430,6 @@ static void run_event(struct raft_native *node, struct raft_event *event)
     }
 }
 
-/* With pre-vote, election timeouts lie in [T, 1.5 T) instead of [T, 2 T): a dead leader is replaced
- * sooner, and split votes stay rare (tests/bench/README.md). Without pre-vote, the range is that of
- * the Raft paper. */
 static uint64_t draw_entropy(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
@@ -433,10 +437,7 @@ static uint64_t draw_entropy(struct raft_native *node)
         return scale_duration(node, options->entropy(options->entropy_context));
     }
 
-    return options->core.pre_vote
-               ? scale_duration(
-                     node, raft_random_below(&node->random, options->core.election_timeout / 2))
-               : raft_random_next(&node->random);
+    return raft_random_next(&node->random);
 }
 
 /* Reads the clock after an input has arrived. The process may have stalled since the host set the

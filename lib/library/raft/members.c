@@ -8,6 +8,7 @@
  */
 #include "raft/members.h"
 
+#include "raft/backoff.h"
 #include "raft/state.h"
 
 enum {
@@ -143,7 +144,7 @@ void raft_members_reset_timer(struct raft *r)
     raft_time timeout = r->options.election_timeout * factor;
     r->election_deadline = RAFT_NEVER;
     if (raft_members_may_campaign(r)) {
-        r->election_deadline = r->now + timeout + r->entropy % timeout;
+        r->election_deadline = r->now + timeout + raft_backoff_draw(r, timeout);
     }
 }
 

@@ -11,6 +11,7 @@
  */
 #include <string.h>
 
+#include "raft/backoff.h"
 #include "raft/state.h"
 
 enum edge { NEVER, ALWAYS, AT_START };
@@ -46,6 +47,7 @@ void raft_role_follower(struct raft *r, raft_term term)
 void raft_role_candidate(struct raft *r)
 {
     r->leader = 0;
+    raft_backoff_note_election(r);
     change_role(r, RAFT_ROLE_CANDIDATE);
     raft_role_set_substate(r, RAFT_SUBSTATE_STARTING_ELECTION);
 }
@@ -56,6 +58,7 @@ void raft_role_leader(struct raft *r)
     r->leader = r->options.id;
     r->had_leader = true;
     r->late_count = 0;
+    raft_backoff_note_leader(r);
 
     change_role(r, RAFT_ROLE_LEADER);
     raft_role_set_substate(r, RAFT_SUBSTATE_BECAME_LEADER);
@@ -90,6 +93,11 @@ void raft_role_vote(struct raft *r, raft_id id)
 
     r->vote = id;
     r->persists.hard_dirty = true;
+
+    /* A late request may arrive after the winner's first message. */
+    if (r->leader == 0) {
+        raft_backoff_note_election(r);
+    }
 }
 
 /* Sets term and vote by hand. The term may be lower than before. */
@@ -108,6 +116,7 @@ void raft_role_set_leader(struct raft *r, raft_id leader)
     r->leader = leader;
     r->had_leader = true;
     r->late_count = 0;
+    raft_backoff_note_leader(r);
     raft_role_set_substate(r, RAFT_SUBSTATE_JOINED);
 }
 

@@ -123,6 +123,14 @@ struct raft_hints {
         usual_deadline; /* of the election timer without a hint; 0 = a leader was heard since */
 };
 
+/* See backoff.h. */
+enum raft_backoff {
+    RAFT_BACKOFF_OFF,
+    RAFT_BACKOFF_READY,    /* no election since the last known leader */
+    RAFT_BACKOFF_ELECTING, /* the first one is under way */
+    RAFT_BACKOFF_WIDE      /* it had no winner */
+};
+
 struct raft {
     struct raft_limits limits;
     struct raft_options options;
@@ -143,6 +151,7 @@ struct raft {
     bool vote_requested; /* a candidate with an older log has asked; see request_vote.c */
     uint32_t late_count; /* own elections since the last leader in which a vote came too late */
     raft_term late_term; /* the one that was counted last */
+    enum raft_backoff backoff;
 
     struct raft_terms log_terms;
     struct raft_persists persists;

@@ -443,7 +443,7 @@ static void build_node(struct raft_sim_process *process)
         .limits = process->sim->limits,
         .incarnation = process->lives,
         .seed = from->seed + process->facts->wipes, /* A new disk counts its starts anew. */
-        .entropy = get_entropy,
+        .entropy = process->draws_timeouts ? NULL : get_entropy,
         .entropy_context = process,
         .clock = raft_sim_process_time,
         .clock_context = process,

@@ -45,6 +45,7 @@ struct raft_sim_process {
     struct raft_sim_copy copy;
     raft_id listed;       /* its cluster file lists the first members and all ids up to this one */
     raft_time timeout;    /* a fixed election timeout, 0 = drawn */
+    bool draws_timeouts;  /* the node draws them itself, from the default ranges */
     enum raft_role given; /* start state: the role in its first life */
     uint32_t given_peers_count;
     struct raft_known_peer *given_peers;
