@@ -136,7 +136,7 @@ static long give_number(const union shim_word *a, long number)
     return give_value(a, &(int){(int)number}, sizeof(int));
 }
 
-static long give_timeout(const union shim_word *a, long ns)
+long give_timeout(const union shim_word *a, long ns)
 {
     const struct timeval time = {ns / SECOND, ns % SECOND / 1000};
     return give_value(a, &time, sizeof time);
@@ -197,7 +197,7 @@ long get_option(struct shim_socket *s, const union shim_word *a)
     return row < STORED ? give_number(a, s->options.values[row]) : deny_option(a);
 }
 
-static long set_timeout(const union shim_word *a, long *ns)
+long set_timeout(const union shim_word *a, long *ns)
 {
     const struct timeval *time = a[3].p;
     if (a[4].i < (int)sizeof *time) {
