@@ -54,7 +54,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["cmd/raftnode"] = "base disk raft log serializer comms app faults node shm json tree control spec supervisor server"
     may["cmd/raftadapter"] = "base disk raft log serializer comms app faults node shm json spec supervisor server live process dialect rules adapter"
     may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec live process dialect rules adapter relay probe etcd traffic grpc view"
-    may["cmd/raftshim"] = "disk virtual"
+    may["cmd/raftshim"] = "base disk virtual"
     may["cmd/raftctl"] = "base disk process relay dialect rules adapter live http raft serializer comms app faults shm json tree control spec view archive timeline recording supervisor client gate history check sim story hunt player guest traffic grpc"
     only["jansson.h"] = "^lib/library/json/json\\.c$"
     only["curl/"] = "^lib/tester/probe/ask\\.c$"
