@@ -23,6 +23,7 @@
 #include "base/text.h"
 #include "disk/power.h"
 #include "lines.h"
+#include "node/drain.h"
 #include "process/family.h"
 #include "server/wrapper.h"
 #include "shm/cause.h"
@@ -33,11 +34,10 @@
 
 enum {
     POLL_MS = 100,
-    IDLE_MS = 5000, /* A program that has slept this long is not going to open a node. */
-    GRACE_MS = 2000 /* A program whose node has ended has this long to exit by itself. */
+    SIGNAL_POLL_MS = 500, /* see note_signal() */
+    IDLE_MS = 5000,       /* A program that has slept this long is not going to open a node. */
+    GRACE_MS = 2000       /* A program whose node has ended has this long to exit by itself. */
 };
-
-#define NO_NODE_HINT "it must call raftctl_open of libraftctl-node 0.9 or later"
 
 static struct {
     struct parts *parts;
@@ -47,6 +47,8 @@ static struct {
     int connection;                    /* to the node; -1 = none */
     int socket;                        /* of the transport, until the node has it; 0 = none */
     struct raft_wrapper_report report; /* the node's latest; event 0 = none */
+    bool can_yield;                    /* the node knows that order */
+    bool is_signalled;                 /* `raftctl kill` has sent the program a deadly signal */
     bool is_stopping;                  /* the supervisor has asked for the end */
     bool is_terminated;                /* the program has got our SIGTERM */
     bool has_ended;                    /* the program, with one of the next two */
@@ -86,7 +88,7 @@ static void read_signals(void)
         } else if (info.ssi_signo != SIGHUP) { /* The program gets SIGHUP itself. */
             wrapper.is_stopping = true;
             raft_process_signal_below(getpid(), SIGCONT); /* A paused node cannot hand over. */
-            send_order(RAFT_WRAPPER_STOP);
+            send_order(wrapper.can_yield ? RAFT_WRAPPER_YIELD : RAFT_WRAPPER_STOP);
         }
     }
 }
@@ -107,13 +109,25 @@ static void accept_node(void)
     }
 }
 
+/* Adds a line of the node to the log, unless the program's callback `log` prints such lines. */
+static void log_line(const char *text)
+{
+    (void)lines_fill(&wrapper.lines);
+    if (memmem(wrapper.lines.tail, wrapper.lines.tail_bytes, text, strlen(text)) == NULL) {
+        raft_wrapper_print_line(wrapper.parts->self->id, text);
+    }
+}
+
 /* Reads one report, so that the start sees STARTED even if the node has ended since. */
 static void read_report(void)
 {
-    struct raft_wrapper_report report;
+    struct raft_wrapper_report report = {.event = 0};
     ssize_t bytes = recv(wrapper.connection, &report, sizeof report, MSG_DONTWAIT);
-    if (bytes == (ssize_t)sizeof report) {
-        report.text[sizeof report.text - 1] = '\0';
+    report.text[sizeof report.text - 1] = '\0';
+
+    if (report.event == RAFT_WRAPPER_LINE) {
+        log_line(report.text);
+    } else if (bytes == (ssize_t)sizeof report) {
         wrapper.report = report;
     } else if (bytes == 0) { /* An error, such as that of unread orders, comes only once. */
         raft_file_close(&wrapper.connection);
@@ -197,6 +211,44 @@ static enum raft_error run_command(const struct node_options *options, struct pa
     return error;
 }
 
+/* The context of a visit is const, so it points to the result. */
+static void note_missing_variable(pid_t pid, const void *context)
+{
+    static char text[1 << 18];
+    bool *const *is_missing = context;
+
+    /* The keeper is a fork of this process, so /proc shows our environment before setenv(). */
+    if (raft_process_parent(pid) == getpid()) {
+        return;
+    }
+
+    /* A zombie shows neither a command line nor an environment. */
+    if (!raft_process_words(pid, text, sizeof text)) {
+        return;
+    }
+
+    char path[32];
+    (void)snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
+    size_t bytes = raft_file_read(path, text, sizeof text);
+    if (memmem(text, bytes, RAFT_WRAPPER_VARIABLE, strlen(RAFT_WRAPPER_VARIABLE)) == NULL) {
+        **is_missing = true;
+    }
+}
+
+/* Without the variable, the library cannot find this process. */
+static bool lacks_variable(void)
+{
+    const char *command = wrapper.parts->spec.program;
+    if (wrapper.has_ended) {
+        return strstr(command, "env -i ") != NULL && strstr(command, RAFT_WRAPPER_VARIABLE) == NULL;
+    }
+
+    bool is_missing = false;
+    bool *result = &is_missing;
+    raft_process_visit_below(getpid(), note_missing_variable, &result);
+    return is_missing;
+}
+
 /* Says why the node has not started. */
 static enum raft_error explain_start(struct parts *parts)
 {
@@ -205,9 +257,23 @@ static enum raft_error explain_start(struct parts *parts)
                               (enum raft_error)wrapper.report.code, "%s", wrapper.report.text);
     }
 
+    if (wrapper.listener >= 0 && lacks_variable()) {
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
+                              "the program cannot find raftctl without the environment "
+                              "variable " RAFT_WRAPPER_VARIABLE ": pass it on (env -i removes it)");
+    }
+
     if (!wrapper.has_ended) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
-                              "the program waits, but has opened no node: " NO_NODE_HINT);
+                              "the program was idle for %d s without opening a node: call "
+                              "raftctl_open (libraftctl-node 0.9 or later) before any long wait",
+                              IDLE_MS / 1000);
+    }
+
+    if (wrapper.signal == 0 && wrapper.code == 0) {
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
+                              "the program exited with 0 before it had opened a node; if it "
+                              "daemonizes, make it stay in the foreground");
     }
 
     char end[RAFT_SHM_DETAIL];
@@ -219,9 +285,7 @@ static enum raft_error explain_start(struct parts *parts)
                               missing);
     }
 
-    return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID, "%s%s",
-                          wrapper.listener >= 0 ? "no node was opened (" NO_NODE_HINT "); " : "",
-                          end);
+    return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID, "%s", end);
 }
 
 /* Waits until the node has started. Only the time in which the program sleeps without a node is
@@ -247,6 +311,7 @@ static enum raft_error await_node(struct parts *parts)
     }
 
     if (wrapper.report.event == RAFT_WRAPPER_STARTED) {
+        wrapper.can_yield = (wrapper.report.code & RAFT_WRAPPER_CAN_YIELD) != 0;
         return RAFT_OK;
     }
 
@@ -287,6 +352,26 @@ static bool has_node_ended(void)
     return wrapper.report.event == RAFT_WRAPPER_ENDED || wrapper.connection < 0;
 }
 
+/* `raftctl kill` signals only the program. The table shows that while the command waits. */
+static void note_signal(void)
+{
+    struct raft_shm_service service;
+    if (raft_shm_service_read(wrapper.parts->shm, wrapper.parts->self->slot, &service) &&
+        service.exit_asked != 0) {
+        wrapper.is_signalled = true;
+    }
+}
+
+/* Waits until the node has handed over. A callback that hangs must not keep SIGTERM away. */
+static void await_yield(void)
+{
+    uint64_t end = raft_clock_ms() + RAFT_DRAIN_MS + RAFT_HANDOVER_MS;
+    while (wrapper.report.event != RAFT_WRAPPER_YIELDED && !has_node_ended() &&
+           !wrapper.has_ended && raft_clock_ms() < end) {
+        handle_events(POLL_MS);
+    }
+}
+
 /* Waits at most `ms` for the end of the program, and no longer than until the supervisor asks. */
 static void await_exit(uint64_t ms)
 {
@@ -299,7 +384,7 @@ static void await_exit(uint64_t ms)
 /* A process without its node must not count as up, so the program has to end too. */
 static void end_program(void)
 {
-    await_exit(GRACE_MS);
+    await_exit(wrapper.is_signalled ? RAFT_STOP_MS : GRACE_MS);
     if (wrapper.has_ended) {
         return;
     }
@@ -312,6 +397,22 @@ static void end_program(void)
     while (!wrapper.has_ended && wrapper.is_stopping) {
         handle_events(-1);
     }
+}
+
+/* A shell or a JVM reports its death by a signal as an exit with 128 + that signal. */
+static bool has_ended_by(int number)
+{
+    return wrapper.signal == number || wrapper.code == 128 + number;
+}
+
+static bool has_stopped_on_request(void)
+{
+    if (!wrapper.is_stopping && !wrapper.is_signalled) {
+        return false;
+    }
+
+    return (wrapper.signal == 0 && wrapper.code == 0) || has_ended_by(SIGTERM) ||
+           has_ended_by(SIGINT);
 }
 
 /* Returns the exit code for the end of the program, or dies by its signal. */
@@ -331,31 +432,36 @@ static int report_end(void)
         return (int)wrapper.report.code;
     }
 
+    if (has_stopped_on_request()) {
+        return RAFT_SHM_EXIT_STOP;
+    }
+
     bool is_our_signal = wrapper.is_terminated && wrapper.signal == SIGTERM;
     if (wrapper.signal != 0 && !is_our_signal) {
         die_by(wrapper.signal);
     }
 
-    if (wrapper.is_stopping) {
-        return RAFT_SHM_EXIT_STOP;
-    }
-
     /* The last line of its output is no cause: it is usually an event of the node. */
     char end[RAFT_SHM_DETAIL];
     raft_adapter_explain_end("", wrapper.code, wrapper.signal, end, sizeof end);
+    bool has_closed = wrapper.is_terminated && !wrapper.is_stopping;
     record.exit_reason = RAFT_SHM_EXIT_PROGRAM;
     raft_text_format(record.exit_text, sizeof record.exit_text, "%s",
-                     wrapper.is_terminated ? "its program closed the node, and was stopped" : end);
+                     has_closed ? "its program closed the node, and was stopped" : end);
     raft_shm_node_write(parts->shm, parts->self->slot, &record);
     return RAFT_SHM_EXIT_PROGRAM;
 }
 
 static int run(void)
 {
-    while (!wrapper.has_ended && !has_node_ended()) {
-        handle_events(-1);
+    while (!wrapper.has_ended && !has_node_ended() && !wrapper.is_stopping) {
+        handle_events(SIGNAL_POLL_MS);
+        note_signal();
     }
+
+    await_yield();
     end_program();
+    note_signal();
 
     lines_end(&wrapper.lines);
     return report_end();

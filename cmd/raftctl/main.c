@@ -2,35 +2,22 @@
  *
  * raftctl: prepares the process, and runs its command line.
  */
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/standard_fds.h"
 #include "command_line.h"
 #include "supervisor/spawn.h"
 
 static void end_by_assert(const char *file, int line, const char *text);
 
-/* Opens /dev/null for each standard descriptor that the caller has closed. Otherwise a file could
- * get that number, and messages would be written into it. */
-static void open_standard_descriptors(void)
-{
-    int fd = open("/dev/null", O_RDWR);
-    while (fd >= 0 && fd < STDERR_FILENO) {
-        fd = open("/dev/null", O_RDWR);
-    }
-    if (fd > STDERR_FILENO) {
-        close(fd);
-    }
-}
-
 int main(int argc, char **argv)
 {
     static struct call call; /* static: it still holds a command's memory when the program ends */
-    open_standard_descriptors();
+    raft_standard_fds_open();
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
     ending_prepare(&call, argc - 1, argv + 1);

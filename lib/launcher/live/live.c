@@ -37,11 +37,19 @@ struct mark {
     raft_id id;
 };
 
+/* The earliest entry after which two nodes were seen to have different digests. */
+struct divergence {
+    raft_index index; /* 0 = none, or the check has failed for another reason */
+    uint64_t nodes;   /* mask, by their index in raft_live.nodes */
+};
+
 struct raft_live {
     struct raft_live_result results[RAFT_LIVE_COUNT];
     struct term_record terms[TERMS];
     struct mark entries[MARKS];
-    struct raft_live_applied applied[MARKS];        /* the first report of each */
+    struct raft_live_applied applied[MARKS]; /* the first report of each */
+    uint64_t agreeing[MARKS];                /* mask of the nodes with that digest */
+    struct divergence divergence;
     struct raft_live_node nodes[RAFT_NODES_MAX];    /* as last seen; id 0 = free */
     uint32_t missing_fields[RAFT_NODES_MAX];        /* by node: what it has not shown */
     uint32_t fields_before_restart[RAFT_NODES_MAX]; /* by node: known in an earlier process */
@@ -323,6 +331,63 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
     }
 }
 
+static uint64_t find_bit(struct raft_live *live, raft_id id)
+{
+    const struct raft_live_node *node = find_node(live, id);
+    return node != NULL ? UINT64_C(1) << (node - live->nodes) : 0;
+}
+
+static void keep_applied(struct raft_live *live, const struct raft_live_applied *applied)
+{
+    live->applied[applied->index % MARKS] = *applied;
+    live->agreeing[applied->index % MARKS] = find_bit(live, applied->id);
+}
+
+/* Marks come in any order, so an earlier entry replaces the one that was found first. */
+static void note_divergence(struct raft_live *live, raft_id one, raft_id other, raft_index index)
+{
+    struct raft_live_result *result = &live->results[RAFT_LIVE_STATE_MACHINE];
+    if (result->state == RAFT_LIVE_BROKEN && index >= live->divergence.index) {
+        return;
+    }
+
+    live->divergence = (struct divergence){index, find_bit(live, one) | find_bit(live, other)};
+    result->state = RAFT_LIVE_OK; /* Else fail() would keep the earlier text. */
+    if (one == other) {
+        fail(live, RAFT_LIVE_STATE_MACHINE,
+             "n%u's state differs from its own in an earlier process after entry %llu", one,
+             (ull)index);
+    } else {
+        fail(live, RAFT_LIVE_STATE_MACHINE, "n%u's state differs from n%u's after entry %llu", one,
+             other, (ull)index);
+    }
+}
+
+/* Adds where the divergence began, as far as the marks show it. */
+static void explain_divergence(const struct raft_live *live, struct raft_live_result *result)
+{
+    const struct divergence *divergence = &live->divergence;
+    if (__builtin_popcountll(divergence->nodes) != 2) {
+        return;
+    }
+
+    raft_index equal = 0;
+    for (uint32_t i = 0; i < MARKS; i++) {
+        raft_index index = live->applied[i].index;
+        bool do_both_agree = (live->agreeing[i] & divergence->nodes) == divergence->nodes;
+        if (do_both_agree && index > equal && index < divergence->index) {
+            equal = index;
+        }
+    }
+
+    if (equal != 0 && equal + 1 == divergence->index) {
+        raft_text_append(result->text, sizeof result->text, ", the first entry that differed");
+    } else if (equal != 0) {
+        raft_text_append(result->text, sizeof result->text, " (equal after entry %llu)",
+                         (ull)equal);
+    }
+}
+
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied)
 {
     struct raft_live_applied *known = &live->applied[applied->index % MARKS];
@@ -334,7 +399,7 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
      * the ring. */
     if (known->index != applied->index) {
         if (applied->index > known->index) {
-            *known = *applied;
+            keep_applied(live, applied);
         }
         return;
     }
@@ -352,13 +417,16 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
              known->id, (ull)known->index, (ull)known->term, applied->id, (ull)applied->term);
     } else if (known->digest ==
                0) { /* The first node has no digest, so this one takes its place. */
-        *known = *applied;
-    } else if (applied->digest != 0 && known->digest != applied->digest) {
+        keep_applied(live, applied);
+    } else if (applied->digest == known->digest) {
+        live->agreeing[applied->index % MARKS] |= find_bit(live, applied->id);
+    } else if (applied->digest != 0 && live->is_inferred) {
         fail(live, RAFT_LIVE_STATE_MACHINE,
-             live->is_inferred ? "n%u and n%u have different commands as the committed entry "
-                                 "%llu, according to the messages"
-                               : "n%u's state differs from n%u's after entry %llu",
+             "n%u and n%u have different commands as the committed entry %llu, according to the "
+             "messages",
              applied->id, known->id, (ull)known->index);
+    } else if (applied->digest != 0) {
+        note_divergence(live, applied->id, known->id, known->index);
     }
 }
 
@@ -366,6 +434,9 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
 {
     live->results[check].state = RAFT_LIVE_OK; /* Else fail() would keep an earlier text. */
     live->results[check].index = 0;
+    if (check == RAFT_LIVE_STATE_MACHINE) {
+        live->divergence = (struct divergence){.index = 0};
+    }
 
     if (live->results[check].judged == 0) {
         live->results[check].judged++;
@@ -469,6 +540,9 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result)
 {
     *result = live->results[check];
+    if (check == RAFT_LIVE_STATE_MACHINE) {
+        explain_divergence(live, result);
+    }
 
     if (live->demands_proofs && result->state == RAFT_LIVE_UNCHECKED) {
         const char *why = live->unchecked_reasons[check];

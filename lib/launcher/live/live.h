@@ -135,4 +135,7 @@ const char *raft_live_name(enum raft_live_check check);    /* "election_safety" 
 const char *raft_live_meaning(enum raft_live_check check); /* a sentence for people */
 const char *raft_live_causes(enum raft_live_check check);  /* usual in a program; NULL = none */
 
+/* The usual causes of different states in a program that embeds our Raft. */
+const char *raft_live_app_causes(bool is_after_restore);
+
 #endif

@@ -21,3 +21,17 @@ const char *raft_live_causes(enum raft_live_check check)
             "commits too early; entries were lost in a restart"};
     return causes[check];
 }
+
+const char *raft_live_app_causes(bool is_after_restore)
+{
+    if (is_after_restore) {
+        return "snapshot omits a field, or restore does not read it; restore keeps a part of the "
+               "former state, or does not recompute the digest; digest depends on pointers or on "
+               "the order of a map";
+    }
+
+    return "apply reads a clock, a random number or the node's id, or depends on the order of a "
+           "map; snapshot omits a field, or restore does not read it; the state is changed outside "
+           "apply\n"
+           "To compare the states, run: raftctl ask QUESTION --stale --at NODE";
+}

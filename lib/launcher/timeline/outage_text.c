@@ -125,7 +125,11 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
         return;
     }
 
-    if (cause->is_stall) {
+    if (cause->callback.node != 0) {
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
+                         cause->callback.name, cause->callback.node,
+                         (unsigned long long)cause->callback.took_us / 1000);
+    } else if (cause->is_stall) {
         describe_stall(cause, text);
     } else {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u %s", cause->leader, describe_loss(cause));

@@ -14,10 +14,10 @@
 
 #include <stdlib.h>
 
+#include "shm/app_notes.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/marks.h"
-#include "shm/notes.h"
 #include "view/traffic.h"
 
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
@@ -119,6 +119,23 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     }
 }
 
+/* Returns the usual causes of a failure in the user's code, or NULL. */
+static const char *find_causes(const struct raft_shm *shm, enum raft_live_check check,
+                               bool runs_own_raft)
+{
+    if (raft_shm_kind(shm) != RAFT_KIND_EMBEDDED) {
+        return runs_own_raft ? raft_live_causes(check) : NULL;
+    }
+
+    if (check != RAFT_LIVE_STATE_MACHINE) {
+        return NULL;
+    }
+
+    char text[RAFT_SHM_NOTE_BYTES];
+    return raft_live_app_causes(
+        raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, RAFT_SHM_CONTRADICTED_STATE, text) > 0);
+}
+
 /* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
  * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
@@ -142,9 +159,8 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         raft_live_result(checks->live, check, &result);
 
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
-        bool runs_program = notes[0] != NULL;
-        const struct raft_view_rule rule = {.causes = raft_live_causes(check)};
-        raft_view_checks_accuse(checks, shm, check, failure, runs_program ? &rule : NULL);
+        const struct raft_view_rule rule = {.causes = find_causes(shm, check, notes[0] != NULL)};
+        raft_view_checks_accuse(checks, shm, check, failure, &rule);
     }
 
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
@@ -236,16 +252,19 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
     }
 }
 
-/* Fails a check if a node has ended because a leader contradicted it. The leader may be gone before
- * any command has seen it. Returns the mask of these checks; they failed before any edit. */
+/* Fails a check if a node has ended because a leader or a snapshot contradicted it. The leader may
+ * be gone before any command has seen it. Returns the mask of these checks; they failed before any
+ * edit. */
 static uint32_t check_contradictions(struct raft_live *live, const struct raft_shm *shm)
 {
     char text[RAFT_SHM_NOTE_BYTES];
     uint32_t failed = 0;
 
-    /* Note 0 is about a committed entry that a leader lacks, and note 1 about a second leader. */
-    for (uint32_t i = 0; i < 2; i++) {
-        enum raft_live_check check = i == 0 ? RAFT_LIVE_COMPLETENESS : RAFT_LIVE_ELECTION;
+    static const enum raft_live_check checks_by_note[] = {
+        RAFT_LIVE_COMPLETENESS,
+        RAFT_LIVE_ELECTION, [RAFT_SHM_CONTRADICTED_STATE] = RAFT_LIVE_STATE_MACHINE};
+    for (uint32_t i = 0; i < sizeof checks_by_note / sizeof checks_by_note[0]; i++) {
+        enum raft_live_check check = checks_by_note[i];
         if (raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, i, text) > 0) {
             raft_live_found(live, check, text);
             failed |= 1U << check;

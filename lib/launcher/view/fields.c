@@ -20,7 +20,8 @@
 static raft_field_function print_name, print_process, print_state, print_substate, print_log;
 static raft_field_function print_heartbeat, print_pid, print_endpoint, print_member;
 static raft_field_function print_transport, print_faults, print_held, print_cause;
-static raft_field_function print_uptime, print_cpu, print_memory;
+static raft_field_function print_uptime, print_cpu, print_memory, print_program_pid,
+    add_program_pid;
 
 #define COLUMN(place, title, when) .column = (place), .heading = (title), .shown = RAFT_FIELD_##when
 #define VALUE(type, member)                                                                        \
@@ -67,6 +68,8 @@ static const struct raft_field fields[] = {
     {"cpu_ms", "cpu", COLUMN(24, "CPU", ON_REQUEST), .print = print_cpu, .add = raft_field_add_cpu},
     {"memory_bytes", "memory", COLUMN(25, "MEMORY", ON_REQUEST), .print = print_memory,
      .add = raft_field_add_memory},
+    {"program_pid", "program_pid", COLUMN(26, "PROGRAM_PID", ON_REQUEST),
+     .print = print_program_pid, .add = add_program_pid},
     /* The extra fields, which `inspect` shows. */
     {"slot", .is_extra = true, VALUE(COUNT, slot)},
     {"desired_up", .is_extra = true, VALUE(BOOL, service.desired_up)},
@@ -330,6 +333,18 @@ static void print_pid(const struct raft_field_cell *cell)
 {
     uint32_t pid = !raft_view_is_connected(cell->view) ? cell->node->service.pid : 0;
     write_text(cell, pid != 0 && !raft_view_is_down(cell->node) ? "%u" : "-", pid);
+}
+
+static void print_program_pid(const struct raft_field_cell *cell)
+{
+    pid_t pid = raft_usage_find_program(cell->view, cell->node);
+    write_text(cell, pid != 0 ? "%d" : "-", (int)pid);
+}
+
+static void add_program_pid(const struct raft_field_cell *cell)
+{
+    pid_t pid = raft_usage_find_program(cell->view, cell->node);
+    raft_json_add_known(cell->json, cell->key, pid != 0, pid);
 }
 
 /* The key is "http", "udp" or "tcp". A transport that is not in use shows as "-". A node that runs

@@ -31,6 +31,63 @@ uint64_t raft_outage_us(const struct raft_outage *outage)
     return outage->end.cluster_us - outage->begin.cluster_us;
 }
 
+/* -- slow callbacks -----------------------------------------------------------------------------*/
+
+/* Whether a blocked node can be the reason of this outage, which no fault explains. */
+static bool may_be_caused_by(const struct raft_outage_cause *cause, raft_id id)
+{
+    if (!cause->is_stall) {
+        return cause->loss == RAFT_FAILOVER_UNKNOWN && id == cause->leader;
+    }
+
+    bool is_involved = id == cause->leader;
+    for (uint32_t i = 0; i < cause->nodes_count; i++) {
+        is_involved |= cause->nodes[i] == id;
+    }
+    return is_involved && cause->reason == RAFT_SHM_STALL_UNSTORED;
+}
+
+/* Finds the longest callback that ran when the outage began. That beginning may be the leader's
+ * last heartbeat, which precedes the callback a little. */
+static void blame_callback(const struct raft_outages *outages, struct raft_outage *outage)
+{
+    raft_time begin = outage->begin.cluster_us;
+    for (size_t i = 0; i < MIN(outages->callbacks_count, RAFT_OUTAGE_CALLBACKS); i++) {
+        const struct raft_outage_callback *callback = &outages->callbacks[i];
+        bool ran_then =
+            callback->begin_us < MIN(begin + callback->took_us / 2, outage->end.cluster_us) &&
+            begin < callback->begin_us + callback->took_us;
+
+        if (ran_then && callback->took_us > outage->cause.callback.took_us &&
+            may_be_caused_by(&outage->cause, callback->node)) {
+            outage->cause.callback = *callback;
+        }
+    }
+}
+
+static void take_callback(struct raft_outages *outages, const struct raft_reading *reading,
+                          const struct raft_shm_event *event)
+{
+    /* A shorter one causes neither an election nor a stall. */
+    if (event->callback.took_us < MIN(reading->election_timeout, STALL_US) / 2) {
+        return;
+    }
+
+    struct raft_outage_callback *callback =
+        &outages->callbacks[outages->callbacks_count++ % RAFT_OUTAGE_CALLBACKS];
+    *callback = (struct raft_outage_callback){
+        .node = event->node,
+        .begin_us = event->time - MIN(event->time, event->callback.began_ago_us),
+        .took_us = event->callback.took_us};
+    memcpy(callback->name, event->data.kind, sizeof callback->name - 1);
+
+    /* It is reported when it returns, and the outage may be over by then. */
+    for (size_t i = outages->count;
+         i > 0 && outages->list[i - 1].end.cluster_us > callback->begin_us; i--) {
+        blame_callback(outages, &outages->list[i - 1]);
+    }
+}
+
 /* -- joining ------------------------------------------------------------------------------------*/
 
 /* Joins a part into `whole`, which gets the earlier beginning of the two, and normally its
@@ -86,6 +143,7 @@ static void close_outage(struct raft_outages *outages, struct raft_instant end,
     outage->ending = ending;
     outage->new_leader = new_leader;
     outages->is_open = false;
+    blame_callback(outages, outage);
 
     /* All of it was in a freeze. */
     if (raft_outage_us(outage) == 0) {
@@ -349,6 +407,9 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
         return;
     }
 
+    if (event->data.change == RAFT_SHM_CHANGE_SLOW_CALLBACK) {
+        take_callback(outages, reading, event);
+    }
     if (succession->has_recovered) {
         take_recovery(outages, succession, reading);
     }
@@ -455,6 +516,7 @@ static bool find_present(const struct raft_outages *outages,
 
     present->end = now;
     present->ending = RAFT_OUTAGE_LASTS;
+    blame_callback(outages, present);
     return true;
 }
 

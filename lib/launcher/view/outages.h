@@ -34,6 +34,16 @@ enum raft_outage_ending {
 #undef X
 };
 
+/* A callback of an embedding program that has blocked its node. */
+struct raft_outage_callback {
+    raft_id node; /* 0 = none */
+    char name[RAFT_FAULT_KIND];
+    raft_time begin_us;
+    uint64_t took_us;
+};
+
+enum { RAFT_OUTAGE_CALLBACKS = 16 };
+
 struct raft_outage_cause {
     raft_id leader;                    /* at the beginning */
     bool is_stall;                     /* the leader worked, but writes waited */
@@ -42,8 +52,9 @@ struct raft_outage_cause {
     enum raft_shm_stall_reason reason; /* of a stall */
     uint32_t nodes_count;              /* to which that reason applies; 0 = not known */
     raft_id nodes[RAFT_NODES_MAX];
-    uint64_t no_majority_us;     /* the most of any interruption within the outage */
-    struct raft_absence absence; /* the longest one within the outage */
+    uint64_t no_majority_us;              /* the most of any interruption within the outage */
+    struct raft_absence absence;          /* the longest one within the outage */
+    struct raft_outage_callback callback; /* that explains the loss or the stall */
 };
 
 struct raft_outage {
@@ -63,6 +74,9 @@ struct raft_outages {
                                  its older half */
     bool is_open;
     struct raft_outage open; /* has no end yet */
+
+    struct raft_outage_callback callbacks[RAFT_OUTAGE_CALLBACKS]; /* the newest ones: a ring */
+    size_t callbacks_count;
 
     struct raft_leadership leader; /* the next four are about this one */
     bool ignores_stalls;           /* it has not said that it reports them all */

@@ -10,9 +10,9 @@
 #include "base/text.h"
 
 /* The context of a visit is const, so it points to the results. */
-struct keeper_search {
-    pid_t adapter;
-    pid_t *keeper;         /* 0 = none found yet */
+struct child_search {
+    pid_t parent;
+    pid_t *child;          /* 0 = none found yet */
     uint64_t *start_ticks; /* of that process */
 };
 
@@ -24,17 +24,44 @@ struct sum {
 /* The commands of probes have keepers too, but they start after the server. */
 static void choose_oldest_child(pid_t pid, const void *context)
 {
-    const struct keeper_search *search = context;
-    if (raft_process_parent(pid) != search->adapter) {
+    const struct child_search *search = context;
+    if (raft_process_parent(pid) != search->parent) {
         return;
     }
 
     char state = 0;
     uint64_t ticks = 0;
     if (raft_process_read_state(pid, &state, &ticks) && ticks < *search->start_ticks) {
-        *search->keeper = pid;
+        *search->child = pid;
         *search->start_ticks = ticks;
     }
+}
+
+/* Returns 0 if the process has no child. */
+static pid_t find_oldest_child(pid_t parent)
+{
+    pid_t child = 0;
+    uint64_t start_ticks = UINT64_MAX;
+    raft_process_visit_below(parent, choose_oldest_child,
+                             &(struct child_search){parent, &child, &start_ticks});
+    return child;
+}
+
+pid_t raft_usage_find_program(const struct raft_view *view, const struct raft_view_node *node)
+{
+    pid_t pid = (pid_t)node->service.pid;
+    enum raft_kind kind = raft_view_kind(view);
+    if (!raft_kinds[kind].runs_program || raft_process_state(pid, node->service.start_ticks) == 0) {
+        return 0;
+    }
+
+    /* An embedded node names its own process, which a script may have started. */
+    if (kind == RAFT_KIND_EMBEDDED) {
+        return node->node.incarnation == node->service.incarnation ? (pid_t)node->node.pid : 0;
+    }
+
+    pid_t keeper = find_oldest_child(pid);
+    return keeper != 0 ? find_oldest_child(keeper) : 0;
 }
 
 static void add_process(pid_t pid, const void *context)
@@ -72,10 +99,7 @@ bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *
         return raft_process_read_usage(pid, usage);
     }
 
-    pid_t keeper = 0;
-    uint64_t start_ticks = UINT64_MAX;
-    raft_process_visit_below(pid, choose_oldest_child,
-                             &(struct keeper_search){pid, &keeper, &start_ticks});
+    pid_t keeper = find_oldest_child(pid);
     if (keeper == 0) {
         return false;
     }

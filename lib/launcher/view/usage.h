@@ -20,4 +20,7 @@ bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *
 /* Writes "4.2 MiB", "312 MiB" or "1.5 GiB". */
 void raft_usage_memory_text(uint64_t memory_bytes, char *text, size_t bytes);
 
+/* Returns the process of the user's program, below its wrapper; 0 = the node runs none. */
+pid_t raft_usage_find_program(const struct raft_view *view, const struct raft_view_node *node);
+
 #endif

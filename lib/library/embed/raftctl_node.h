@@ -133,7 +133,8 @@ struct raftctl_config {
 
     /* Returns a hash of the state, which the nodes compare instead of a hash of all results. Equal
      * states must have equal digests, in all versions of the program; 0 = do not compare. It is
-     * called after every entry, so keep a running value. Optional. */
+     * called after every entry, so keep a running value. A node ends if its digest after restore is
+     * not the one at the snapshot. Optional. */
     uint64_t (*digest)(void *context);
 
     /* Reports a change in the cluster, possibly before raftctl_open has returned. It may call the
@@ -149,8 +150,8 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 /* Starts a node. NULL: it cannot start, and why says what is wrong, where, and what to do. */
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);
 
-/* Ends the node, and frees it. A leader first finishes its commands and hands over, and waits at
- * most 4 s for that. Commands that remain get RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED. */
+/* Ends the node, and frees it. It first waits at most 4 s for its open commands, and a leader hands
+ * over. Commands that remain get RAFTCTL_UNKNOWN, RAFTCTL_BUSY or RAFTCTL_CLOSED. */
 void raftctl_close(struct raftctl_node *node);
 
 /* Runs a command, on any node: if this one does not lead, the leader gets the command. *bytes is

@@ -149,6 +149,18 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
            (fate == RAFT_GATE_DELIVER || (fate == RAFT_GATE_LOSE && input->can_be_lost));
 }
 
+void raft_gate_drop_requests(struct raft_gate *gate, const struct raft_gate_input_ops *ops)
+{
+    struct raft_gate_input *next = gate->queues[RAFT_GATE_REQUEST].first;
+    while (next != NULL) {
+        struct raft_gate_input *input = next;
+        next = input->after;
+        if (input->ops == ops) {
+            raft_gate_drop(gate, input);
+        }
+    }
+}
+
 void raft_gate_drop(struct raft_gate *gate, struct raft_gate_input *input)
 {
     raft_gate_take(gate, input);

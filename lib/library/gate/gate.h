@@ -105,6 +105,8 @@ bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input);
 
 /* Drops an input that waits. */
 void raft_gate_drop(struct raft_gate *gate, struct raft_gate_input *input);
+/* Drops the requests that wait and have these functions. */
+void raft_gate_drop_requests(struct raft_gate *gate, const struct raft_gate_input_ops *ops);
 /* Drops the messages of a stream that wait; NULL = of all streams. */
 void raft_gate_drop_stream(struct raft_gate *gate, const void *stream);
 

@@ -10,9 +10,10 @@
  * 4. Without a majority, the leader reports the difference when all members are heard or a wait is
  *    over. It then blames no node.
  *
- * A diverged node still stores entries and votes. It does not lead, answer from its state, or send
- * snapshots. This lasts, also after a restart, until a leader finds the states equal or a snapshot
- * of another node replaces the state. Then the observers' differs() is called with is_over.
+ * A diverged node still stores entries and votes. It does not lead, answer linearizable reads, or
+ * send snapshots. This lasts, also after a restart, until a leader finds the states equal or a
+ * snapshot of another node replaces the state. Then the observers' differs() is called with
+ * is_over.
  *
  * A peer that says that it came back without its data is reported as a difference too.
  *

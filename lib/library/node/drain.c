@@ -74,6 +74,24 @@ void raft_node_drain_expire(struct raft_node *base)
     }
 }
 
+bool raft_node_drain_awaits_leader(const struct raft_node *base)
+{
+    if (base->kind != &raft_native_kind) {
+        return false;
+    }
+
+    const struct raft_native *node = raft_native_of(base);
+    if (node->forwards.count == 0 || raft_node_drain_refuses(node)) {
+        return false;
+    }
+
+    /* Without a leader, commands that were never sent can be refused at once. */
+    struct raft_status status;
+    raft_status(node->core, &status);
+    bool may_have_run = node->forwards.batch > 0 && node->forwards.copies != RAFT_FORWARD_NONE;
+    return status.leader != 0 || may_have_run;
+}
+
 bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_drain *drain = &node->drain;

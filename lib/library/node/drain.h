@@ -27,13 +27,16 @@ struct raft_drain {
     struct raft_effect held; /* sends the newest TimeoutNow */
 };
 
-/* The next two functions are for the host. They ignore other kinds of nodes (kind.h). */
+/* The next three functions are for the host. They ignore other kinds of nodes (kind.h). */
 
 /* Makes the node refuse commands whenever it leads. Returns false for another kind of node. */
 bool raft_node_drain_for_stop(struct raft_node *base);
 
 /* Lets the current transfer proceed even if commands are pending. */
 void raft_node_drain_expire(struct raft_node *base);
+
+/* Returns whether a forwarded command is open that a leader is expected to answer. */
+bool raft_node_drain_awaits_leader(const struct raft_node *base);
 
 /* Must see each effect before it is executed. Returns true if it has held the effect back. */
 bool raft_node_drain_intercept(struct raft_native *node, const struct raft_effect *effect);

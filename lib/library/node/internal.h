@@ -126,6 +126,7 @@ struct raft_native {
     struct raft_snapshot stored;  /* the newest durable one */
     struct raft_config_at loaded; /* the configuration of the snapshot found at the start */
     struct raft_node_recovery recovery;
+    struct raft_node_verify verify;
     struct raft_node_full_peer full_peer;
     struct raft_node_taking taking;
     struct raft_node_fetch fetch;

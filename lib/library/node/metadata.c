@@ -12,12 +12,13 @@
 
 /* Metadata is a list of notes (raft/config.h): member id u32 (little endian), kind u8, size u8 and
  * the content. ENDPOINT and HTTP have an address as text. FOLDER has the id of a voter's data
- * folder. FOUNDING has the id of the cluster's bootstrap, and is stored with the first member. */
-enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4 };
+ * folder. FOUNDING has the id of the cluster's bootstrap, and is stored with the first member.
+ * DIGEST has an index and a digest. It is stored with the last member, so that it sorts last. */
+enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4, DIGEST = UINT8_MAX };
 enum { NUMBER_NOTE_BYTES = RAFT_CONFIG_NOTE_HEAD + 8 }; /* of a FOLDER or FOUNDING note */
 enum { TEXT_MAX = 72 };                                 /* "[" host "]:" port */
 _Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE_BYTES) * RAFT_NODES_MAX +
-                       NUMBER_NOTE_BYTES <=
+                       NUMBER_NOTE_BYTES + RAFT_METADATA_DIGEST_BYTES <=
                    RAFT_CONFIG_NOTES_MAX,
                "there is room for all notes of each member");
 
@@ -126,6 +127,35 @@ uint32_t raft_metadata_read_endpoints(struct raft_span metadata,
     }
 
     return count;
+}
+
+void raft_metadata_write_digest(const struct raft_config *config, struct raft_digest digest,
+                                uint8_t note[RAFT_METADATA_DIGEST_BYTES])
+{
+    uint8_t content[8 + 8];
+    (void)raft_bytes_put(raft_bytes_put(content, digest.index, 8), digest.digest, 8);
+
+    raft_id last = config->members[config->count - 1].id;
+    (void)write_note(note, &(struct config_note){last, DIGEST, {content, sizeof content}});
+}
+
+struct raft_digest raft_metadata_take_digest(struct raft_span *metadata)
+{
+    struct config_note last = {.kind = 0};
+    for (struct raft_span rest = *metadata; pop_note(&rest, &last);) {
+    }
+
+    if (last.kind != DIGEST) {
+        return (struct raft_digest){.digest = 0};
+    }
+
+    metadata->bytes -= RAFT_CONFIG_NOTE_HEAD + last.content.bytes;
+    if (last.content.bytes != 8 + 8) {
+        return (struct raft_digest){.digest = 0};
+    }
+
+    const uint8_t *content = last.content.data;
+    return (struct raft_digest){raft_bytes_get(content, 8), raft_bytes_get(content + 8, 8)};
 }
 
 void raft_metadata_read_folders(struct raft_span metadata, struct raft_voter_folders *voter_folders)

@@ -60,6 +60,15 @@ void raft_metadata_list_finish(struct raft_metadata_list *metadata);
 uint32_t raft_metadata_read_endpoints(struct raft_span metadata,
                                       struct raft_member_place places[RAFT_NODES_MAX]);
 
+/* The head of a snapshot may end with a note that has the digest of its state (snapshot/image.h).
+ */
+enum { RAFT_METADATA_DIGEST_BYTES = RAFT_CONFIG_NOTE_HEAD + 8 + 8 };
+void raft_metadata_write_digest(const struct raft_config *config, struct raft_digest digest,
+                                uint8_t note[RAFT_METADATA_DIGEST_BYTES]);
+
+/* Removes that note from the metadata. Returns a digest of 0 if there is none. */
+struct raft_digest raft_metadata_take_digest(struct raft_span *metadata);
+
 void raft_metadata_read_folders(struct raft_span metadata,
                                 struct raft_voter_folders *voter_folders);
 

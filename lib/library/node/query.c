@@ -40,6 +40,7 @@ void raft_node_read_request(struct raft_native *node, const struct raft_packet *
     if (request->read == RAFT_READ_LOCAL && !raft_node_has_state(node)) {
         raft_node_reply(node, &read.caller, &(struct raft_reply){.status = RAFT_REPLY_BUSY});
     } else if (request->read == RAFT_READ_LOCAL) {
+        read.is_local = true;
         answer_read(node, &read, request->command);
     } else {
         add_read(node, &read, request->command);
@@ -243,6 +244,17 @@ static void redirect_read(struct raft_native *node, const struct raft_waiting_re
     raft_node_reply(node, &read->caller, &reply);
 }
 
+static bool may_answer(const struct raft_native *node, const struct raft_waiting_read *read)
+{
+    /* The state is wrong, or may belong to another history. */
+    if (node->verify.mismatch != 0 || raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
+        return false;
+    }
+
+    /* A local read asks for this node's own state, which is how a divergence is investigated. */
+    return read->is_local || !raft_node_has_diverged(node);
+}
+
 static void answer_read(struct raft_native *node, const struct raft_waiting_read *read,
                         struct raft_span command)
 {
@@ -254,9 +266,7 @@ static void answer_read(struct raft_native *node, const struct raft_waiting_read
         .term = node->applied_term,
     };
 
-    /* A node that may have a wrong state, or the data of another history, must not answer from
-     * it. */
-    if (raft_node_has_diverged(node) || raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
+    if (!may_answer(node, read)) {
         redirect_read(node, read);
         return;
     }

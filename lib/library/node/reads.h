@@ -16,6 +16,7 @@ struct raft_waiting_read {
     uint8_t *command; /* owned */
     uint32_t command_bytes;
     raft_index index; /* the app must have applied it; 0 = not known yet */
+    bool is_local;    /* of the node's present state, so it never waits */
     bool is_probe;    /* the app is not asked */
     uint8_t repeats;  /* how often its index is requested again after a refusal */
 };

@@ -5,11 +5,12 @@
  *   bootstrap (node/wait.h).
  * - The app never finishes a snapshot, or the stored snapshot is damaged.
  *
- * A node can log its problems in an error file (errors.h). Four files in the same folder keep
+ * A node can log its problems in an error file (errors.h). Five files in the same folder keep
  * problems across restarts. Each begins with a number:
  * - data_lost: the last lost entry.
  * - state_differs: the entry after which the state differed.
  * - other_history: the founding of a recovered node that has heard another history.
+ * - digest_waived: the index of a snapshot whose digest is not checked (node/digest.h).
  * - commit_lost: the id of the data folder. The reason why the node has ended follows.
  *
  * After a user has edited a node, differences are expected and are not reported. A node
@@ -26,16 +27,18 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "log/origin.h"
+#include "node/digest.h"
 #include "raft/config.h"
 #include "server/internal.h"
+#include "shm/app_notes.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
-#include "shm/notes.h"
 
 enum { KEY_DROPS = 3 }; /* so many dropped messages show that the others have another key */
 
 static const char lost_file[] = "data_lost";
 static const char differs_file[] = "state_differs";
+static const char waiver_file[] = "digest_waived";
 static const char rival_file[] = "other_history";
 
 /* Writes the path of a file beside the error file. Returns false if there is no such folder. */
@@ -66,10 +69,11 @@ static void write_number_file(const struct raft_server *server, const char *name
 
     if (make_path(server, name, path) &&
         !raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
-        raft_errors_say(server->errors, RAFT_LINE_ERROR,
-                        "cannot write %s: %s; after a restart, the node will not remember that its "
-                        "data is suspect",
-                        path, strerror(errno));
+        raft_errors_say(
+            server->errors, RAFT_LINE_ERROR,
+            "cannot write %s: %s; after a restart, the node will not remember that its %s", path,
+            strerror(errno),
+            name == waiver_file ? "snapshot's digest is outdated" : "data is suspect");
     }
 }
 
@@ -89,11 +93,18 @@ static bool is_edited(const struct raft_server *server)
            (raft_shm_cluster_read(server->options.shm, &cluster) && cluster.edited != 0);
 }
 
+/* Writes an event for a text that has been logged. */
 static void publish(struct raft_server *server, const char *text)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     raft_shm_event_set_text(&event, text);
-    (void)raft_server_publish_event(&server->publisher, &event);
+
+    /* The logger of server/embed.h gets every event, and programs may rely on that. */
+    if (server->has_callbacks) {
+        raft_server_publish_logged(&server->publisher, &event);
+    } else {
+        (void)raft_server_publish_event(&server->publisher, &event);
+    }
 }
 
 /* A loss or a difference of this node is over: removes its file, and reports the end. */
@@ -200,8 +211,50 @@ static uint64_t read_folder_id(const struct raft_server *server)
     return raft_log_label(server->options.log, &label) == RAFT_OK ? label.folder : 0;
 }
 
+bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes)
+{
+    raft_index index = raft_node_digest_mismatch(server->node);
+    if (index == 0) {
+        return false;
+    }
+
+    raft_text_format(message, message_bytes,
+                     "restore did not rebuild the state that snapshot saved at entry %" PRIu64
+                     ": the digest differs. Fix these callbacks. If digest itself has changed, as "
+                     "for an older backup, first run a version whose digest returns 0",
+                     index);
+
+    char note[RAFT_SHM_DETAIL];
+    raft_text_format(note, sizeof note, "n%u has ended: %s", server->publisher.record.id, message);
+    (void)raft_shm_note_write_once(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
+                                   RAFT_SHM_CONTRADICTED_STATE,
+                                   note); /* A private table has none. */
+    return true;
+}
+
+void raft_server_recall_waiver(struct raft_server *server)
+{
+    server->waiver = read_number_file(server, waiver_file);
+    raft_node_digest_recall_waived(server->node, server->waiver);
+}
+
+void raft_server_store_waiver(struct raft_server *server)
+{
+    raft_index index = server->has_callbacks ? raft_node_digest_waived(server->node) : 0;
+    if (index == server->waiver) {
+        return;
+    }
+
+    server->waiver = index;
+    if (index != 0) {
+        write_number_file(server, waiver_file, index, "");
+    } else {
+        remove_file(server, waiver_file);
+    }
+}
+
 /* The node must end. Here RAFT_CORRUPT means that a leader contradicts its committed entries, and
- * RAFT_VERSION that the app cannot load the stored snapshot. Other errors are those of the log. */
+ * RAFT_VERSION that the app cannot restore a snapshot. Other errors are those of the log. */
 static void note_failed(void *context, enum raft_error error, const char *why)
 {
     struct raft_server *server = context;
@@ -218,6 +271,13 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         server->publisher.contradicted =
             (struct raft_last){.index = status.core.commit, .term = status.core.term};
         server->publisher.is_dirty = true;
+        return;
+    }
+
+    char mismatch[RAFT_SHM_FAILURE];
+    if (raft_server_report_mismatch(server, mismatch, sizeof mismatch)) {
+        raft_server_fail(server, RAFT_TROUBLE_STATE_DIFFERS, RAFT_CORRUPT, mismatch);
+        publish(server, mismatch);
         return;
     }
 

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/random.h"
+#include "base/standard_fds.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "log/directory.h"
@@ -375,6 +376,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
 
     enum raft_error error = check_config(config, parts->names, message, message_bytes);
     if (error == RAFT_OK) {
+        raft_standard_fds_open();
         error = check_descriptors(message, message_bytes);
     }
     if (error != RAFT_OK) {

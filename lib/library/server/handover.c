@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * A node that is asked to stop goes through three phases, and skips those with nothing to wait for:
+ * A node that is asked to stop goes through four phases, and skips those with nothing to wait for:
  *
- *     draining --> transferring --> sending --> exit
+ *     draining --> transferring --> forwarding --> sending --> exit
  *
  * A leader starts its transfer at once, but the node holds it back while it drains (node/drain.h).
  * In real time, all phases together take at most RAFT_DRAIN_MS, and the wait for the successor at
  * most RAFT_HANDOVER_MS.
+ *
+ * Before a wrapper sends SIGTERM to a program, its node "yields": it goes through the same phases,
+ * but keeps running, so that the program can finish its work. During that "shutdown" the node ends
+ * only if commands cannot commit any more, because the program may wait for them.
  */
 #include <sys/param.h>
 
@@ -14,6 +18,7 @@
 #include "base/units.h"
 #include "node/drain.h"
 #include "server/internal.h"
+#include "server/wrapper.h"
 #include "shm/limits.h"
 
 _Static_assert(2 * RAFT_DRAIN_MS <= RAFT_STOP_MS, "it ends before SIGKILL");
@@ -107,6 +112,14 @@ static uint64_t advance(struct raft_server *server)
             awaits_successor(server, &status.core)) {
             return POLL_NS;
         }
+        server->handover.phase = RAFT_HANDOVER_FORWARDING;
+    }
+
+    if (server->handover.phase == RAFT_HANDOVER_FORWARDING) {
+        if (has_time && !server->handover.keeps_running &&
+            raft_node_drain_awaits_leader(server->node)) {
+            return POLL_NS;
+        }
         server->handover.phase = RAFT_HANDOVER_SENDING;
     }
 
@@ -118,6 +131,14 @@ static uint64_t advance(struct raft_server *server)
     return 0;
 }
 
+static void begin_phases(struct raft_server *server, enum raft_handover_phase first)
+{
+    uint64_t now = raft_clock_ns();
+    server->handover.phase = first;
+    server->handover.deadline = now + find_limit_ns(server);
+    server->handover.transfer_deadline = now + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
+}
+
 /* Returns true if the server must run on for a while, false if it must stop now. */
 static bool begin_leaving(struct raft_server *server, bool hands_over)
 {
@@ -126,12 +147,9 @@ static bool begin_leaving(struct raft_server *server, bool hands_over)
         return false;
     }
 
-    uint64_t now = raft_clock_ns();
     bool drains = raft_node_drain_for_stop(server->node);
-    server->handover.phase = drains ? RAFT_HANDOVER_DRAINING : RAFT_HANDOVER_TRANSFERRING;
+    begin_phases(server, drains ? RAFT_HANDOVER_DRAINING : RAFT_HANDOVER_TRANSFERRING);
     server->handover.to = hands_over ? start_transfer(server) : 0;
-    server->handover.deadline = now + find_limit_ns(server);
-    server->handover.transfer_deadline = now + (uint64_t)RAFT_HANDOVER_MS * NS_PER_MS;
 
     (void)advance(server); /* The next turn decides how long to sleep. */
     return server->handover.phase != RAFT_HANDOVER_NONE;
@@ -154,10 +172,76 @@ bool raft_handover_on_signal(struct raft_server *server)
     return runs_on;
 }
 
+void raft_handover_on_yield(struct raft_server *server)
+{
+    if (server->handover.phase != RAFT_HANDOVER_NONE) {
+        return;
+    }
+
+    raft_server_turn_begin(server); /* may find that the node is frozen */
+    server->handover.keeps_running = true;
+    server->handover.to = raft_gate_is_closed(server->gate) ? 0 : start_transfer(server);
+
+    /* Without a transfer, the node goes on accepting commands, so they would never drain. */
+    begin_phases(server, server->handover.to != 0 ? RAFT_HANDOVER_DRAINING : RAFT_HANDOVER_SENDING);
+    raft_server_turn_end(server);
+}
+
+static void begin_shutdown(struct raft_server *server)
+{
+    server->handover.keeps_running = false;
+    server->shutdown.has_begun = true;
+    server->shutdown.progress_ns = raft_clock_ns();
+    raft_wrapper_report(server->wrapper, RAFT_WRAPPER_YIELDED, 0, "");
+}
+
+static bool lacks_majority(const struct raft_server *server, const struct raft_config *config)
+{
+    uint32_t down = 0;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        struct raft_shm_service service;
+        if (raft_shm_service_read(server->options.shm, slot, &service) &&
+            service.process == RAFT_SHM_PROCESS_DOWN &&
+            (raft_config_flags(config, service.id) & RAFT_MEMBER_VOTER) != 0) {
+            down++;
+        }
+    }
+
+    return 2 * down >= raft_config_count(config, RAFT_MEMBER_VOTER);
+}
+
+/* Returns whether the commands of a program that shuts down can still be expected to commit. */
+static bool watch_shutdown(struct raft_server *server)
+{
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
+    if (raft_gate_is_closed(server->gate) || lacks_majority(server, &status.core.config)) {
+        return false;
+    }
+
+    /* Other obstacles, such as a partition, show only by a lack of progress. */
+    uint64_t now = raft_clock_ns();
+    bool waits = status.core.leader == 0 || status.clients > 0 ||
+                 raft_node_drain_awaits_leader(server->node);
+    if (!waits || status.applied != server->shutdown.applied) {
+        server->shutdown.applied = status.applied;
+        server->shutdown.progress_ns = now;
+    }
+
+    return now - server->shutdown.progress_ns < (uint64_t)RAFT_DRAIN_MS * NS_PER_MS;
+}
+
 /* The program has called raft_server_quit(). Only a server with `forward` (embed.h) hands over,
  * as raftctl_close() promises; the others only drain. */
 void raft_handover_on_quit(struct raft_server *server)
 {
+    /* A node that is yielding completes its phases, and then ends. */
+    if (server->handover.keeps_running) {
+        server->handover.keeps_running = false;
+        server->handover.phase = RAFT_HANDOVER_DRAINING;
+        (void)raft_node_drain_for_stop(server->node); /* It is of our own kind. */
+    }
+
     if (server->handover.phase == RAFT_HANDOVER_NONE &&
         !begin_leaving(server, server->options.node.forwards)) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
@@ -166,12 +250,23 @@ void raft_handover_on_quit(struct raft_server *server)
 
 uint64_t raft_handover_turn(struct raft_server *server, uint64_t sleep_ns)
 {
-    if (server->handover.phase == RAFT_HANDOVER_NONE || server->stopping) {
+    if (server->stopping) {
         return sleep_ns;
     }
 
-    uint64_t pause_ns = advance(server);
+    if (server->shutdown.has_begun && !watch_shutdown(server)) {
+        raft_server_stop(server, RAFT_SHM_EXIT_STOP);
+        return sleep_ns;
+    }
+
     if (server->handover.phase == RAFT_HANDOVER_NONE) {
+        return server->shutdown.has_begun ? MIN(sleep_ns, POLL_NS) : sleep_ns;
+    }
+
+    uint64_t pause_ns = advance(server);
+    if (server->handover.phase == RAFT_HANDOVER_NONE && server->handover.keeps_running) {
+        begin_shutdown(server);
+    } else if (server->handover.phase == RAFT_HANDOVER_NONE) {
         raft_server_stop(server, RAFT_SHM_EXIT_STOP);
     }
     return MIN(sleep_ns, pause_ns);

@@ -2,8 +2,17 @@
 /* The hooks of a server for lib/library/embed. */
 #include "server/program.h"
 
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/units.h"
 #include "node/digest.h"
 #include "server/internal.h"
+#include "shm/app_notes.h"
+
+/* The rate limit for events about callbacks that are too short to cause an election. */
+enum { SLOW_BURST = 8, SLOW_INTERVAL_US = 5000000 };
 
 void raft_server_watch_turns(struct raft_server *server, raft_server_turn_watcher watcher,
                              void *context)
@@ -17,6 +26,53 @@ void raft_server_describe_digest(struct raft_server *server, enum raft_server_di
     server->compares_results = digest == RAFT_DIGEST_OF_RESULTS;
     if (digest == RAFT_DIGEST_OF_STATE) {
         raft_node_digest_app_only(server->node);
+    }
+
+    server->has_callbacks = true;
+    server->watchdog.slowest = &server->slow;
+    raft_server_recall_waiver(server);
+
+    char note[32];
+    raft_text_format(note, sizeof note, "{\"" RAFT_SHM_HAS_DIGEST "\":%s}",
+                     server->compares_results ? "false" : "true");
+
+    /* A private table has no notes. */
+    (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_COVERAGE, server->options.slot,
+                              note);
+}
+
+void raft_server_report_slow(struct raft_server *server)
+{
+    if (server->slow.ms == 0) {
+        return;
+    }
+
+    const struct raft_slow_callback slow = server->slow;
+    server->slow.ms = 0;
+
+    bool is_severe = slow.ms * US_PER_MS >= server->options.node.core.election_timeout / 2;
+    if (!is_severe && !raft_server_take_quota(&server->slow_used_until, server->now, SLOW_BURST,
+                                              SLOW_INTERVAL_US)) {
+        return;
+    }
+
+    /* The program knows "app.apply" as "apply". */
+    const char *dot = strchr(slow.name, '.');
+    uint64_t ago_ns = raft_watchdog_begin(&server->watchdog) - slow.began_ns;
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER,
+        .callback = {.took_us = slow.ms * US_PER_MS, .began_ago_us = ago_ns / NS_PER_US},
+        .data.change = RAFT_SHM_CHANGE_SLOW_CALLBACK};
+    raft_text_format(event.data.kind, sizeof event.data.kind, "%s",
+                     dot != NULL ? dot + 1 : slow.name);
+    raft_text_format(event.text, sizeof event.text,
+                     "the %s callback blocked the node for %" PRIu64 " ms", event.data.kind,
+                     slow.ms);
+    raft_server_publish_logged(&server->publisher, &event);
+
+    /* Without raftctl and without a logger, no event reaches stderr. */
+    if (is_severe && server->options.silent && server->options.lines.write == NULL) {
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", event.text);
     }
 }
 

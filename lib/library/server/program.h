@@ -19,6 +19,9 @@ void raft_server_watch_turns(struct raft_server *server, raft_server_turn_watche
 enum raft_server_digest { RAFT_DIGEST_OF_STATE, RAFT_DIGEST_OF_RESULTS };
 void raft_server_describe_digest(struct raft_server *server, enum raft_server_digest digest);
 
+/* At the end of each turn: writes an event if a callback of the program has been slow. */
+void raft_server_report_slow(struct raft_server *server);
+
 /* Writes a line to the program's log. */
 void raft_server_say(const struct raft_server *server, enum raft_line_level level,
                      const char *text);

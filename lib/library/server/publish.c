@@ -51,6 +51,10 @@ static void log_event(const struct raft_server_publisher *publisher,
         return;
     }
 
+    if (publisher->lines.write != NULL && publisher->is_logged) {
+        return;
+    }
+
     raft_shm_event_text(event, text, sizeof text);
     if (publisher->lines.write != NULL) {
         publisher->lines.write(publisher->lines.context, RAFT_LINE_EVENT, event->node, text);
@@ -77,6 +81,14 @@ uint64_t raft_server_publish_event(struct raft_server_publisher *publisher,
     publisher->is_dirty = true;
     log_event(publisher, &own_event);
     return raft_shm_event_write(publisher->shm, publisher->slot, &own_event);
+}
+
+void raft_server_publish_logged(struct raft_server_publisher *publisher,
+                                const struct raft_shm_event *event)
+{
+    publisher->is_logged = true;
+    (void)raft_server_publish_event(publisher, event);
+    publisher->is_logged = false;
 }
 
 /* A probe may show a role or a leader without a term. */

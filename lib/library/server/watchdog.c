@@ -42,6 +42,7 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
     }
 
     watchdog->errors = errors;
+    watchdog->slowest = NULL;
 }
 
 uint64_t raft_watchdog_begin(const void *context)
@@ -57,6 +58,12 @@ void raft_watchdog_end(const void *context, uint64_t begin, const char *name)
     uint64_t ms = (now - begin) / NS_PER_MS;
     if (ms <= watchdog->bound_ms) {
         return;
+    }
+
+    struct raft_slow_callback *slowest = watchdog->slowest;
+    if (slowest != NULL && ms > slowest->ms) {
+        *slowest = (struct raft_slow_callback){.began_ns = begin, .ms = ms};
+        (void)snprintf(slowest->name, sizeof slowest->name, "%s", name);
     }
 
     char text[RAFT_ERROR_TEXT];

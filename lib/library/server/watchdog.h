@@ -10,10 +10,17 @@
 #include "app/watched.h"
 #include "server/errors.h"
 
+struct raft_slow_callback {
+    char name[24];
+    uint64_t began_ns;
+    uint64_t ms; /* 0 = there was none */
+};
+
 struct raft_server_watchdog {
     struct raft_server_clock clock;
     uint64_t bound_ms;
-    struct raft_server_errors *errors; /* borrowed */
+    struct raft_server_errors *errors;  /* borrowed */
+    struct raft_slow_callback *slowest; /* is replaced by each slower one; NULL = not wanted */
 };
 
 /* Fields of patience that are 0 stand for the default: 50 ms of the monotonic clock. */

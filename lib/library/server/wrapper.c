@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/forks.h"
 #include "base/text.h"
@@ -190,6 +191,26 @@ enum raft_error raft_wrapper_open_server(struct raft_wrapper *wrapper, struct ra
     (*server)->table = parts.options.shm;
     (*server)->wrapper = wrapper;
     return RAFT_OK;
+}
+
+bool raft_wrapper_send_line(const struct raft_wrapper *wrapper, const char *text)
+{
+    struct raft_wrapper_report report = {.event = RAFT_WRAPPER_LINE};
+    size_t length = strlen(text);
+    if (length >= sizeof report.text) {
+        return false;
+    }
+
+    memcpy(report.text, text, length + 1);
+    size_t bytes = offsetof(struct raft_wrapper_report, text) + length;
+    return send(wrapper->fd, &report, bytes, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
+}
+
+void raft_wrapper_print_line(raft_id id, const char *text)
+{
+    char now[32];
+    raft_clock_text(raft_shm_realtime(), true, now, sizeof now);
+    (void)fprintf(stderr, "%s n%u: %s\n", now, id, text);
 }
 
 void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_event event,

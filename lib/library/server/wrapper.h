@@ -11,10 +11,12 @@
  *     raft_settings, with the bound socket  ->
  *                                           <-  report STARTED or FAILED
  *     orders, one byte each                 ->
+ *                                           <-  report YIELDED, after the order YIELD
  *                                           <-  report ENDED
  *
  * Signals belong to the program, so the wrapper turns those of the supervisor into orders. The
  * report has the same layout in all versions, because it must be able to say that they differ.
+ * A LINE may come at any time. It ends with its text, and older wrappers ignore so short a report.
  */
 #ifndef RAFT_SERVER_WRAPPER_H
 #define RAFT_SERVER_WRAPPER_H
@@ -27,11 +29,21 @@
 #define RAFT_WRAPPER_VARIABLE "RAFTCTL_WRAPPER"
 
 enum raft_wrapper_order {
-    RAFT_WRAPPER_WAKE = 'w', /* read the table again, as for SIGUSR1 */
-    RAFT_WRAPPER_STOP = 's'  /* drain, hand over and stop, as for SIGTERM */
+    RAFT_WRAPPER_WAKE = 'w',  /* read the table again, as for SIGUSR1 */
+    RAFT_WRAPPER_YIELD = 'y', /* hand over, but keep running */
+    RAFT_WRAPPER_STOP = 's'   /* drain, hand over and stop, as for SIGTERM */
 };
 
-enum raft_wrapper_event { RAFT_WRAPPER_STARTED = 1, RAFT_WRAPPER_FAILED, RAFT_WRAPPER_ENDED };
+enum raft_wrapper_event {
+    RAFT_WRAPPER_STARTED = 1,
+    RAFT_WRAPPER_FAILED,
+    RAFT_WRAPPER_ENDED,
+    RAFT_WRAPPER_YIELDED,
+    RAFT_WRAPPER_LINE
+};
+
+/* The code of STARTED. The library of 0.9 sends 0, and knows only WAKE and STOP. */
+enum { RAFT_WRAPPER_CAN_YIELD = 1 };
 
 struct raft_wrapper_report {
     uint32_t event; /* enum raft_wrapper_event */
@@ -65,6 +77,13 @@ enum raft_error raft_wrapper_open_server(struct raft_wrapper *wrapper, struct ra
                                          const struct raft_server_lines *lines,
                                          struct raft_server **server, char *message,
                                          size_t message_bytes) RAFT_MUST_USE;
+
+/* Offers a line for the node's log, which the program may have printed too. False: it was not sent.
+ */
+bool raft_wrapper_send_line(const struct raft_wrapper *wrapper, const char *text);
+
+/* Writes a line of the node's log to stderr. */
+void raft_wrapper_print_line(raft_id id, const char *text);
 
 /* These two accept NULL for the wrapper. */
 void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_event event,

@@ -71,9 +71,10 @@ const char *raft_shm_event_type_name(uint32_t type);
     X(BEGUN, 97, "begun", "")         /* CLUSTER: the run begins, with these members */            \
     X(CLIENT, 112, "client", "")      /* CLUSTER: `exec` has named a new client */                 \
     X(STALLED, 128, "stalled", "")    /* CAUSE: writes have waited at this leader for long */      \
-    X(UNSTALLED, 129, "unstalled", "")   /* CAUSE: that wait has ended */                          \
-    X(READY, 130, "ready", "")           /* CLUSTER: this new leader takes writes */               \
-    X(GOING_DOWN, 131, "going_down", "") /* COMMAND or CLUSTER: the run begins to end */
+    X(UNSTALLED, 129, "unstalled", "")         /* CAUSE: that wait has ended */                    \
+    X(READY, 130, "ready", "")                 /* CLUSTER: this new leader takes writes */         \
+    X(SLOW_CALLBACK, 144, "slow_callback", "") /* CLUSTER: data.kind has its name */               \
+    X(GOING_DOWN, 131, "going_down", "")       /* COMMAND or CLUSTER: the run begins to end */
 
 enum raft_shm_change {
 #define X(name, number, text, words) RAFT_SHM_CHANGE_##name = number,
@@ -274,6 +275,9 @@ struct raft_shm_event {
             uint64_t is_blind;  /* all was kept, because its syncs cannot be seen */
             uint64_t unchecked; /* files that may have kept unsynced data */
         } power_cut;
+        struct {
+            uint64_t took_us, began_ago_us, unused[2]; /* real time */
+        } callback;
         struct {
             uint64_t unused, pid, unused_too[2];
         } stray; /* CLUSTER: the supervisor has killed a process that is no node any more */

@@ -89,6 +89,11 @@ static enum raft_error load_sessions(struct raft_native *node, const struct raft
         error = RAFT_CORRUPT;
     }
 
+    /* A wrong state that a former process has restored is still on the app's disk. */
+    if (error == RAFT_OK && !raft_node_verify_state(node, &image)) {
+        error = RAFT_CORRUPT;
+    }
+
     if (error == RAFT_OK) {
         raft_node_snapshot_found(node, snapshot, &image, start);
         node->applied = snapshot->index;

@@ -40,6 +40,17 @@ static void report_unusable(struct raft_native *node, enum raft_wait_kind kind, 
     }
 }
 
+/* Ends the node if the app has restored a wrong state. Its former state is gone by then. */
+static bool fail_if_mismatched(struct raft_native *node)
+{
+    if (node->verify.mismatch == 0) {
+        return false;
+    }
+
+    NOTIFY(node, failed, RAFT_VERSION, "the leader's snapshot does not restore its state");
+    return true;
+}
+
 void raft_node_fetch_offered(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_node_fetch *fetch = &node->fetch;
@@ -182,6 +193,11 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
     /* An app with its state on disk gets the snapshot later, in restore_durable_app(). */
     bool is_usable = node->is_app_durable ? raft_sessions_load_is_good(fetch->load.sessions)
                                           : raft_node_load_take(node, &fetch->load, &fetch->image);
+    if (fail_if_mismatched(node)) {
+        drop_fetch(node);
+        return false;
+    }
+
     if (!is_usable) {
         report_unusable(node, RAFT_WAIT_UNUSABLE, fetch->from, fetch->snapshot.index);
         drop_fetch(node); /* The checksum is right but the content is not usable. */
@@ -280,7 +296,12 @@ static void advance_to_snapshot(struct raft_native *node)
 static void restore_durable_app(struct raft_native *node)
 {
     struct raft_node_install *install = &node->install;
-    if (!raft_node_load_take(node, &install->load, &install->image)) {
+    bool is_restored = raft_node_load_take(node, &install->load, &install->image);
+    if (fail_if_mismatched(node)) {
+        return;
+    }
+
+    if (!is_restored) {
         raft_assert_fail(__FILE__, __LINE__,
                          "the app has refused a leader's snapshot in its restore function");
     }

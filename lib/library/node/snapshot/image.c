@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/reader.h"
+#include "node/metadata.h"
 
 enum {
     MAGIC = 0x52534e50, /* "RSNP" */
@@ -102,14 +103,27 @@ void raft_image_put_head(struct raft_image_buffer *buffer, const struct raft_ima
     uint8_t config[RAFT_CONFIG_BYTES_MAX];
     size_t config_bytes = raft_config_encode(&image->config.config, config);
 
+    /* Only a forged configuration has such a note, or no room for it. Its image must stay valid. */
+    struct raft_span metadata = image->metadata;
+    (void)raft_metadata_take_digest(&metadata);
+
+    uint8_t note[RAFT_METADATA_DIGEST_BYTES];
+    size_t note_bytes = 0;
+    if (image->digest != 0 && metadata.bytes + sizeof note <= RAFT_CONFIG_NOTES_MAX) {
+        const struct raft_digest digest = {image->index, image->digest};
+        raft_metadata_write_digest(&image->config.config, digest, note);
+        note_bytes = sizeof note;
+    }
+
     raft_app_put_number(&buffer->sink, MAGIC, 4);
     raft_app_put_number(&buffer->sink, FORMAT, 4);
     raft_app_put_number(&buffer->sink, image->index, 8);
     raft_app_put_number(&buffer->sink, image->term, 8);
     raft_app_put_number(&buffer->sink, image->config.index, 8);
-    raft_app_put_number(&buffer->sink, config_bytes + image->metadata.bytes, 4);
+    raft_app_put_number(&buffer->sink, config_bytes + metadata.bytes + note_bytes, 4);
     raft_image_buffer_write(buffer, (struct raft_span){config, config_bytes});
-    raft_image_buffer_write(buffer, image->metadata);
+    raft_image_buffer_write(buffer, metadata);
+    raft_image_buffer_write(buffer, (struct raft_span){note, note_bytes});
     raft_app_put_number(&buffer->sink, image->sessions.bytes, 8);
 }
 
@@ -153,6 +167,8 @@ bool raft_image_read(struct raft_span bytes, struct raft_image *image)
     }
 
     image->metadata = raft_config_notes(config); /* the bytes after the members */
+    const struct raft_digest noted = raft_metadata_take_digest(&image->metadata);
+    image->digest = noted.index == image->index ? noted.digest : 0;
     return true;
 }
 

@@ -7,6 +7,10 @@
  *     config bytes u32 | config | sessions bytes u64 | sessions | app
  *
  * All numbers are big-endian. Equal states have equal images and checksums on all nodes.
+ *
+ * The digest of a program's state (node/digest.h) is the last note of the configuration
+ * (raft/config.h), because that is the only place where older versions accept unknown bytes. They
+ * copy the note into their own later snapshots, so it names the index for which it is valid.
  */
 #ifndef RAFT_NODE_IMAGE_H
 #define RAFT_NODE_IMAGE_H
@@ -29,6 +33,7 @@ struct raft_image {
     raft_term term;
     struct raft_config_at config; /* in force at index */
     struct raft_span metadata;    /* of this configuration */
+    uint64_t digest;              /* of the app's state; 0 = none */
     struct raft_span sessions;
     struct raft_span app;
 };

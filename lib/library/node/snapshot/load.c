@@ -52,6 +52,10 @@ bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
         }
     }
 
+    if (!raft_node_verify_state(node, image)) {
+        return false;
+    }
+
     raft_sessions_load_take(load->sessions, node->sessions);
     return true;
 }

@@ -66,6 +66,11 @@ bool raft_node_snapshot_is_due(const struct raft_native *node)
         return true;
     }
 
+    /* A snapshot with a waived digest is replaced. After one attempt, the usual rules apply. */
+    if (newest != 0 && newest == node->verify.waived && node->taking.snapshot.index <= newest) {
+        return true;
+    }
+
     if (node->space == RAFT_SPACE_LOW && may_free_space(node)) {
         return true;
     }

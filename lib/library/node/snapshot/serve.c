@@ -18,6 +18,17 @@ static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
 static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data);
 
+static bool must_withhold(const struct raft_native *node)
+{
+    /* The peer does not know that this digest is waived, so it waits for the replacement. */
+    bool is_taking = node->taking.collecting || node->taking.storing;
+    if (is_taking && node->verify.waived == node->stored.index) {
+        return true;
+    }
+
+    return raft_node_has_diverged(node);
+}
+
 void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
 {
     const struct raft_snapshot *stored = &node->stored;
@@ -26,7 +37,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
         .peer = packet->from, .id = packet->id, .token = ++node->token, .fetch = *fetch};
 
     bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
-    if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
+    if (is_other_snapshot || fetch->offset >= stored->bytes || must_withhold(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
         return;
     }

@@ -148,6 +148,10 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
 {
     struct raft_node_recovery *recovery = &node->recovery;
     struct raft_snapshot snapshot = state->snapshot;
+
+    /* The waiver may be for a snapshot that was not stored before a crash, or for a lost log. */
+    node->verify.waived = MIN(node->verify.waived, snapshot.index);
+
     if (node->app_index >= snapshot.index) { /* There is no snapshot, or the app has its state. */
         return raft_node_durable_app_load(node, state, start);
     }
@@ -198,7 +202,7 @@ bool raft_node_is_recovering(const struct raft_native *node)
 bool raft_node_has_state(const struct raft_native *node)
 {
     return !raft_node_is_recovering(node) && !node->recovery.is_refused &&
-           !node->install.is_awaited;
+           !node->install.is_awaited && node->verify.mismatch == 0;
 }
 
 void raft_node_snapshot_stop(struct raft_native *node)
@@ -249,6 +253,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
     }
 
     head.metadata = raft_metadata_list_at(&node->metadata, head.config.index);
+    head.digest = raft_node_verify_digest(node);
     head.sessions.bytes = raft_sessions_image_bytes(node->sessions);
     *taking = (struct raft_node_taking){
         .collecting = true,

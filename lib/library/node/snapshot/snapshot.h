@@ -85,11 +85,22 @@ void raft_node_load_begin(struct raft_native *node, struct raft_node_load *load,
 void raft_node_load_run(struct raft_native *node, struct raft_node_load *load,
                         const struct raft_image *image);
 /* Replaces the node's state by the one that was read to its end. Returns false, and changes
- * nothing, if the image is malformed. */
+ * nothing, if the image is malformed. Also returns false if raft_node_verify_state() does. */
 bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
                          const struct raft_image *image);
 /* Frees what was read and not taken. */
 void raft_node_load_end(struct raft_native *node, struct raft_node_load *load);
+
+/* The indexes of snapshots with a digest that needs attention (node/digest.h); 0 = none. */
+struct raft_node_verify {
+    raft_index mismatch; /* the app has restored another state: the node has none, and must end */
+    raft_index waived;
+};
+
+/* verify.c. Returns the digest to store in a snapshot of the present state; 0 = none. */
+uint64_t raft_node_verify_digest(const struct raft_native *node);
+/* Call it when the app should have the state of an image. False: it has another one. */
+bool raft_node_verify_state(struct raft_native *node, const struct raft_image *image);
 
 /* The stored snapshot, while a node loads it after its start. */
 struct raft_node_recovery {

@@ -103,7 +103,8 @@ static void each_key_has_its_value(void **state)
     expect_json("'heartbeat_age_ms':11,'udp':'127.0.0.1:16','tcp':null,'http':'127.0.0.2:17',");
     expect_json("'restarts':15,'exit':null,'faults':[],'frozen':false,'parked':false,");
     expect_json("'held':{'in':40,'out':41,'lost':42},'cause':null,");
-    expect_json("'uptime_ms':null,'cpu_ms':null,'memory_bytes':null,'slot':5,'desired_up':false,");
+    expect_json("'uptime_ms':null,'cpu_ms':null,'memory_bytes':null,'program_pid':null,'slot':5,'"
+                "desired_up':false,");
     expect_json("'last_term':27,'durable':28,'digest':'0000000000000031',");
     expect_json("'incarnation':'00000000000000ab','record_age_ms':32,'election_in_ms':33,");
     expect_json("'promised_term':34,'promised_index':35,'promised_vote':'n36','votes_granted':3,");
@@ -151,7 +152,8 @@ static void each_column_has_its_value(void **state)
                                           {"cause", "-"},
                                           {"uptime", "-"},
                                           {"cpu", "-"},
-                                          {"memory", "-"}};
+                                          {"memory", "-"},
+                                          {"program_pid", "-"}};
     enum { COUNT = sizeof rows / sizeof rows[0] };
     (void)state;
     for (uint32_t i = 0; i < COUNT; i++) {

@@ -160,6 +160,35 @@ static void leaders_that_commit_nothing_do_not_split_an_outage(void **state)
     assert_int_equal(timeline->failovers.count, 2);
 }
 
+static void end_slow_apply(uint64_t ms, raft_id id)
+{
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_CLUSTER,
+                .node = id,
+                .callback = {.took_us = 1500000, .began_ago_us = 1500000},
+                .data = {.change = RAFT_SHM_CHANGE_SLOW_CALLBACK, .kind = "apply"}});
+}
+
+static void a_slow_callback_is_the_cause_unless_a_fault_is(void **state)
+{
+    (void)state;
+    elect(700, 2);
+    commit(715, 2, RAFT_SHM_CHANGE_READY);
+    end_slow_apply(1510, 1);
+    follow(1511, 1);
+
+    process(5000, 2, RAFT_SHM_PROCESS_PAUSED);
+    elect(5600, 3);
+    commit(5610, 3, RAFT_SHM_CHANGE_READY);
+    process(6499, 2, RAFT_SHM_PROCESS_UP);
+    end_slow_apply(6500, 2);
+
+    const struct raft_outage_list list = raft_timeline_outages(timeline, &view);
+    assert_int_equal(list.count, 2);
+    assert_int_equal(raft_outage_at(&list, 0)->cause.callback.node, 1);
+    assert_int_equal(raft_outage_at(&list, 1)->cause.callback.node, 0);
+}
+
 static void a_stall_counts_from_the_beginning_of_its_wait_in_cluster_time(void **state)
 {
     (void)state;
@@ -513,6 +542,7 @@ int main(void)
         TEST(an_outage_outlasts_its_repair_while_an_entry_waits),
         TEST(the_cause_names_the_voters_that_were_missing_longest),
         TEST(isolated_followers_are_named_instead_of_the_leader),
+        TEST(a_slow_callback_is_the_cause_unless_a_fault_is),
         TEST(only_a_transfer_that_fails_is_an_outage),
         TEST(the_stall_of_a_replaced_leader_is_no_outage),
         TEST(the_end_of_a_run_is_no_outage_but_ends_one),

@@ -118,6 +118,27 @@ static void the_head_of_an_image_is_checked(void **state)
     raft_image_buffer_finish(&buffer);
 }
 
+/* Version 0.9 copies the notes of an image into its own later ones. */
+static void the_digest_of_an_image_counts_only_at_its_index(void **state)
+{
+    enum { INDEX_BYTE = 15 };
+    struct raft_image image = {.index = 9, .term = 3, .digest = UINT64_MAX - 7};
+    struct raft_image_buffer buffer;
+    (void)state;
+    raft_config_voters(&image.config.config, 3);
+    raft_image_buffer_init(&buffer);
+    raft_image_put_head(&buffer, &image);
+
+    for (uint8_t index = 9; index <= 10; index++) {
+        struct raft_image found = {.digest = 1};
+        buffer.data[INDEX_BYTE] = index;
+        assert_true(raft_image_read((struct raft_span){buffer.data, buffer.bytes}, &found));
+        assert_int_equal(found.digest, index == 9 ? image.digest : 0);
+        assert_int_equal(found.metadata.bytes + found.app.bytes, 0);
+    }
+    raft_image_buffer_finish(&buffer);
+}
+
 /* Compares the numbers of a sentence, in their order. A node keeps its n. */
 static void assert_numbers(const char *text, const char *expected)
 {
@@ -336,6 +357,7 @@ int main(void)
         cmocka_unit_test(metadata_applies_from_its_index_on),
         cmocka_unit_test(a_change_keeps_the_addresses_that_it_does_not_give),
         cmocka_unit_test(the_head_of_an_image_is_checked),
+        cmocka_unit_test(the_digest_of_an_image_counts_only_at_its_index),
         cmocka_unit_test(each_trace_shows_its_numbers),
         cmocka_unit_test(a_trace_shows_no_number_that_is_unknown),
         cmocka_unit_test(only_a_sure_difference_names_the_node_to_replace),
