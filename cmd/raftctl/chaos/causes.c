@@ -8,6 +8,7 @@
  */
 #include "chaos/causes.h"
 
+#include "base/text.h"
 #include "chaos/events.h"
 #include "chaos/random/disks.h"
 #include "rules/causes.h"
@@ -250,8 +251,19 @@ static uint32_t find_request_clues(const struct chaos *chaos, const struct chaos
     return clues;
 }
 
-static void write_causes(uint32_t clues, char text[CHAOS_CAUSES_BYTES])
+static void write_causes(const struct chaos *chaos, uint32_t clues, char text[CHAOS_CAUSES_BYTES])
 {
+    /* The Raft is ours, so the user's mistake lies between the port and the library. */
+    if (chaos->kind == RAFT_KIND_EMBEDDED) {
+        raft_text_format(text, CHAOS_CAUSES_BYTES,
+                         "the service responds before the commit, as right after raftctl_submit, "
+                         "or reports RAFTCTL_UNKNOWN as a success; "
+                         "it reads its state without raftctl_ask; it resends a command after "
+                         "RAFTCTL_UNKNOWN; snapshot omits a field, or restore does not read it; "
+                         "the put and get steps misread a response");
+        return;
+    }
+
     text[0] = 0;
     raft_rules_answer_causes(clues, text, CHAOS_CAUSES_BYTES);
 }
@@ -271,15 +283,16 @@ void chaos_causes_of_answers(const struct chaos *chaos, const struct chaos_answe
         .reader = conflict->read.node};
     replay_events(chaos, &replay);
 
-    write_causes(complete_readers(chaos, &replay) | find_request_clues(chaos, conflict) |
+    write_causes(chaos,
+                 complete_readers(chaos, &replay) | find_request_clues(chaos, conflict) |
                      find_cluster_clues(chaos),
                  text);
 }
 
 void chaos_causes_of_late_read(const struct chaos *chaos, char text[CHAOS_CAUSES_BYTES])
 {
-    write_causes(RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_ROLE_SEEN | find_cluster_clues(chaos),
-                 text);
+    write_causes(
+        chaos, RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_ROLE_SEEN | find_cluster_clues(chaos), text);
 }
 
 void chaos_causes_of_loss(const struct chaos *chaos, uint64_t restarts,
@@ -289,5 +302,5 @@ void chaos_causes_of_loss(const struct chaos *chaos, uint64_t restarts,
     if (chaos_count_restarts(chaos) == restarts) {
         clues &= ~(uint32_t)(RAFT_ANSWER_RESTART | RAFT_ANSWER_POWER_CUT);
     }
-    write_causes(clues, text);
+    write_causes(chaos, clues, text);
 }

@@ -22,6 +22,7 @@
 #include "chaos/events.h"
 #include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
+#include "chaos/final/snapshots.h"
 #include "chaos/judge.h"
 #include "chaos/leader.h"
 #include "chaos/planned/rows.h"
@@ -328,10 +329,10 @@ static bool needs_data_tests(const struct chaos *chaos, const struct ending *end
     return needs_last_tests(chaos, ending) && (chaos->clients != NULL || chaos->recipe != NULL);
 }
 
-/* These tests make faults of their own, and leave them if they end early. */
-static void test_data(struct chaos *chaos, struct ending *ending)
+/* Takes the code of a test that makes faults of its own, and leaves them if it ends early. */
+static void end_test(struct chaos *chaos, struct ending *ending, int code)
 {
-    ending->code = chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos);
+    ending->code = code;
 
     /* After a failed command, the guard undoes the faults. */
     if (ending->code == EXIT_FALSE) {
@@ -343,6 +344,17 @@ static void test_data(struct chaos *chaos, struct ending *ending)
     if (ending->code != EXIT_DONE || chaos->child.signal != 0) {
         (void)restore(chaos, ending); /* The code of the test matters more. */
     }
+}
+
+/* An embedded node does not start if its snapshot restores a wrong state. That fails a check. */
+static bool has_failed_restore(struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_EMBEDDED) {
+        return false;
+    }
+
+    raft_view_checks_read(&chaos->checks, chaos->call->shm);
+    return check_worst(&chaos->checks) == RAFT_LIVE_BROKEN;
 }
 
 /* The clients still run, so their results are copied under their lock. */
@@ -376,8 +388,16 @@ static int finish(struct chaos *chaos, int code)
         ending.signal = chaos->child.signal;
     }
 
+    if (needs_last_tests(chaos, &ending) && chaos_can_test_snapshots(chaos)) {
+        end_test(chaos, &ending, chaos_test_snapshots(chaos));
+    }
     if (needs_data_tests(chaos, &ending)) {
-        test_data(chaos, &ending);
+        end_test(chaos, &ending,
+                 chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos));
+    }
+
+    if (ending.code == EXIT_FALSE && has_failed_restore(chaos)) {
+        ending.code = chaos_watch(chaos);
     }
 
     /* A start fails if the program dies. The death is then the better explanation. */

@@ -99,11 +99,8 @@ static const char *explain_no_snapshot(const struct chaos *chaos)
         return "none was seen; if the program takes snapshots, make it take them more often";
     }
 
-    /* Embedded nodes have no clients. They are sent the command of up --write. */
     if (chaos->kind == RAFT_KIND_EMBEDDED) {
-        return chaos->puts.is_used
-                   ? "requires a cluster created with a smaller --snapshot-every"
-                   : "requires a cluster created with --write and a small --snapshot-every";
+        return "requires the crash fault";
     }
 
     return chaos->clients == NULL
@@ -115,6 +112,9 @@ static const char *explain_no_install(const struct chaos *chaos, const struct co
 {
     if (coverage->counts[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
         return explain_no_snapshot(chaos);
+    }
+    if (chaos->kind == RAFT_KIND_EMBEDDED) {
+        return "requires the crash fault, and a majority without the leader";
     }
     if (chaos_is_native(chaos)) {
         return "a follower must fall behind the leader's log: try a longer --for";

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "chaos/events.h"
+#include "chaos/final/snapshots.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
@@ -388,6 +389,11 @@ void chaos_report(struct chaos *chaos)
                     chaos->kind == RAFT_KIND_SERVER
                         ? "the recipe lacks put or get"
                         : "no requests were sent (use --clients 3 to send some)");
+    }
+
+    const char *uncompared = chaos_explain_uncompared(chaos);
+    if (uncompared != NULL) {
+        report_fact(chaos, not_checked, "not checked:", "states", uncompared);
     }
 
     if (chaos->lacks_files) {

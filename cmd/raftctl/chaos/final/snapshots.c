@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Kills the leader twice. The first time, only that node has taken a snapshot, so a faulty callback
+ * costs no data. The second time, its successor discards the entries that it has missed. The first
+ * entry of the new term ensures that there is one, even if nothing writes.
+ */
+#include "chaos/final/snapshots.h"
+
+#include "base/text.h"
+#include "chaos/final/liveness.h"
+#include "chaos/random/apply.h"
+#include "shm/app_notes.h"
+
+/* Without a digest, a wrong state shows only in the results of later commands. */
+enum { LATER_ENTRIES = 20 };
+
+bool chaos_can_test_snapshots(const struct chaos *chaos)
+{
+    return chaos->kind == RAFT_KIND_EMBEDDED && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
+}
+
+static bool goes_on(const struct chaos *chaos, int code)
+{
+    return code == EXIT_DONE && chaos->child.signal == 0;
+}
+
+/* Returns the node if it is up, or NULL. The id 0 stands for the leader. */
+static const struct raft_view_node *find_running(const struct chaos *chaos, raft_id id)
+{
+    const struct raft_view *view = chaos->call->view;
+    const struct raft_view_node *node = raft_view_find(view, id != 0 ? id : view->leader);
+    return node != NULL && raft_view_is_up(node) && raft_view_is_current(node) ? node : NULL;
+}
+
+/* Waits until the node has applied this entry. The other tests judge a cluster that is too slow. */
+static int await_entry(struct chaos *chaos, raft_id id, raft_index index)
+{
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_recovery_ms(chaos);
+    int code = chaos_watch(chaos);
+
+    while (goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms) {
+        const struct raft_view_node *node = find_running(chaos, id);
+        if (node != NULL && node->node.applied >= index) {
+            break;
+        }
+        code = chaos_watch(chaos);
+    }
+    return code;
+}
+
+static void take_snapshot(struct chaos *chaos, const char *options)
+{
+    if (chaos->call->view->leader == 0) {
+        return;
+    }
+
+    /* A node may refuse, for example with a full disk. The report counts the snapshots. */
+    char line[48];
+    raft_text_format(line, sizeof line, "snapshot n%u%s", chaos->call->view->leader, options);
+    (void)chaos_act(chaos, line);
+}
+
+/* Moves the beginning of the leader's log beyond the log of a node that is down. */
+static int leave_behind(struct chaos *chaos, raft_id id)
+{
+    int code = chaos_watch(chaos);
+    const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
+    if (!goes_on(chaos, code) || node == NULL || !chaos->call->view->has_quorum) {
+        return code;
+    }
+
+    code = await_entry(chaos, 0, node->node.last + 1);
+    if (goes_on(chaos, code)) {
+        take_snapshot(chaos, " --keep 0");
+    }
+    return code;
+}
+
+static int bring_back(struct chaos *chaos, raft_id id, raft_index index)
+{
+    const struct raft_view_node *leader = find_running(chaos, 0);
+    if (leader != NULL) {
+        index = leader->node.commit;
+    }
+    if (chaos->clients != NULL || chaos->puts.is_used) {
+        index += LATER_ENTRIES;
+    }
+
+    int code = chaos_revive_nodes(chaos, true);
+    if (goes_on(chaos, code)) {
+        code = chaos_demand_work(chaos);
+    }
+    return goes_on(chaos, code) ? await_entry(chaos, id, index) : code;
+}
+
+static int restore_on_leader(struct chaos *chaos, bool is_from_successor)
+{
+    int code = await_entry(chaos, 0, 1);
+    const struct raft_view_node *leader = find_running(chaos, 0);
+    if (!goes_on(chaos, code) || leader == NULL) {
+        return code;
+    }
+
+    const raft_id id = leader->id;
+    const raft_index commit = leader->node.commit;
+    if (!is_from_successor) {
+        take_snapshot(chaos, "");
+    }
+
+    chaos->next = (struct chaos_fault){.kind = RAFT_FAULT_CRASH, .is_leader = true};
+    code = chaos_make_next(chaos);
+    if (goes_on(chaos, code) && is_from_successor) {
+        code = leave_behind(chaos, id);
+    }
+    return goes_on(chaos, code) ? bring_back(chaos, id, commit) : code;
+}
+
+int chaos_test_snapshots(struct chaos *chaos)
+{
+    int code = restore_on_leader(chaos, false);
+
+    /* A smaller cluster has no majority without its leader. */
+    if (goes_on(chaos, code) && chaos->before.nodes.count >= 3) {
+        code = restore_on_leader(chaos, true);
+    }
+    return code;
+}
+
+const char *chaos_explain_uncompared(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    for (uint32_t i = 0; chaos->kind == RAFT_KIND_EMBEDDED && i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (find_running(chaos, node->id) == NULL) {
+            continue;
+        }
+
+        struct raft_json *note =
+            raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_COVERAGE, node->slot);
+        bool is_known = note != NULL;
+        bool has_digest = raft_json_bool(note, RAFT_SHM_HAS_DIGEST, false);
+        raft_json_free(&note);
+
+        if (!is_known) {
+            return "the program's library is older than 0.10, and does not verify snapshots";
+        }
+        if (!has_digest) {
+            return "only the results of apply were compared; add a digest callback to compare the "
+                   "states and to verify snapshots";
+        }
+        if (node->node.digest == 0) {
+            return "the digest callback returns 0, so neither states nor results were compared";
+        }
+    }
+    return NULL;
+}
