@@ -38,9 +38,7 @@ const struct command command_step = {
                "oldest pending input in the cluster, or at TARGET. If no input is pending, time\n"
                "advances to the next timer.\n"
                "\n"
-               "In the output, `0 after 8^4` means 0 entries following index 8, whose term is 4.\n"
-               "\n"
-               "`--change` skips the timers that change and send nothing, at most 500 of them,\n"
+               "`--change` skips up to 500 timers that change nothing and reach no other node,\n"
                "and prints their number. It stops at a timer that hits a breakpoint.\n"
                "\n"
                "`--all` exits with 1 if inputs are still pending after `--count` steps.\n"
@@ -173,9 +171,31 @@ static bool has_items(const struct raft_json *answer, const char *key)
     return raft_json_count(raft_json_get(answer, key)) > 0;
 }
 
-static bool has_effect(const struct raft_json *answer)
+/* A message has no effect if its receiver does not run, or if the link is cut. */
+static bool reaches_a_node(const struct raft_view *view, raft_id from,
+                           const struct raft_json *answer)
 {
-    return has_items(answer, "changes") || has_items(answer, "sent") || has_items(answer, "notes");
+    /* A node of an older version does not list the receivers. */
+    const struct raft_json *receivers = raft_json_get(answer, "receivers");
+    if (receivers == NULL) {
+        return has_items(answer, "sent");
+    }
+
+    for (size_t i = 0; i < raft_json_count(receivers); i++) {
+        raft_id to = (raft_id)raft_json_integer_at(receivers, i, 0);
+        const struct raft_view_node *node = raft_view_find(view, to);
+        if (node != NULL && raft_view_is_up(node) &&
+            !raft_faults_is_cut(&view->faults, view->now, from, to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_effect(const struct raft_view *view, raft_id id, const struct raft_json *answer)
+{
+    return has_items(answer, "changes") || has_items(answer, "notes") ||
+           reaches_a_node(view, id, answer);
 }
 
 /* Returns whether a breakpoint was hit since the last call. */
@@ -195,7 +215,8 @@ static void step_change(struct call *call, const struct raft_target *nodes)
 
     for (int i = 0; i < MANY_STEPS && pass_clients(call, nodes, &choice); i++) {
         struct raft_json *answer = parked_ask(call, choice.id, "step");
-        if (has_new_hit(call) || choice.next.kind != RAFT_GATE_TIMER || has_effect(answer)) {
+        if (has_new_hit(call) || choice.next.kind != RAFT_GATE_TIMER ||
+            has_effect(call->view, choice.id, answer)) {
             print_silent_steps(&silent);
             parked_print(call, choice.id, answer);
             return;
