@@ -121,10 +121,7 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
 
     /* --disk-faults refuses a folder that the nodes share. */
     bool may_need_folder = signal == 0 && spec->program_folder[0] == 0 && !spec->disk_faults;
-
-    /* Python and Node.js report a syntax error only after they have found the source. */
-    bool is_bad_source = strstr(errors, "SyntaxError: ") != NULL;
-    return may_need_folder && !is_bad_source ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
+    return may_need_folder ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
 }
 
 /* Waits for init_ok. RAFT_MALFORMED: the program has read init and then failed; try again. */

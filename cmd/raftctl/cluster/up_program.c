@@ -150,6 +150,11 @@ static void read_words(struct up *up, int words)
         !raft_recipe_check_words(up->program, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
+
+    /* This is only a warning, because the program may give the braces a meaning of its own. */
+    if (has_placeholders && strstr(up->program, "{dir}") != NULL) {
+        call_warn(call, "{dir} is not a placeholder; did you mean {folder}?");
+    }
 }
 
 static void read_folder(struct up *up, int words)

@@ -55,8 +55,10 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     } else if (text[bytes] != '\0') {
         char missing[128];
         bool lacks_file = raft_spec_missing_file_hint(search->words, text, missing, sizeof missing);
-        (void)fprintf(stderr, "  hint: %s\n",
-                      lacks_file ? missing : raft_spec_module_hint(text, SIM_FOLDER_HINT));
+        const char *hint = lacks_file ? missing : raft_spec_module_hint(text, SIM_FOLDER_HINT);
+        if (hint[0] != '\0') {
+            (void)fprintf(stderr, "  hint: %s\n", hint);
+        }
     }
     return code;
 }

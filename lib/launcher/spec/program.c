@@ -281,11 +281,23 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
     return error;
 }
 
-const char *raft_spec_module_hint(const char *errors, const char *otherwise)
+const char *raft_spec_module_hint(const char *errors, const char *for_file)
 {
     bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != NULL ||
                         strstr(errors, "Error: Cannot find module '") != NULL;
-    return lacks_module ? "install the module, or if it is yours, add --folder ." : otherwise;
+    if (lacks_module) {
+        return "install the module, or if it is yours, add --folder .";
+    }
+
+    static const char *const signs[] = {"no such file", "ENOENT",      "not found",
+                                        "NotFound",     "NoSuchFile",  "not exist",
+                                        "not find",     "cannot open", "can't open"};
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+        if (strcasestr(errors, signs[i]) != NULL) {
+            return for_file;
+        }
+    }
+    return "";
 }
 
 /* A directory, which is stored as it was typed, seldom has an extension. */
