@@ -2,8 +2,8 @@
  *
  * Leaves out the faults of `chaos` that cannot be made, or that correct nodes need not survive.
  *
- * A "recipe" says how to run and ask a server such as etcd (spec/recipe.h). Built-in nodes and a
- * user's program have none.
+ * A "recipe" says how to run and ask a server such as etcd (spec/recipe.h). An embedding program
+ * has one if it describes its port. Other nodes have none.
  */
 #include "chaos/setup.h"
 
@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/quote.h"
+#include "data/ask.h"
 #include "guest/server/server.h"
 #include "inject/fault_make.h"
 
@@ -39,7 +40,7 @@ void chaos_choose(struct chaos *chaos)
     const struct call *call = chaos->call;
     const char *given = options_text(&call->options, "faults", NULL);
     char message[512];
-    if (!raft_view_has_servers(call->view)) { /* no server: all faults apply */
+    if (!raft_view_has_servers(call->view) && !ask_has_service(call->view)) {
         return;
     }
 
@@ -47,6 +48,11 @@ void chaos_choose(struct chaos *chaos)
     chaos->recipe = raft_malloc(sizeof *chaos->recipe);
     if (raft_recipe_read(&spec, "the recipe", chaos->recipe, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
+    }
+
+    /* All faults apply to our Raft. */
+    if (chaos_is_native(chaos)) {
+        return;
     }
 
     /* These two are off by default. TCP prevents them, so a correct server need not survive them:

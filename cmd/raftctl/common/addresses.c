@@ -23,7 +23,7 @@ static const char *find_client_format(const struct call *call, const struct raft
 
     /* No port of an embedding program is for its peers, so the first one that it gets will do. */
     const char *first = strstr(spec->program, "{port");
-    if (spec->is_embedded && first != NULL) {
+    if (spec->is_embedded && port == 0 && first != NULL) {
         snprintf(text, sizeof text, "%.*s", (int)strlen("{port2}"), first);
         port = raft_recipe_count_ports(text);
     }

@@ -118,6 +118,37 @@ static struct raft_client_leader find_leader(const void *context)
     return leader;
 }
 
+/* Any thread may call this. */
+static uint32_t find_wrapper(const void *context, raft_id id, bool may_be_paused)
+{
+    const struct call *call = context;
+    struct raft_shm_service service;
+
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (raft_shm_service_read(call->shm, slot, &service) && service.id == id) {
+            return may_be_paused || service.process != RAFT_SHM_PROCESS_PAUSED ? service.pid : 0;
+        }
+    }
+    return 0;
+}
+
+bool ask_has_service(const struct raft_view *view)
+{
+    return raft_view_kind(view) == RAFT_KIND_EMBEDDED &&
+           !raft_view_can(view, RAFT_CAN_TAKE_COMMANDS);
+}
+
+bool ask_uses_service(const struct call *call)
+{
+    const char *app = call->command->app;
+    return ask_has_service(call->view) && (app == NULL || strcmp(app, RAFT_SPEC_APP_EMBEDDED) != 0);
+}
+
+const char *ask_find_app(const struct call *call)
+{
+    return ask_uses_service(call) ? "kv" : call->view->cluster.app;
+}
+
 /* Returns the heartbeat in real time. 0 if time may stop: copies of a request would pile up. */
 static uint32_t find_heartbeat_ms(const struct raft_view *view)
 {
@@ -170,6 +201,12 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
 
     /* Nodes that cannot detect a repeated write get each write only once. */
     options.is_once = !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
+    if (ask_uses_service(call)) {
+        options.find_wrapper = find_wrapper;
+    } else if (ask_has_service(call->view)) {
+        options.is_once = false; /* The node itself has sessions. */
+    }
+
     memcpy(options.client, id->client, sizeof options.client);
     options.seq = id->seq;
     options.known = highest_commit(call->view);
@@ -246,7 +283,7 @@ static void check_app(const struct call *call)
 
     const char *app = call->view->cluster.app;
     const char *needed = call->command->app; /* NULL: any app */
-    if (needed == NULL || strcmp(app, needed) == 0) {
+    if (needed == NULL || strcmp(ask_find_app(call), needed) == 0) {
         return;
     }
 
@@ -277,23 +314,23 @@ void ask_check_recipe(struct call *call, const char *verb)
     char why[512];
     must(call_open(call, false));
     if (raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) ||
-        strcmp(call->view->cluster.app, "kv") != 0) {
+        strcmp(ask_find_app(call), "kv") != 0) {
         return;
     }
 
     must(call_spec(call, &spec));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
 
-    const struct raft_recipe_step *step;
+    const struct raft_recipe_step *step = NULL;
     if (strcmp(verb, "put") == 0) {
         step = &recipe.put;
     } else if (strcmp(verb, "get") == 0) {
         step = &recipe.get;
-    } else {
+    } else if (strcmp(verb, "cas") == 0) {
         step = &recipe.cas;
     }
 
-    if (step->source == RAFT_RECIPE_NONE) {
+    if (step == NULL || step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
               recipe.has_rest
                   ? "cluster %s is remote, and its HTTP API does not support %s"

@@ -103,4 +103,12 @@ void ask_add_result(struct raft_json *json, const char *key, struct raft_span by
 void ask_add_place(const struct call *call, const struct raft_client_answer *answer,
                    struct raft_json *json);
 
+/* Returns whether the nodes are embedded in a program whose recipe describes its own port. */
+bool ask_has_service(const struct raft_view *view);
+/* Returns whether the requests of this command go to the own port of an embedding program. Those of
+ * `call` and `ask` always go to its node. */
+bool ask_uses_service(const struct call *call);
+/* Returns the app whose commands this command must send. */
+const char *ask_find_app(const struct call *call);
+
 #endif

@@ -250,7 +250,7 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     bench->count = plan->clients * plan->outstanding;
     bench->count_max = plan->clients * plan->outstanding_max;
     bench->workers = raft_calloc(bench->count_max, sizeof *bench->workers);
-    snprintf(bench->app, sizeof bench->app, "%s", call->view->cluster.app);
+    snprintf(bench->app, sizeof bench->app, "%s", ask_find_app(call));
 
     /* Some nodes take only numbers as keys and values. */
     memset(bench->value, raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? 'x' : '1',

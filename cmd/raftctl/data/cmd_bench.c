@@ -409,7 +409,8 @@ static int run_bench(struct call *call)
     ask_open(call, true, &asking);
     ask_check_recipe(call, plan.reads_percent < 100 ? "put" : "get");
 
-    if (raft_view_kind(call->view) == RAFT_KIND_EMBEDDED && (has_size || plan.reads_percent > 0)) {
+    if (raft_view_kind(call->view) == RAFT_KIND_EMBEDDED && !ask_uses_service(call) &&
+        (has_size || plan.reads_percent > 0)) {
         fatal(call, EXIT_USAGE,
               "cluster %s runs embedded nodes, which only get the command of up --write; omit "
               "--size and --reads",

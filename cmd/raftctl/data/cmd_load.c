@@ -103,8 +103,8 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
 
     /* Some programs accept only numbers as keys. */
     const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
-    struct workload workload = {call->view->cluster.app, name,           ask_span(value),
-                                asking->client,          asking->target, own_command};
+    struct workload workload = {ask_find_app(call), name,           ask_span(value),
+                                asking->client,     asking->target, own_command};
     workload.target.timeout_ms = ANSWER_MS;
 
     /* The client returns to the last node that acknowledged a write. If that is a leader which was

@@ -100,7 +100,7 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
         return asking->kind == RAFT_READ_LOCAL;
     }
 
-    bool has_recipe = call_spec(call, &spec) == EXIT_DONE && raft_spec_has_servers(&spec) &&
+    bool has_recipe = call_spec(call, &spec) == EXIT_DONE && raft_spec_has_recipe(&spec) &&
                       raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) == RAFT_OK;
     return has_recipe && !recipe.is_linearizable && !recipe.has_rest; /* has_rest: a raftnode */
 }
@@ -118,7 +118,7 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     raft_json_add_string(json, "cluster", call->view->name);
 
     /* The bytes for an embedded app may only look like one of our commands. */
-    bool is_known = raft_view_kind(call->view) != RAFT_KIND_EMBEDDED;
+    bool is_known = raft_view_kind(call->view) != RAFT_KIND_EMBEDDED || ask_uses_service(call);
     if (path == NULL || path[0] == 0 || !is_known || may_be_stale(call, asking) ||
         !add_command(json, command)) {
         raft_json_free(&json);

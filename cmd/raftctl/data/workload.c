@@ -22,7 +22,7 @@ static enum app_verb choose_verb(enum app_kind app, uint64_t number)
 struct raft_span workload_own_command(const struct call *call)
 {
     static struct raft_spec spec;
-    if (raft_view_kind(call->view) != RAFT_KIND_EMBEDDED) {
+    if (raft_view_kind(call->view) != RAFT_KIND_EMBEDDED || ask_uses_service(call)) {
         return ask_span("");
     }
 

@@ -21,8 +21,8 @@ struct workload {
     struct raft_span own_command; /* replaces all changes, unless it is empty */
 };
 
-/* Returns the command of `up --write`, which is empty unless the nodes are embedded. Ends the
- * program if they are, and there is no such command. Only the main thread may call it. */
+/* Returns the command of `up --write`, which is empty unless requests go to embedded nodes. Ends
+ * the program if they do, and there is no such command. Only the main thread may call it. */
 struct raft_span workload_own_command(const struct call *call);
 
 /* In place of a number: a command that reads the key, the balance or the list of topics. */

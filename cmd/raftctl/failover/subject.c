@@ -199,7 +199,8 @@ static void read_recipe(const struct raft_recipe *recipe, struct failover_subjec
     bool asks_role = role != NULL && role->source != RAFT_RECIPE_FILE;
     bool asks_leader = leader != NULL && leader->source != RAFT_RECIPE_FILE;
     subject->has_late_roles = asks_role || (role != NULL && strcmp(role->target, "log") != 0);
-    subject->may_hide_followers = !asks_role && !asks_leader;
+    subject->may_hide_followers =
+        !asks_role && !asks_leader && raft_view_has_servers(subject->call->view);
 
     subject->can_write = recipe->put.source != RAFT_RECIPE_NONE;
     subject->can_read = recipe->get.source != RAFT_RECIPE_NONE;

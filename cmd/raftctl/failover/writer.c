@@ -23,7 +23,7 @@ void failover_writer_open(struct call *call, struct failover_writer *writer)
                                        .own_command = workload_own_command(call),
                                        .opened = raft_shm_wall(call->shm),
                                        .is_server = raft_view_has_servers(call->view)};
-    memcpy(writer->app, call->view->cluster.app, sizeof writer->app);
+    snprintf(writer->app, sizeof writer->app, "%s", ask_find_app(call));
     pthread_mutex_init(&writer->lock, NULL);
 
     /* Nodes that detect repeated writes need only the first thread. writer.h explains the other

@@ -362,7 +362,8 @@ static void request_write(struct top_model *model, struct top_request *request)
     model->writes++;
     unsigned long long commit = model->view.commit;
 
-    if (raft_view_kind(&model->view) == RAFT_KIND_EMBEDDED) {
+    if (raft_view_kind(&model->view) == RAFT_KIND_EMBEDDED &&
+        raft_view_can(&model->view, RAFT_CAN_TAKE_COMMANDS)) {
         snprintf(request->text, sizeof request->text, "call"); /* the command of `up --write` */
     } else if (strcmp(app, "bank") == 0) {
         snprintf(request->text, sizeof request->text, "bank credit %u", model->writes);

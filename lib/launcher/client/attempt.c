@@ -12,8 +12,7 @@ enum {
     PAUSE_MAX_MS = 25,  /* limits the delay of a command after an election */
     WAIT_MAX_MS = 2000, /* for one reply */
     REFRESH_MS = 250,   /* between requests for the list of nodes */
-    LOOK_MS = 3,        /* between calls of find_leader */
-    ABORT_MS = 100      /* raft_client_abort() is noticed within this time */
+    LOOK_MS = 3         /* between calls of find_leader */
 };
 
 /* Sends the request to call->target, unless it is still being sent or must not be repeated. Returns
@@ -243,6 +242,10 @@ static bool must_skip(const struct raft_client *client, const struct client_call
 enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
                                bool skips_wait)
 {
+    if (client->find_wrapper != NULL) {
+        return raft_attempt_service(client, call);
+    }
+
     if (call->seq == 0) { /* The call itself is a hello, which requests the list of nodes. */
         mark_hello_sent(client);
     } else if (client->must_refresh || client->awaits_addresses ||

@@ -6,9 +6,11 @@
 #ifndef RAFT_CLIENT_ATTEMPT_H
 #define RAFT_CLIENT_ATTEMPT_H
 
+#include "client/service.h"
 #include "client/wire.h"
 
 enum { NO_SLOT = RAFT_NODES_MAX, MISSED_MAX = 64 };
+enum { ABORT_MS = 100 }; /* raft_client_abort() is noticed within this time */
 
 struct raft_client {
     uint8_t identity[16];
@@ -27,6 +29,8 @@ struct raft_client {
     bool (*is_down)(const void *context, raft_id id);              /* as in the options */
     struct raft_client_leader (*find_leader)(const void *context); /* as in the options */
     struct raft_client_leader found; /* the last leader that it returned */
+    uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);
+    struct raft_service_message message; /* the last one for or from a service */
     const void *context;
     struct raft_client_wire wire;
 };
@@ -72,6 +76,9 @@ static inline bool must_not_repeat(const struct raft_client *client, const struc
 /* Sends to call->target and waits, unless skips_wait. Stores a reply in call->reply. */
 enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
                                bool skips_wait);
+
+/* service.c: the same for a client of a service. It waits until the deadline of the call. */
+enum attempt raft_attempt_service(struct raft_client *client, struct client_call *call);
 
 /* Pauses before the next round of attempts. True: a late reply came, and is in call->reply. */
 bool raft_attempt_pause(struct raft_client *client, struct client_call *call);

@@ -293,7 +293,8 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
     }
 
     /* The cluster may remove the session of an idle client, and refuse its next command. */
-    if (client->known == 0 || raft_clock_ms() - client->known_ms > IDLE_MS) {
+    bool has_session = client->find_wrapper == NULL;
+    if (has_session && (client->known == 0 || raft_clock_ms() - client->known_ms > IDLE_MS)) {
         struct client_call hello = call;
         hello.command = (struct raft_span){0};
         run_call(client, &hello, answer);
@@ -338,6 +339,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->is_down = options->is_down;
     self->context = options->context;
     self->find_leader = options->find_leader;
+    self->find_wrapper = options->find_wrapper;
 
     if (self->find_leader != NULL) {
         self->found = self->find_leader(self->context);
@@ -361,6 +363,7 @@ void raft_client_close(struct raft_client **client)
 {
     if (*client != NULL) {
         raft_client_wire_close(&(*client)->wire);
+        free((*client)->message.body);
     }
     free(*client);
     *client = NULL;
