@@ -26,6 +26,7 @@
 #include "node/drain.h"
 #include "process/family.h"
 #include "server/wrapper.h"
+#include "service.h"
 #include "shm/cause.h"
 #include "shm/limits.h"
 #include "spec/program.h"
@@ -34,6 +35,7 @@
 
 enum {
     POLL_MS = 100,
+    PORT_POLL_MS = 20,
     SIGNAL_POLL_MS = 500, /* see note_signal() */
     IDLE_MS = 5000,       /* A program that has slept this long is not going to open a node. */
     GRACE_MS = 2000       /* A program whose node has ended has this long to exit by itself. */
@@ -137,11 +139,12 @@ static void read_report(void)
 /* Handles what happens within `ms`; -1 = no limit. */
 static void handle_events(int ms)
 {
-    enum { SIGNALS, LISTENER, CONNECTION, PROGRAM, COUNT };
+    enum { SIGNALS, LISTENER, CONNECTION, PROGRAM, SERVICE, COUNT };
     struct pollfd watched[COUNT] = {[SIGNALS] = {.fd = wrapper.signals, .events = POLLIN},
                                     [LISTENER] = {.fd = wrapper.listener, .events = POLLIN},
                                     [CONNECTION] = {.fd = wrapper.connection, .events = POLLIN},
-                                    [PROGRAM] = {.fd = wrapper.lines.ready, .events = POLLIN}};
+                                    [PROGRAM] = {.fd = wrapper.lines.ready, .events = POLLIN},
+                                    [SERVICE] = {.fd = service_fd(), .events = POLLIN}};
     if (poll(watched, COUNT, ms) <= 0) {
         return;
     }
@@ -151,6 +154,9 @@ static void handle_events(int ms)
     }
     if (watched[LISTENER].revents != 0) {
         accept_node();
+    }
+    if (watched[SERVICE].revents != 0) {
+        service_poll();
     }
 
     /* The end of the program is noted only when all that its node has said is read. */
@@ -196,9 +202,13 @@ static enum raft_error run_command(const struct node_options *options, struct pa
     if (error == RAFT_OK) {
         error = raft_recipe_prepare(&words, &command, parts->message, sizeof parts->message);
     }
+    if (error == RAFT_OK) {
+        error = service_open(parts, &words);
+    }
 
     if (error == RAFT_OK) {
         (void)setenv("TERM", "dumb", 1); /* Its terminal is only a log. */
+        raft_recipe_set_variables(&words);
         const struct lines_options lines = {
             .command = command,
             .folder = spec->program_folder[0] != 0 ? spec->program_folder : options->data,
@@ -320,6 +330,23 @@ static enum raft_error await_node(struct parts *parts)
     return error;
 }
 
+/* Waits for the program's own port. run() handles a stop, and the end of the node. */
+static enum raft_error await_service(struct parts *parts)
+{
+    while (!wrapper.has_ended && !wrapper.is_stopping &&
+           wrapper.report.event == RAFT_WRAPPER_STARTED && service_is_awaited()) {
+        handle_events(PORT_POLL_MS);
+    }
+    if (!wrapper.has_ended || wrapper.signal != 0) {
+        return RAFT_OK;
+    }
+
+    raft_adapter_explain_end(wrapper.lines.tail, wrapper.code, 0, parts->message,
+                             sizeof parts->message);
+    lines_end(&wrapper.lines);
+    return RAFT_INVALID;
+}
+
 static enum raft_error start(const struct node_options *options, struct parts *parts)
 {
     wrapper.parts = parts;
@@ -342,7 +369,10 @@ static enum raft_error start(const struct node_options *options, struct parts *p
     if (error == RAFT_OK) {
         error = run_command(options, parts, disk);
     }
-    return error == RAFT_OK ? await_node(parts) : error;
+    if (error == RAFT_OK) {
+        error = await_node(parts);
+    }
+    return error == RAFT_OK ? await_service(parts) : error;
 }
 
 /* -- ending -------------------------------------------------------------------------------------*/
@@ -463,6 +493,7 @@ static int run(void)
     end_program();
     note_signal();
 
+    service_close();
     lines_end(&wrapper.lines);
     return report_end();
 }

@@ -181,17 +181,6 @@ static void drop_variables(void)
     }
 }
 
-/* A variable that the user has set keeps its value. */
-static void set_default_variables(const struct raft_recipe_words *words)
-{
-    const struct raft_recipe_pairs *env = &probes.recipe.env;
-    for (uint32_t i = 0; i < env->count; i++) {
-        char *value = raft_recipe_text(words, env->list[i].text);
-        (void)setenv(env->list[i].name, value, 0); /* The name is valid. */
-        free(value);
-    }
-}
-
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
@@ -206,7 +195,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     drop_variables();
-    set_default_variables(words);
+    raft_recipe_set_variables(words);
 
     lines_block_sigterm();
     int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);

@@ -12,7 +12,7 @@ setup_file() {
   LD_LIBRARY_PATH=$(pkg-config --variable=libdir raftctl-node)
   export LD_LIBRARY_PATH
   compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
-  for source in clusters/embed/counterd tests/programs/embed/shards; do
+  for source in clusters/embed/counterd tests/programs/embed/{shards,store}; do
     # shellcheck disable=SC2046 # words are what pkg-config prints
     "$compiler" -Wall -Wextra -Werror "$CHECKOUT/$source.c" -o "$BATS_FILE_TMPDIR/${source##*/}" \
       $(pkg-config --cflags --libs raftctl-node) -pthread
@@ -23,7 +23,7 @@ setup() {
   cluster_home
   [[ -x $BATS_FILE_TMPDIR/shards ]] || skip "no build folder around $RAFTCTL_BIN"
   cd "$BATS_TEST_TMPDIR" || return
-  cp "$BATS_FILE_TMPDIR"/{counterd,shards} .
+  cp "$BATS_FILE_TMPDIR"/{counterd,shards,store} .
   counterd=(./counterd {id} {folder} {port} unused)
 }
 teardown() { cluster_down; }

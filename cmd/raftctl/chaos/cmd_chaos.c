@@ -562,7 +562,8 @@ static void choose_clocks(struct chaos *chaos, const struct raft_fault_list *lis
 }
 
 /* Returns the number of clients, and sets chaos->app. Without digests, only the answers to clients
- * show whether the nodes keep their data, so such nodes always get some. */
+ * show whether the nodes keep their data, so such nodes always get some. So does the port of an
+ * embedding program. */
 static uint32_t choose_clients(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
@@ -571,14 +572,15 @@ static uint32_t choose_clients(struct chaos *chaos)
     }
 
     bool lacks_steps = chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
-    uint64_t count = options_number(&call->options, "clients",
-                                    chaos_is_native(chaos) || lacks_steps ? 0 : CHAOS_CLIENTS);
+    bool asks_node = chaos_is_native(chaos) && chaos->recipe == NULL;
+    uint64_t count =
+        options_number(&call->options, "clients", asks_node || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
         fatal(call, EXIT_REFUSED,
               "--clients requires a recipe with put and get steps (see raftctl help servers)");
     }
 
-    if (count > 0 && chaos_is_native(chaos) && !app_find(call->view->cluster.app, &chaos->app)) {
+    if (count > 0 && asks_node && !app_find(call->view->cluster.app, &chaos->app)) {
         fatal(call, EXIT_REFUSED, "--clients requires the kv, queue or bank app, not %s",
               call->view->cluster.app);
     }

@@ -370,7 +370,7 @@ void chaos_report(struct chaos *chaos)
 
     if (chaos->clients != NULL) {
         report_answers(chaos, code, json);
-    } else if (chaos->kind == RAFT_KIND_EMBEDDED) {
+    } else if (chaos->kind == RAFT_KIND_EMBEDDED && chaos->recipe == NULL) {
         char text[96] = "no commands were sent (use up --write COMMAND to send some)";
         if (chaos->puts.is_used) {
             raft_text_format(text, sizeof text,

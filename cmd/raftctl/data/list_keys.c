@@ -29,7 +29,7 @@ struct listing {
 static void check_cluster(struct call *call)
 {
     must(call_open(call, false));
-    if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
+    if (raft_view_can(call->view, RAFT_CAN_MANAGE) && !ask_has_service(call->view)) {
         return;
     }
 

@@ -508,12 +508,16 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
 {
     char why[256];
     uint32_t abilities = RAFT_CAN_ALL & ~raft_kinds[raft_spec_kind(spec)].lacks;
-    if (!raft_spec_has_servers(spec)) {
+    if (!raft_spec_has_recipe(spec)) {
         return RAFT_CAN_ALL & ~abilities;
     }
 
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+        if (spec->is_embedded && recipe->put.source != RAFT_RECIPE_NONE) {
+            abilities &= ~(uint32_t)(RAFT_CAN_TAKE_COMMANDS | RAFT_CAN_DEDUPLICATE |
+                                     RAFT_CAN_SHOW_VALUE | RAFT_CAN_REDIRECT);
+        }
         if (recipe->has_udp || recipe->is_etcd) {
             abilities |= RAFT_CAN_LOSE;
         }

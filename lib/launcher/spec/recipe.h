@@ -211,6 +211,8 @@ struct raft_recipe_words {
 bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_words *command,
                          char *message, size_t message_bytes);
 
+/* Adds `env` to the environment of this process. A variable that is set keeps its value. */
+void raft_recipe_set_variables(const struct raft_recipe_words *words);
 /* Returns whether a server does not get this NAME=VALUE of the user's environment. */
 bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable);
 /* Returns whether that is because it may belong to the user's own etcd. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which variables of the user's environment a server does not get. */
+/* Decides which variables of the environment a server gets. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "spec/recipe.h"
@@ -43,4 +44,14 @@ bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *va
         return true;
     }
     return raft_recipe_is_of_other_etcd(recipe, variable);
+}
+
+void raft_recipe_set_variables(const struct raft_recipe_words *words)
+{
+    const struct raft_recipe_pairs *env = &words->recipe->env;
+    for (uint32_t i = 0; i < env->count; i++) {
+        char *value = raft_recipe_text(words, env->list[i].text);
+        (void)setenv(env->list[i].name, value, 0); /* The name is valid. */
+        free(value);
+    }
 }

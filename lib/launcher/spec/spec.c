@@ -273,19 +273,23 @@ static const char *find_server_problem(const struct raft_spec *spec)
     return NULL;
 }
 
-/* Does the recipe say more than how to start a program? One that is malformed is reported later. */
-static bool describes_server(const struct raft_spec *spec)
+/* A recipe that is malformed is reported later. */
+static const char *find_service_problem(const struct raft_spec *spec)
 {
     char unused[256];
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_more =
-        raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK &&
-        (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO ||
-         recipe->put.source != RAFT_RECIPE_NONE || recipe->get.source != RAFT_RECIPE_NONE ||
-         recipe->cas.source != RAFT_RECIPE_NONE || recipe->setup.count > 0 ||
-         recipe->after_start.count > 0 || recipe->env.count > 0);
+    bool is_read = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK;
+
+    const char *problem = NULL;
+    if (is_read && (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO)) {
+        problem = "embedded: the node reports its own state, so omit probe and wire";
+    } else if (is_read && recipe->put.source == RAFT_RECIPE_NONE &&
+               (recipe->get.source != RAFT_RECIPE_NONE || recipe->cas.source != RAFT_RECIPE_NONE)) {
+        problem = "embedded: get and cas need a put step too";
+    }
+
     free(recipe);
-    return is_more;
+    return problem;
 }
 
 static const char *find_embedded_problem(const struct raft_spec *spec)
@@ -296,11 +300,7 @@ static const char *find_embedded_problem(const struct raft_spec *spec)
     if (strcmp(spec->app, RAFT_SPEC_APP_EMBEDDED) != 0) {
         return "app: an embedded node runs the app of its program; omit it";
     }
-    if (describes_server(spec)) {
-        return "embedded: raftctl talks to the node itself, so omit probe, wire, put, get, cas, "
-               "setup, after_start and env";
-    }
-    return NULL;
+    return find_service_problem(spec);
 }
 
 /* Finds a setting that this kind of node cannot have. */

@@ -52,7 +52,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/tester/etcd"] = "base http rules"
     may["lib/tester/traffic"] = "base json http live dialect rules"
     may["cmd/raftnode"] = "base disk raft log serializer comms app faults node shm json tree control spec supervisor server"
-    may["cmd/raftadapter"] = "base disk raft log serializer comms app faults node shm json spec supervisor server live process dialect rules adapter"
+    may["cmd/raftadapter"] = "base disk raft log serializer comms app faults node shm json spec supervisor server live process dialect rules adapter client probe"
     may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec live process dialect rules adapter relay probe etcd traffic grpc view"
     may["cmd/raftshim"] = "base disk virtual"
     may["cmd/raftctl"] = "base disk process relay dialect rules adapter live http raft serializer comms app faults shm json tree control spec view archive timeline recording supervisor client gate history check sim story hunt player guest traffic grpc"

@@ -1,0 +1,83 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# A cluster file with `embedded` that describes the program's own port, see tests/programs/embed/store.c.
+# bats file_tags=launcher
+load ../cli.bash
+load ../embedded.bash
+
+# describe TRAITS [LINE...]
+describe() {
+  printf '%s\n' 'name: default' 'embedded: true' "program: ./store {port2} $1" 'reads: linearizable' \
+    "put: {tcp: '{port2}', send: 'put {key} {value}', ok: stored}" \
+    "get: {tcp: '{port2}', send: 'get {key}', value: 'value (\\S+)', missing: missing}" "${@:2}" > store.yaml
+}
+
+@test "service: put, get, load and bench use the program's port, and call uses its node" {
+  describe '' 'write: tick'
+  cluster_up 3 -f store.yaml
+  raftctl put colour green
+  assert_equal "$(raftctl ask 'get colour')" 'value green'
+  raftctl call 'put colour blue'
+  raftctl call
+  run -1 raftctl get shape
+
+  raftctl kill leader --wait
+  assert_equal "$(raftctl get colour)" blue
+  raftctl load --for 1
+  assert_regex "$(raftctl ask 'get load')" '^value'
+  raftctl bench --for 0.3 --size 8 --reads 50
+
+  run -2 raftctl cas colour blue red
+  run -2 raftctl del colour
+  run -2 raftctl get --prefix c
+}
+
+@test "service: a write whose response no rule matches is sent once, and its outcome is unknown" {
+  describe '' "cas: {tcp: '{port2}', send: 'put {key} {value} {old}', ok: swapped, differs: other}"
+  cluster_up 3 -f store.yaml
+  run -7 raftctl cas colour green blue
+  assert_output --partial stored
+  assert_equal "$(raftctl ask count)" 1
+}
+
+@test "service: setup runs once, after_start in each process, and env reaches the program" {
+  describe '' "env: {STORE_PORT: '{port2}'}" \
+    "setup: {tcp: '{port2}', send: 'put made once', ok: stored, keep: {word: '(st\\w+)'}}" \
+    "after_start: {tcp: '{port2}', send: 'put n{id} {setup.word}', ok: stored}"
+  printf '#!/bin/sh\nexec "%s/store" "$STORE_PORT"\n' "$PWD" > service
+  chmod +x service
+  sed -i 's,^program:.*,program: ./service,' store.yaml
+  cluster_up 3 -f store.yaml
+  assert_equal "$(raftctl get made)" once
+  until [[ $(raftctl get n1) == stored ]]; do poll_pause; done
+
+  raftctl put made changed
+  raftctl put n1 changed
+  raftctl restart n1
+  until [[ $(raftctl get n1) == stored ]]; do poll_pause; done
+  assert_equal "$(raftctl get made)" changed
+}
+
+@test "service: up and restart wait for the port of put" {
+  describe tardy
+  cluster_up 1 -f store.yaml
+  : < "/dev/tcp/$(raftctl port n1 | tr : /)"
+  raftctl restart n1
+  : < "/dev/tcp/$(raftctl port n1 | tr : /)"
+}
+
+@test "service: chaos finds a response that is sent before the commit" {
+  describe hasty
+  cluster_up 3 -f store.yaml
+  run -10 raftctl chaos --seed 1
+  assert_output --partial commit
+}
+
+@test "service: a probe is refused, and so is get without put" {
+  describe '' "probe: {file: log, role: 'is (\\w+)'}"
+  run -2 raftctl up -d -f store.yaml
+  assert_output --partial 'omit probe'
+  sed -i '/^probe/d; /^put/d' store.yaml
+  run -2 raftctl up -d -f store.yaml
+  assert_output --partial 'put step'
+}

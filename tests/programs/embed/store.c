@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A key-value service on the library, with the mistakes and habits that raftctl must cope with.
+ *
+ *     store PORT [TRAIT...]
+ *
+ * Its port takes one line, "put KEY VALUE" or "get KEY". As a command, "nap MS" sleeps in apply.
+ * The question "count" returns the number of commands so far. The traits are:
+ *
+ *     clock      apply stores the time of day
+ *     lossy      snapshot omits the count
+ *     stale      restore keeps the count of a state that is not empty
+ *     hasty      the port answers a put before it is committed
+ *     tardy      the port opens two seconds after the node
+ *     blind      there is no digest; "zero" makes it 0, and "other" computes it differently
+ *     farewell   after SIGTERM, it joins its workers, runs a last command and closes the node
+ *     workers    four threads run commands all the time
+ *     grumpy     with farewell: it exits with 3
+ *     mute       it closes its standard descriptors, and prints a line in each apply
+ *     loud       its log callback prints to stderr; with "quiet" it prints nothing
+ */
+#include <arpa/inet.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <raftctl_node.h>
+
+enum { ROWS = 50000, LINE = 160, WORKERS = 4 };
+
+struct row {
+    char key[64];
+    char value[64];
+};
+
+static struct head {
+    uint64_t count;
+    uint64_t changed_ns;
+} head;
+
+static struct row rows[ROWS];
+static size_t rows_count;
+static uint64_t rows_hash; /* the sum of the hashes of all rows */
+static char **traits;
+static struct raftctl_node *node;
+static _Atomic bool is_ending;
+
+static bool has(const char *trait)
+{
+    for (char **word = traits; *word != NULL; word++) {
+        if (strcmp(*word, trait) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t hash_row(const struct row *row)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof *row; i++) {
+        hash = hash * 1000003 + ((const uint8_t *)row)[i];
+    }
+    return hash;
+}
+
+/* Reads the words after the verb. Returns the index of the key, or rows_count. */
+static size_t parse(const char *text, size_t bytes, char verb[8], struct row *row)
+{
+    char line[LINE];
+    snprintf(line, sizeof line, "%.*s", (int)bytes, text);
+    memset(row, 0, sizeof *row);
+    sscanf(line, "%7s %63s %63s", verb, row->key, row->value);
+
+    size_t at = 0;
+    while (at < rows_count && strcmp(rows[at].key, row->key) != 0) {
+        at++;
+    }
+    return at;
+}
+
+static void apply(void *context, uint64_t index, const void *command, size_t bytes,
+                  struct raftctl_output *result)
+{
+    char verb[8] = "";
+    struct row row;
+    size_t at = parse(command, bytes, verb, &row);
+    (void)context, (void)index, (void)result;
+
+    head.count++;
+    if (has("clock")) {
+        struct timespec now;
+        clock_gettime(CLOCK_REALTIME, &now);
+        head.changed_ns = (uint64_t)now.tv_nsec;
+    }
+    if (has("mute")) {
+        dprintf(STDOUT_FILENO, "the store has applied a command\n");
+    }
+
+    if (strcmp(verb, "nap") == 0) {
+        poll(NULL, 0, (int)strtol(row.key, NULL, 10));
+    } else if (strcmp(verb, "put") == 0 && at < ROWS) {
+        if (at == rows_count) {
+            memset(&rows[rows_count++], 0, sizeof row);
+        }
+        rows_hash += hash_row(&row) - hash_row(&rows[at]);
+        rows[at] = row;
+    }
+}
+
+static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
+{
+    char text[LINE] = "missing\n";
+    char verb[8] = "";
+    struct row row;
+    size_t at = parse(question, bytes, verb, &row);
+    (void)context;
+
+    if (strcmp(verb, "count") == 0) {
+        snprintf(text, sizeof text, "%llu", (unsigned long long)head.count);
+    } else if (at < rows_count) {
+        snprintf(text, sizeof text, "value %.63s\n", rows[at].value);
+    }
+    raftctl_write(answer, text, strlen(text));
+}
+
+static void snapshot(void *context, struct raftctl_output *image)
+{
+    const struct head saved = {has("lossy") ? 0 : head.count, head.changed_ns};
+    (void)context;
+    raftctl_write(image, &saved, sizeof saved);
+    raftctl_write(image, rows, rows_count * sizeof rows[0]);
+}
+
+static int restore(void *context, const void *image, size_t bytes)
+{
+    (void)context;
+    if (bytes % sizeof rows[0] != sizeof head) {
+        return 1;
+    }
+
+    if (!has("stale") || head.count == 0) {
+        memcpy(&head, image, sizeof head);
+    }
+    memcpy(rows, (const char *)image + sizeof head, bytes - sizeof head);
+    rows_count = bytes / sizeof rows[0];
+
+    rows_hash = 0;
+    for (size_t i = 0; i < rows_count; i++) {
+        rows_hash += hash_row(&rows[i]);
+    }
+    return 0;
+}
+
+static uint64_t digest(void *context)
+{
+    uint64_t base = has("other") ? 2 : 1;
+    (void)context;
+    return has("zero") ? 0 : base + rows_hash + head.count * 1000003 + head.changed_ns;
+}
+
+static void log_line(void *context, int level, const char *text)
+{
+    (void)context;
+    if (has("loud")) {
+        fprintf(stderr, "store[%d] %s\n", level, text);
+    }
+}
+
+static enum raftctl_error put(const char *line, size_t bytes)
+{
+    if (has("hasty")) {
+        return raftctl_submit(node, line, bytes, NULL, NULL);
+    }
+    return raftctl_call(node, line, bytes, 1000, NULL, NULL);
+}
+
+static void *serve(void *context)
+{
+    int client = *(int *)context;
+    char line[LINE];
+    char answer[LINE];
+    size_t bytes = sizeof answer;
+    ssize_t got = read(client, line, sizeof line);
+
+    if (got > 0 && line[0] == 'g') {
+        raftctl_ask(node, line, (size_t)got, 1000, answer, &bytes);
+        send(client, answer, bytes, MSG_NOSIGNAL);
+    } else if (got > 0 && put(line, (size_t)got) == RAFTCTL_OK) {
+        send(client, "stored\n", 7, MSG_NOSIGNAL);
+    }
+
+    close(client);
+    free(context);
+    return NULL;
+}
+
+static int listen_on(const char *port)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons((uint16_t)strtol(port, NULL, 10)),
+                                        .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    if (bind(listener, (const struct sockaddr *)&address, sizeof address) != 0 ||
+        listen(listener, 64) != 0) {
+        return perror("store"), 1;
+    }
+
+    for (;;) {
+        pthread_t thread;
+        int *client = malloc(sizeof *client);
+        *client = accept(listener, NULL, NULL);
+        pthread_create(&thread, NULL, serve, client);
+        pthread_detach(thread);
+    }
+}
+
+static void *work(void *context)
+{
+    while (!is_ending) {
+        if (raftctl_call(node, "tick", 4, 600000, NULL, NULL) != RAFTCTL_OK) {
+            poll(NULL, 0, 10);
+        }
+    }
+    return context;
+}
+
+static int run_until(const sigset_t *signals)
+{
+    pthread_t workers[WORKERS];
+    int count = has("workers") ? WORKERS : 0;
+    for (int i = 0; i < count; i++) {
+        pthread_create(&workers[i], NULL, work, NULL);
+    }
+
+    sigwait(signals, &(int){0});
+    is_ending = true;
+    for (int i = 0; i < count; i++) {
+        pthread_join(workers[i], NULL);
+    }
+
+    /* raftctl_close has to wait for this command. */
+    raftctl_submit(node, "farewell", 8, NULL, NULL);
+    raftctl_close(node);
+    return has("grumpy") ? 3 : 0;
+}
+
+int main(int argc, char **argv)
+{
+    if (argc < 2) {
+        return 2;
+    }
+    traits = argv + 2;
+
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    if (has("farewell")) {
+        sigprocmask(SIG_BLOCK, &signals, NULL);
+    }
+    for (int fd = 0; has("mute") && fd <= STDERR_FILENO; fd++) {
+        close(fd);
+    }
+
+    char why[256];
+    const struct raftctl_config config = {.size = sizeof config,
+                                          .apply = apply,
+                                          .query = query,
+                                          .snapshot = snapshot,
+                                          .restore = restore,
+                                          .digest = has("blind") ? NULL : digest,
+                                          .log = has("loud") || has("quiet") ? log_line : NULL};
+    node = raftctl_open(&config, why, sizeof why);
+    if (node == NULL) {
+        return fprintf(stderr, "store: %s\n", why), 1;
+    }
+
+    if (has("tardy")) {
+        poll(NULL, 0, 2000);
+    }
+    return has("farewell") ? run_until(&signals) : listen_on(argv[1]);
+}
