@@ -100,7 +100,14 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
     bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     struct sim_run again;
 
+    /* Only a worker has seen whether the start script varies in this story. */
+    if (raft_virtual_has_script(search->program)) {
+        sim_play(search, story, NULL, &again);
+    }
+
+    raft_virtual_allow_skipping(search->program, true);
     finding->story = raft_hunt_shrink(&how, story);
+    raft_virtual_allow_skipping(search->program, false);
     finding->steps = how.steps;
 
     sim_show_progress(search, "");

@@ -143,6 +143,14 @@ static void excuse_server(const struct sim_search *search, struct sim_run *run)
                          "fit it\n%s",
                          seen);
     }
+
+    const struct raft_json *messages = raft_json_get(search->details.exchange, "messages");
+    for (size_t i = 0; i < raft_json_count(messages); i++) {
+        append(run->text, sizeof run->text, "\n%s", raft_json_string_at(messages, i));
+    }
+    if (search->details.stacks[0] != '\0') {
+        append(run->text, sizeof run->text, "\n%s", search->details.stacks);
+    }
 }
 
 /* Plays a story without faults twice, and learns the program's timers. Returns true if the search
@@ -164,7 +172,9 @@ static bool run_without_faults(struct sim_search *search, const char *story)
 
     /* A run that holds must repeat exactly. One that fails may only lack what virtual time
      * hides. */
+    search->is_examined = search->server != NULL; /* for excuse_server() */
     sim_play(search, story, NULL, &run);
+    search->is_examined = false;
     again = run;
     if (run.verdict == SIM_HELD) {
         sim_play(search, story, NULL, &again);
@@ -201,6 +211,7 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     }
 
     excuse_server(search, &run);
+    search->details.causes[0] = '\0'; /* Only a finding has causes, and its replay names them. */
     if (run.verdict != SIM_HELD) {
         search->failed_without_faults = true;
         sim_count(search, &run);
@@ -289,6 +300,17 @@ static bool knows_cas(struct sim_search *search)
     return answers_cas(search, "") || answers_cas(search, "ask leader? write\n");
 }
 
+/* Shows whether a start script does anything different on a restart, so that the search cannot skip
+ * it. If the server fails here, the search reports that. */
+static void try_restart(struct sim_search *search)
+{
+    struct sim_run run;
+    char story[128] = "";
+    append(story, sizeof story, "nodes %u T=1s beat=250ms\nstart all\nverify all\nrestart all\n",
+           search->plan.nodes);
+    sim_play(search, story, NULL, &run);
+}
+
 bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
 {
     story[0] = '\0';
@@ -308,6 +330,9 @@ bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
     }
     if (search->plan.draws_five) {
         try_more_nodes(search);
+    }
+    if (raft_virtual_has_script(search->program)) {
+        try_restart(search);
     }
     return true;
 }

@@ -195,7 +195,7 @@ void sim_play(struct sim_search *search, const char *story, FILE *out, struct si
 
 /* Generates stories and plays them in one cluster, until --time is over. Only the first keeps its
  * first line (`nodes ..`), which makes the cluster. */
-char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
+static char *play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
 {
     struct raft_story *story = begin_story(search, out);
     struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
@@ -226,6 +226,20 @@ char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct 
         run->verdict = SIM_CUT; /* A generated story is valid, so it has hit a size limit. */
     }
     return text;
+}
+
+char *sim_play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
+{
+    char *story = play_seed(search, seed, out, run);
+
+    /* A server is accused only of what it does with the commands that its start script chooses. */
+    if (sim_is_finding(run->verdict) && raft_virtual_skips_script(search->program)) {
+        free(story);
+        raft_virtual_allow_skipping(search->program, false);
+        story = play_seed(search, seed, NULL, run);
+        raft_virtual_allow_skipping(search->program, true);
+    }
+    return story;
 }
 
 char *sim_write_seed(struct sim_search *search, uint64_t seed)

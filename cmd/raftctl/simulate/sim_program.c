@@ -424,9 +424,12 @@ static int run_seeds(struct sim_search *search)
     }
 
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : SIM_FOR_DEFAULT_MS);
+    raft_virtual_allow_skipping(search->program, true);
+
     /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
     sim_play_seeds(search, first, last - first + 1,
                    range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS_PER_S);
+    raft_virtual_allow_skipping(search->program, false);
     return sim_conclude(search, NULL);
 }
 

@@ -109,6 +109,8 @@ struct raft_guest {
     struct raft_program_applied applied[RAFT_GUEST_APPLIED]; /* the first report, by index */
     char applied_lines[RAFT_GUEST_APPLIED][300];
     struct raft_guest_flood flood;
+    raft_time restarted;     /* the time of the newest restart; UINT64_MAX = none */
+    raft_time restart_delay; /* how much later that node begins */
     uint64_t entry_count;
     char entries[RAFT_GUEST_ENTRIES][RAFT_ADAPTER_NOTE_BYTES]; /* a ring of the newest notes */
     struct raft_guest_node list[RAFT_NODES_MAX];
@@ -156,6 +158,10 @@ const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_l
 const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check);
 raft_index raft_guest_servers_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
 
+/* server/evidence.c, for a lack of progress. The cause is a whole line, or "". */
+void raft_guest_servers_add_evidence(const struct raft_guest *guest, struct raft_json *messages);
+const char *raft_guest_servers_find_cause(const struct raft_guest *guest);
+
 /* progress.c */
 /* As raft_facts_stored(), for the facts of this leader. */
 raft_index raft_guest_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
@@ -186,6 +192,8 @@ void raft_guest_observe(struct raft_guest_node *node);
 /* Stops the world if the nodes contradict each other. Call it after a message was judged alone:
  * those verdicts say more. */
 void raft_guest_judge(struct raft_guest *guest);
+/* Notes in the report that the node has broken this rule. */
+void raft_guest_note_rule(struct raft_guest_node *node, enum raft_program_rule rule);
 /* Stops the world, if nothing has. `check` must outlive the world. */
 void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const char *check,
                      const char *text);

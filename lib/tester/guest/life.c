@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "guest/internal.h"
-#include "guest/stacks.h"
+#include "virtual/stacks.h"
 
 enum { SHOWN_BYTES = 240 };
 /* In one turn a program may advance its clock so far, because runtimes have many short timers. */
@@ -124,15 +124,15 @@ uint32_t raft_guest_read_stacks(struct raft_guest_node *node)
 {
     struct raft_guest *guest = node->guest;
     struct raft_virtual_output output;
-    struct raft_guest_stacks stacks = {.count = 0};
+    struct raft_virtual_stacks stacks = {.count = 0};
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
         if (output.frame == NULL) {
-            raft_guest_stacks_read(&stacks, output.line.data);
+            raft_virtual_stacks_read(&stacks, output.line.data);
         }
     }
 
-    raft_guest_stacks_write(&stacks, node->adapter.id, guest->report.stacks,
-                            sizeof guest->report.stacks);
+    raft_virtual_stacks_write(&stacks, node->adapter.id, guest->report.stacks,
+                              sizeof guest->report.stacks);
     return stacks.count;
 }
 
@@ -201,6 +201,24 @@ struct raft_node *raft_guest_create_node(void *context, const struct raft_node_o
     return base;
 }
 
+/* A restart begins immediately, so that it can come between two messages. But nodes that restart
+ * together begin one after the other, as real processes do. */
+static raft_time choose_delay(const struct raft_guest_node *node, uint64_t seed)
+{
+    struct raft_guest *guest = node->guest;
+    if (node->process->lives == 1) {
+        return seed % STAGGER_US;
+    }
+
+    if (guest->restarted == guest->sim->now) {
+        guest->restart_delay += STAGGER_US / 2 + seed % (STAGGER_US / 2);
+    } else {
+        guest->restart_delay = 0;
+    }
+    guest->restarted = guest->sim->now;
+    return guest->restart_delay;
+}
+
 struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raft_time now)
 {
     uint64_t seed = raft_hash_u64(RAFT_HASH_SEED, node->adapter.options.seed);
@@ -209,7 +227,7 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
         .now = now * NS_PER_US,
         .switch_odds = seed % SWITCH_SHARE == 0 ? SWITCH_ODDS : 0};
 
-    node->begin = now + (node->process->lives == 1 ? life.seed % STAGGER_US : 0);
+    node->begin = now + choose_delay(node, life.seed);
     node->heard = node->begin;
     node->told = (struct raft_guest_told){.applied = 0};
     node->guest->errors[0] = node->main_error[0] = 0;
@@ -219,9 +237,15 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
 void raft_guest_start_life(struct raft_guest_node *node, const struct raft_virtual_life *life)
 {
     struct raft_virtual *cluster = node->guest->cluster;
-    if (raft_guest_can_run(node) && !raft_virtual_start(cluster, node->adapter.id - 1, life)) {
-        raft_guest_report_end(node, raft_virtual_end(cluster, node->adapter.id - 1));
+    if (!raft_guest_can_run(node) || raft_virtual_start(cluster, node->adapter.id - 1, life)) {
+        return;
     }
+
+    const struct raft_virtual_end *end = raft_virtual_end(cluster, node->adapter.id - 1);
+    if (end->cause == RAFT_VIRTUAL_SPINS) {
+        (void)raft_guest_read_stacks(node); /* Any number of them helps. */
+    }
+    raft_guest_report_end(node, end);
 }
 
 /* The program's files cannot be read, so its last known state is recorded as that of its disk. */

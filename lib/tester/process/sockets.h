@@ -32,6 +32,11 @@ int raft_sockets_watch(void (*start)(void *context), void *context, char *why, s
 int raft_sockets_watch_client(void (*start)(void *context), void *context, char *why,
                               size_t why_bytes);
 
+/* As raft_sockets_watch(), but execve is stopped too. `start` waits for an execve, so `serve` is
+ * called until `start` returns, and must answer the calls. */
+int raft_sockets_watch_script(void (*start)(void *context), void (*serve)(void *context, int calls),
+                              void *context, char *why, size_t why_bytes);
+
 /* Tries whether raft_sockets_watch() works here. */
 bool raft_sockets_test(char *why, size_t why_bytes);
 

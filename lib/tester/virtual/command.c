@@ -42,7 +42,7 @@ void raft_command_free_list(char **list)
     free((void *)list);
 }
 
-static char *replace_in_text(const char *text, const char *old, const char *new)
+char *raft_command_replace_text(const char *text, const char *old, const char *new)
 {
     size_t room = strlen(text) + strlen(text) / strlen(old) * strlen(new) + 1;
     char *result = raft_calloc(room, 1);
@@ -60,7 +60,7 @@ char **raft_command_replace(char *const *list, const char *old, const char *new)
 {
     char **copy = (char **)raft_calloc(count_texts(list) + 1, sizeof *copy);
     for (size_t i = 0; list[i] != NULL; i++) {
-        copy[i] = replace_in_text(list[i], old, new);
+        copy[i] = raft_command_replace_text(list[i], old, new);
     }
     return copy;
 }
@@ -164,21 +164,31 @@ void raft_command_find_executable(struct raft_command *command)
     }
 }
 
+/* Creates the folders in `path` that follow its first `bytes`. */
+static void make_parents(char *path, size_t bytes)
+{
+    for (char *at = path + bytes; (at = strchr(at + 1, '/')) != NULL; *at = '/') {
+        *at = 0;
+        (void)mkdir(path, 0700); /* A failure shows when the folder is used. */
+    }
+}
+
 bool raft_command_write_files(const struct raft_command *command, const char *folder,
                               struct raft_virtual_end *end)
 {
-    for (char *const *file = command->files; *file != NULL; file += 2) {
-        char path[PATH_MAX];
+    char path[PATH_MAX];
+    if (command->working[0] == '.') {
+        raft_text_format(path, sizeof path, "%s/%s/", folder, command->working);
+        make_parents(path, strlen(folder));
+    }
+
+    for (char *const *file = command->files; file != NULL && *file != NULL; file += 2) {
         raft_text_format(path, sizeof path, "%s/%s", folder, file[0]);
         if (access(path, F_OK) == 0) {
             continue;
         }
 
-        for (char *at = path + strlen(folder); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
-            *at = 0;
-            (void)mkdir(path, 0700); /* If it fails, the file cannot be written. */
-        }
-
+        make_parents(path, strlen(folder));
         if (!raft_file_replace(path, (struct raft_span){file[1], strlen(file[1])}, 0)) {
             return raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot write %s: %s", file[0],
                                      strerror(errno));
@@ -187,11 +197,22 @@ bool raft_command_write_files(const struct raft_command *command, const char *fo
     return true;
 }
 
+static void free_command(struct raft_command *command)
+{
+    raft_command_free_list(command->argv);
+    raft_command_free_list(command->environment);
+    raft_command_free_list(command->files);
+    free(command->input.data);
+    free(command);
+}
+
 void raft_command_destroy(struct raft_command **command)
 {
-    raft_command_free_list((*command)->argv);
-    raft_command_free_list((*command)->environment);
-    raft_command_free_list((*command)->files);
-    free(*command);
+    for (struct raft_command *choice; (choice = (*command)->choices) != NULL;
+         free_command(choice)) {
+        (*command)->choices = choice->next;
+    }
+
+    free_command(*command);
     *command = NULL;
 }

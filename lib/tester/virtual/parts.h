@@ -19,12 +19,32 @@ struct raft_virtual_folder {
     pid_t owner;   /* the process that has made the folder */
 };
 
+enum { RAFT_COMMAND_INPUT_MAX = 1 << 20 };
+
+/* The stdin of a server. All zeros is one that stays open and silent. */
+struct raft_command_input {
+    char *data; /* owned */
+    size_t bytes;
+    bool ends; /* the end of the file follows the data */
+};
+
 /* A command as raftshim runs it. It owns all its lists and texts. */
 struct raft_command {
     char path[PATH_MAX]; /* of the file that is loaded, without links */
     char **argv;
     char **environment;
     char **files; /* pairs of a name and a text */
+
+    /* Of a start script, which does not run in raftshim itself: */
+    struct raft_command *choices; /* the commands that it has run, the one for a new node first */
+    char first_files[PATH_MAX];   /* a folder with all files of a new node; "" = it changes none */
+    bool varies;                  /* on a restart it has chosen another command or changed a file */
+
+    /* Of a command that a script has run: */
+    struct raft_command *next;
+    uint64_t hash;          /* as in struct raft_exec */
+    char working[PATH_MAX]; /* "./src" in the node's folder, or absolute; "" = the usual one */
+    struct raft_command_input input;
 };
 
 struct raft_virtual_program {
@@ -38,7 +58,9 @@ struct raft_virtual_program {
     bool is_go;
     bool is_server;
     bool has_no_limits;
-    char working[PATH_MAX];            /* the folder of all nodes; "" = each has its own */
+    bool may_skip_script;   /* see raft_virtual_allow_skipping() */
+    bool leaves_folder;     /* commands run in their `working`, even outside the node's folder */
+    char working[PATH_MAX]; /* the folder of all nodes; "" = each has its own */
     struct raft_virtual_folder folder; /* of a wrapper, which may have built the program there */
 };
 
@@ -62,6 +84,7 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder);
 void raft_command_free_list(char **list);
 /* Returns a copy of a list in which each `old` is replaced by `new`. */
 char **raft_command_replace(char *const *list, const char *old, const char *new);
+char *raft_command_replace_text(const char *text, const char *old, const char *new);
 /* Returns the environment for a program whose temporary files belong in `folder`. */
 char **raft_command_environment(char *const *from, const char *folder);
 /* Sets arguments and environment. With a folder, a word that names a file in it becomes an absolute
@@ -71,15 +94,29 @@ bool raft_command_set(struct raft_command *command, char *const *argv, char *con
 void raft_command_set_files(struct raft_command *command, const struct raft_virtual_command *from);
 /* Sets command->path, or "" if there is no such file. A name without / is searched in PATH. */
 void raft_command_find_executable(struct raft_command *command);
-/* Writes the files that a folder lacks. False: *end says why. */
+/* Creates the files and the working folder that a node's folder lacks. False: *end says why. */
 bool raft_command_write_files(const struct raft_command *command, const char *folder,
                               struct raft_virtual_end *end);
 void raft_command_destroy(struct raft_command **command);
 
-/* wrapper.c. Runs a wrapper in real time, and replaces the command by that of the program which it
- * starts. Makes program->folder if needed. False: *end says why. */
-bool raft_command_unwrap(struct raft_virtual_program *program, struct raft_command *command,
+/* wrapper.c. Both run a wrapper in real time, and need program->folder. */
+/* Replaces the command by that of the stdio node which it starts. False: *end says why. */
+bool raft_wrapper_find_node(const struct raft_virtual_program *program,
+                            struct raft_command *command, struct raft_virtual_end *end);
+/* Returns the server's command, which is added to script->choices if it is new. Sets
+ * execs->server_copy. NULL: *end says why. */
+struct raft_execs;
+struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program *program,
+                                              struct raft_command *script, struct raft_execs *execs,
+                                              struct raft_virtual_end *end);
+
+/* script.c. Runs a server's start script for a new node. False: *end says why. */
+bool raft_script_prepare(const struct raft_virtual_program *program, struct raft_command *script,
                          struct raft_virtual_end *end);
+/* Changes a node's folder as the script would, and returns its command. NULL: *end says why. */
+const struct raft_command *raft_script_choose(const struct raft_virtual_program *program,
+                                              struct raft_command *script, const char *folder,
+                                              bool is_restart, struct raft_virtual_end *end);
 
 struct raft_template_start {
     const struct raft_command *command;

@@ -41,7 +41,7 @@ enum { BUFFER_BYTES_MAX = 4 << 20 }; /* as on Linux */
 /* The templates of a node for one command. */
 struct raft_virtual_templates {
     struct raft_virtual_templates *next;
-    uint32_t command;
+    const struct raft_command *command;
     struct raft_template slots[SHARED_SLOT + 1];
 };
 
@@ -51,6 +51,7 @@ struct raft_virtual_node {
     bool is_up;
     bool is_stopped; /* its last turn ended before all its threads waited */
     bool has_folder;
+    bool has_started;      /* since its folder was last emptied */
     bool is_blind;         /* the model of its disk, since the last cut */
     struct raft_disk disk; /* open if it has a folder */
     uint32_t lives;        /* in this run */
@@ -154,7 +155,7 @@ static void begin_reading(struct raft_virtual_node *node)
 }
 
 static struct raft_virtual_templates *find_templates(struct raft_virtual_node *node,
-                                                     uint32_t command)
+                                                     const struct raft_command *command)
 {
     struct raft_virtual_templates **at = &node->templates;
     while (*at != NULL && (*at)->command != command) {
@@ -166,6 +167,34 @@ static struct raft_virtual_templates *find_templates(struct raft_virtual_node *n
         (*at)->command = command;
     }
     return *at;
+}
+
+/* Gives the node's folder the files for its next life, and returns the command of that life. NULL:
+ * *end says why. */
+static const struct raft_command *prepare_folder(const struct raft_virtual_program *program,
+                                                 struct raft_virtual_node *node,
+                                                 const struct raft_virtual_life *life,
+                                                 const char *path, struct raft_virtual_end *end)
+{
+    node->has_folder =
+        node->has_folder || (mkdir(path, 0700) == 0 && raft_disk_open(&node->disk, path));
+    if (!node->has_folder) {
+        raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot create %s: %s", path, strerror(errno));
+        return NULL;
+    }
+
+    struct raft_command *given = program->commands[life->command];
+    if (!raft_command_write_files(given, path, end)) {
+        return NULL;
+    }
+    if (given->choices == NULL) {
+        return given;
+    }
+
+    const struct raft_command *chosen =
+        raft_script_choose(program, given, path, node->has_started, end);
+    node->has_started = true;
+    return chosen != NULL && raft_command_write_files(chosen, path, end) ? chosen : NULL;
 }
 
 /* Chooses the template of the node's next life, and starts it if needed. False: that has failed. */
@@ -182,21 +211,17 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index,
     uint64_t number = node->swaps_templates ? node->lives ^ 1 : node->lives;
     node->lives++;
 
-    struct raft_virtual_templates *set = find_templates(node, life->command);
-    struct raft_template *template = &set->slots[number < SHARED_SLOT ? number : SHARED_SLOT];
     char path[PATH_MAX];
-    node->template = template;
-
+    struct raft_virtual_end end;
     name_folder(cluster, index, path);
-    node->has_folder =
-        node->has_folder || (mkdir(path, 0700) == 0 && raft_disk_open(&node->disk, path));
-    if (!node->has_folder) {
-        return raft_virtual_fail(&node->end, RAFT_VIRTUAL_SYSTEM, "cannot create %s: %s", path,
-                                 strerror(errno));
-    }
+    const struct raft_command *command = prepare_folder(cluster->program, node, life, path, &end);
 
-    const struct raft_command *command = cluster->program->commands[life->command];
-    if (!raft_command_write_files(command, path, &node->end)) {
+    /* Without a command this is a template that never starts. */
+    struct raft_virtual_templates *set = find_templates(node, command);
+    struct raft_template *template = &set->slots[number < SHARED_SLOT ? number : SHARED_SLOT];
+    node->template = template;
+    if (command == NULL) {
+        node->end = end;
         return false;
     }
 
@@ -547,5 +572,6 @@ void raft_virtual_wipe(struct raft_virtual *cluster, uint32_t index)
         raft_text_append(path, sizeof path, RAFT_DISK_UNDO);
         raft_virtual_empty_folder(path);
         cluster->nodes[index].is_blind = false;
+        cluster->nodes[index].has_started = false;
     }
 }

@@ -8,7 +8,8 @@
  * descendant that still has our stdin and stdout.
  *
  * A server shows itself by opening a port. A seccomp filter stops that call, and makes all calls
- * fail that would send to a network.
+ * fail that would send to a network. A command that the wrapper has run before is recognized
+ * earlier, at its execve() (execs.h).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,19 +30,31 @@
 #include "process/family.h"
 #include "process/process.h"
 #include "process/sockets.h"
-#include "virtual/parts.h"
+#include "virtual/execs.h"
 
 enum { POLL_MS = 5, SLEEP_MS = 30000, BUILD_MS = 600000, LIST_BYTES = 1 << 20, LIST_MAX = 8192 };
-enum { READER_TRIES = 100, TAIL_BYTES = 700 };
+enum { READER_TRIES = 100, TAIL_BYTES = 700, FAMILY_MAX = 256, USAGE_MS = 100 };
+
+struct process_usage {
+    pid_t pid;
+    uint64_t faults;  /* of pages */
+    uint64_t used_ms; /* processor time */
+};
 
 /* A wrapper that runs in real time. */
 struct wrapper {
     struct raft_program_options options;
     struct raft_program *running;
     struct raft_virtual_end *end;
-    const char *node_folder; /* of a server: what stands for RAFT_VIRTUAL_FOLDER; else NULL */
-    int calls;               /* of a server: delivers its socket calls */
-    pid_t server;            /* the thread that opens a port; 0: none yet */
+    int input_writer; /* keeps its stdin open */
+    uint32_t spin_ms;
+    struct process_usage busiest; /* at its last page fault */
+    /* Only for a server: */
+    struct raft_execs *execs; /* NULL: the program is a stdio node */
+    struct raft_command *script;
+    int calls;                  /* delivers its stopped calls */
+    pid_t server;               /* the thread that opens a port; 0: none yet */
+    struct raft_command *known; /* the one of script->choices that it has run; NULL: none yet */
 };
 
 static bool has_same_file(pid_t pid, int fd, int ours)
@@ -54,31 +67,77 @@ static bool has_same_file(pid_t pid, int fd, int ours)
            theirs.st_ino == about.st_ino;
 }
 
-/* Returns the last descendant that has our stdin and stdout; 0 if there is none. */
-static pid_t find_reader(pid_t first, const struct raft_program_options *options)
+/* Lists a process and its descendants, parents first. Returns their number. */
+static size_t list_family(pid_t first, pid_t pids[FAMILY_MAX])
 {
-    pid_t pids[256] = {first};
-    pid_t reader = 0;
-    for (size_t i = 0, count = 1; i < count; i++) {
+    size_t count = 1;
+    pids[0] = first;
+    for (size_t i = 0; i < count; i++) {
         char path[PATH_MAX];
         char children[1024];
-        if (has_same_file(pids[i], STDIN_FILENO, options->input) &&
-            has_same_file(pids[i], STDOUT_FILENO, options->output)) {
-            reader = pids[i];
-        }
-
         (void)snprintf(path, sizeof path, "/proc/%d/task", pids[i]);
         DIR *threads = opendir(path);
         for (const char *name; (name = raft_file_next(&threads)) != NULL;) {
             (void)snprintf(path, sizeof path, "/proc/%d/task/%s/children", pids[i], name);
             char *at = raft_file_read(path, children, sizeof children) > 0 ? children : "";
-            while (count < sizeof pids / sizeof *pids &&
-                   (pids[count] = (pid_t)strtol(at, &at, 10)) > 0) {
+            while (count < FAMILY_MAX && (pids[count] = (pid_t)strtol(at, &at, 10)) > 0) {
                 count++;
             }
         }
     }
-    return reader;
+    return count;
+}
+
+/* Returns the last descendant that has our stdin and stdout; 0 if there is none. */
+static pid_t find_reader(pid_t first, const struct raft_program_options *options)
+{
+    pid_t pids[FAMILY_MAX];
+    for (size_t i = list_family(first, pids); i > 0; i--) {
+        if (has_same_file(pids[i - 1], STDIN_FILENO, options->input) &&
+            has_same_file(pids[i - 1], STDOUT_FILENO, options->output)) {
+            return pids[i - 1];
+        }
+    }
+    return 0;
+}
+
+static struct process_usage read_usage(pid_t pid)
+{
+    enum { PARENT = 4, FAULTS = 10, USER_TICKS = 14, SYSTEM_TICKS = 15 }; /* see proc(5) */
+    uint64_t fields[SYSTEM_TICKS + 1] = {0};
+    char path[64];
+    char text[1024];
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
+
+    char *at = raft_file_read(path, text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
+    if (at != NULL) {
+        at += strlen(") S");
+        for (int i = PARENT; i <= SYSTEM_TICKS; i++) {
+            fields[i] = strtoull(at, &at, 10);
+        }
+    }
+
+    uint64_t ticks = fields[USER_TICKS] + fields[SYSTEM_TICKS];
+    return (struct process_usage){pid, fields[FAULTS],
+                                  ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK)};
+}
+
+/* Returns whether wrapper->busiest is in a busy loop. A compiler keeps touching new memory. */
+static bool has_spinner(struct wrapper *wrapper, pid_t first)
+{
+    pid_t pids[FAMILY_MAX];
+    struct process_usage busiest = {.pid = 0};
+    for (size_t i = list_family(first, pids); i > 0; i--) {
+        const struct process_usage usage = read_usage(pids[i - 1]);
+        if (usage.used_ms > busiest.used_ms) {
+            busiest = usage;
+        }
+    }
+
+    if (busiest.pid != wrapper->busiest.pid || busiest.faults != wrapper->busiest.faults) {
+        wrapper->busiest = busiest;
+    }
+    return busiest.used_ms > wrapper->busiest.used_ms + wrapper->spin_ms;
 }
 
 /* Reads a file of /proc whose texts each end with a NUL byte. */
@@ -106,8 +165,10 @@ static void rename_folder(char ***list, const char *node_folder)
     *list = renamed;
 }
 
-/* Takes the file, the arguments and the environment of this process as the real program. */
-static bool copy_command_of(struct raft_command *command, pid_t pid, const struct wrapper *wrapper)
+/* Takes the file, the arguments and the environment of this process as the real program. `folder`
+ * is as for raft_command_set(). */
+static bool copy_command_of(struct raft_command *command, pid_t pid, const char *folder,
+                            const struct wrapper *wrapper)
 {
     char path[64];
     char **argv = read_list(pid, "cmdline");
@@ -118,23 +179,19 @@ static bool copy_command_of(struct raft_command *command, pid_t pid, const struc
     if (!is_taken) {
         raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_CHILDREN,
                           "the command starts other processes, and none of them %s",
-                          wrapper->node_folder != NULL ? "can be read in /proc"
-                                                       : "has both stdin and stdout");
+                          wrapper->execs != NULL ? "can be read in /proc"
+                                                 : "has both stdin and stdout");
     } else if (strchr(argv[0], '/') == NULL) { /* It was found in another PATH than ours. */
         free(argv[0]);
         argv[0] = raft_strdup(command->path);
     }
 
-    /* Relative paths stay as they are only if the wrapper has stayed in the node's folder. */
-    (void)snprintf(path, sizeof path, "/proc/%d/cwd", pid);
-    bool has_stayed = wrapper->node_folder != NULL && raft_file_is_same(path, wrapper->node_folder);
-    if (wrapper->node_folder != NULL) {
-        rename_folder(&argv, wrapper->node_folder);
-        rename_folder(&environment, wrapper->node_folder);
+    if (wrapper->execs != NULL) {
+        rename_folder(&argv, wrapper->execs->node_folder);
+        rename_folder(&environment, wrapper->execs->node_folder);
     }
 
-    is_taken = is_taken &&
-               raft_command_set(command, argv, environment, has_stayed ? NULL : path, wrapper->end);
+    is_taken = is_taken && raft_command_set(command, argv, environment, folder, wrapper->end);
 
     raft_command_free_list(argv);
     raft_command_free_list(environment);
@@ -148,7 +205,9 @@ static bool copy_command_of_reader(struct raft_command *command, const struct wr
     pid_t first = (pid_t)raft_program_pid(wrapper->running);
     pid_t reader = find_reader(first, &wrapper->options);
     for (int tries = 1;; tries++) {
-        bool is_taken = copy_command_of(command, reader, wrapper);
+        char folder[64];
+        (void)snprintf(folder, sizeof folder, "/proc/%d/cwd", reader);
+        bool is_taken = copy_command_of(command, reader, folder, wrapper);
         pid_t taken = reader;
         reader = find_reader(first, &wrapper->options);
         if (reader == taken || tries == READER_TRIES) {
@@ -188,34 +247,76 @@ static bool opens_port(int calls, const struct raft_sockets_call *call)
     return false;
 }
 
-static bool has_shown_itself(struct wrapper *wrapper)
+static void release_execs(struct wrapper *wrapper, int calls, uint32_t passed_ms)
 {
-    if (wrapper->node_folder == NULL) {
+    struct raft_execs *execs = wrapper->execs;
+    raft_execs_release(execs, calls, passed_ms);
+
+    for (struct raft_command *choice = wrapper->script->choices; choice != NULL;
+         choice = choice->next) {
+        for (size_t i = 0; i < execs->count; i++) {
+            if (!execs->list[i].is_held && execs->list[i].hash == choice->hash) {
+                wrapper->known = choice;
+                execs->server_copy = execs->list[i].copy;
+            }
+        }
+    }
+}
+
+static bool has_found_server(const struct wrapper *wrapper)
+{
+    return wrapper->server != 0 || wrapper->known != NULL;
+}
+
+static void serve_calls(void *context, int calls)
+{
+    struct wrapper *wrapper = context;
+    struct raft_sockets_call call;
+    if (has_found_server(wrapper) || !raft_sockets_next(calls, &call)) {
+        return;
+    }
+
+    if (call.number == SYS_execve) {
+        raft_execs_hold(wrapper->execs, &call);
+        release_execs(wrapper, calls, 0);
+    } else if (opens_port(calls, &call)) {
+        wrapper->server = call.thread;
+    }
+}
+
+static bool has_shown_itself(struct wrapper *wrapper, uint32_t passed_ms)
+{
+    if (wrapper->execs == NULL) {
         int unread = 1;
         return ioctl(wrapper->options.input, FIONREAD, &unread) == 0 && unread == 0;
     }
 
-    struct raft_sockets_call call;
-    if (raft_sockets_next(wrapper->calls, &call) && opens_port(wrapper->calls, &call)) {
-        wrapper->server = call.thread;
+    serve_calls(wrapper, wrapper->calls);
+    if (!has_found_server(wrapper)) {
+        release_execs(wrapper, wrapper->calls, passed_ms);
     }
-    return wrapper->server != 0;
+    return has_found_server(wrapper);
+}
+
+/* Adds the end of the wrapper's output to the text of its failure. */
+static void append_tail(const struct wrapper *wrapper, int output)
+{
+    char tail[TAIL_BYTES + 1] = "";
+    off_t bytes = lseek(output, 0, SEEK_END);
+    ssize_t got = pread(output, tail, TAIL_BYTES, bytes > TAIL_BYTES ? bytes - TAIL_BYTES : 0);
+    if (got > 0) {
+        tail[tail[got - 1] == '\n' ? got - 1 : got] = 0;
+        raft_text_append(wrapper->end->text, sizeof wrapper->end->text, "\n%s", tail);
+    }
 }
 
 static bool explain_early_end(const struct wrapper *wrapper, int code, int signal)
 {
-    char tail[TAIL_BYTES + 1] = "";
-    int errors = wrapper->options.errors;
-    off_t bytes = lseek(errors, 0, SEEK_END);
-    ssize_t got = pread(errors, tail, TAIL_BYTES, bytes > TAIL_BYTES ? bytes - TAIL_BYTES : 0);
-    bool ends_with_newline = got > 0 && tail[got - 1] == '\n';
-    tail[ends_with_newline ? got - 1 : TAIL_BYTES] = 0;
-
-    return raft_virtual_fail(
-        wrapper->end, RAFT_VIRTUAL_NO_PROGRAM, "the program ended %s %d before it %s%s%s",
-        signal != 0 ? "by signal" : "with exit code", signal != 0 ? signal : code,
-        wrapper->node_folder != NULL ? "opened a port" : "received any input", got > 0 ? "\n" : "",
-        tail);
+    raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_NO_PROGRAM, "the program ended %s %d before it %s",
+                      signal != 0 ? "by signal" : "with exit code", signal != 0 ? signal : code,
+                      wrapper->execs != NULL ? "opened a port" : "received any input");
+    append_tail(wrapper, wrapper->options.errors);
+    return false;
 }
 
 /* Waits until the program has shown itself. The wrapper may compile for minutes first. */
@@ -229,21 +330,32 @@ static bool await_program(struct wrapper *wrapper)
     uint64_t work = 0;
 
     /* Gives up after SLEEP_MS in which all its processes only slept, or after BUILD_MS in all. */
-    for (int slept_ms = 0, ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS; ms += POLL_MS) {
-        if (raft_program_has_ended(wrapper->running, &code, &signal)) {
+    for (uint32_t slept_ms = 0, ms = 0, passed_ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS;
+         ms += POLL_MS) {
+        if (wrapper->known == NULL && raft_program_has_ended(wrapper->running, &code, &signal)) {
             return explain_early_end(wrapper, code, signal);
         }
 
-        if (has_shown_itself(wrapper)) {
+        if (has_shown_itself(wrapper, passed_ms)) {
             return true;
         }
 
-        poll(events, sizeof events / sizeof *events, POLL_MS);
+        /* Such a program never shows itself, but it gets its stack printed in virtual time. */
+        if (ms % USAGE_MS == 0 && has_spinner(wrapper, first)) {
+            wrapper->server = wrapper->busiest.pid;
+            return true;
+        }
+
+        passed_ms = poll(events, sizeof events / sizeof *events, POLL_MS) == 0 ? POLL_MS : 0;
         slept_ms = raft_family_sleeps(first, &work) ? slept_ms + POLL_MS : 0;
     }
 
-    return raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_BLOCKS, "the program does not %s",
-                             wrapper->node_folder != NULL ? "open a port" : "read its stdin");
+    /* Its last output may be a prompt. */
+    raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_BLOCKS, "the program does not %s",
+                      wrapper->execs != NULL ? "open a port" : "read its stdin");
+    append_tail(wrapper, wrapper->options.output);
+    append_tail(wrapper, wrapper->options.errors);
+    return false;
 }
 
 static void start_wrapper(void *context)
@@ -255,100 +367,136 @@ static void start_wrapper(void *context)
     }
 }
 
-static bool find_program(struct raft_command *command, struct wrapper *wrapper)
+/* Prepares the options for running a command in `folder`. Its temporary files, which may include
+ * the program, go to `temporary`. Call finish_wrapper() in any case. */
+static bool init_wrapper(struct wrapper *wrapper, const struct raft_command *command,
+                         const char *folder, const char *temporary)
 {
-    if (wrapper->node_folder == NULL) {
-        start_wrapper(wrapper);
-        return wrapper->running != NULL && await_program(wrapper) &&
-               copy_command_of_reader(command, wrapper);
-    }
+    const char *shown = wrapper->execs != NULL ? wrapper->execs->node_folder : RAFT_VIRTUAL_FOLDER;
+    char **renamed = raft_command_replace(command->environment, RAFT_VIRTUAL_FOLDER, shown);
+    int input[2] = {-1, -1};
+    bool has_input = pipe2(input, O_CLOEXEC) == 0;
 
-    char why[RAFT_VIRTUAL_TEXT];
-    wrapper->calls = raft_sockets_watch(start_wrapper, wrapper, why, sizeof why);
-    return wrapper->running != NULL && wrapper->calls >= 0 && await_program(wrapper) &&
-           copy_command_of(command, wrapper->server, wrapper);
+    wrapper->calls = -1;
+    wrapper->input_writer = input[1];
+    wrapper->options = (struct raft_program_options){
+        .argv = raft_command_replace(command->argv, RAFT_VIRTUAL_FOLDER, shown),
+        .environment = raft_command_environment(renamed, temporary),
+        .folder = folder,
+        .input = input[0],
+        .output = memfd_create("stdout", MFD_CLOEXEC),
+        .errors = memfd_create("stderr", MFD_CLOEXEC)};
+
+    raft_command_free_list(renamed);
+    raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_NO_PROGRAM, "cannot create a pipe");
+    return has_input;
 }
 
-/* Runs the wrapper in `folder`. Its temporary files, such as the program, go to program->folder. */
-static bool unwrap_in(const struct raft_virtual_program *program, struct raft_command *command,
-                      const char *folder, const char *node_folder, struct raft_virtual_end *end)
+static void finish_wrapper(struct wrapper *wrapper)
 {
-    const char *shown = node_folder != NULL ? node_folder : RAFT_VIRTUAL_FOLDER;
-    char **argv = raft_command_replace(command->argv, RAFT_VIRTUAL_FOLDER, shown);
-    char **renamed = raft_command_replace(command->environment, RAFT_VIRTUAL_FOLDER, shown);
-    char **environment = raft_command_environment(renamed, program->folder.path);
+    raft_program_end(&wrapper->running);
+    raft_file_close(&wrapper->calls);
+    raft_file_close(&wrapper->input_writer);
+    raft_file_close(&wrapper->options.input);
+    raft_file_close(&wrapper->options.output);
+    raft_file_close(&wrapper->options.errors);
+    raft_command_free_list((char **)wrapper->options.environment);
+    raft_command_free_list((char **)wrapper->options.argv);
+}
 
-    int input[2] = {-1, -1};
-    bool has_input =
-        pipe2(input, O_CLOEXEC) == 0 && (node_folder != NULL || write(input[1], " ", 1) == 1);
-    struct wrapper wrapper = {.options = {.argv = argv,
-                                          .environment = environment,
-                                          .folder = folder,
-                                          .input = input[0],
-                                          .output = memfd_create("stdout", MFD_CLOEXEC),
-                                          .errors = memfd_create("stderr", MFD_CLOEXEC)},
-                              .end = end,
-                              .node_folder = node_folder,
-                              .calls = -1};
+static bool find_node_in(const struct raft_virtual_program *program, struct raft_command *command,
+                         const char *folder, struct raft_virtual_end *end)
+{
+    struct wrapper wrapper = {.end = end, .spin_ms = program->spin_ms};
+    if (init_wrapper(&wrapper, command, folder, program->folder.path) &&
+        write(wrapper.input_writer, " ", 1) == 1) {
+        start_wrapper(&wrapper);
+    }
 
-    raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot create a pipe");
-    bool is_found = has_input && find_program(command, &wrapper);
-
-    raft_program_end(&wrapper.running);
-    raft_file_close(&wrapper.calls);
-    raft_file_close(&input[0]);
-    raft_file_close(&input[1]);
-    raft_file_close(&wrapper.options.output);
-    raft_file_close(&wrapper.options.errors);
-    raft_command_free_list(environment);
-    raft_command_free_list(renamed);
-    raft_command_free_list(argv);
+    bool is_found = wrapper.running != NULL && await_program(&wrapper) &&
+                    copy_command_of_reader(command, &wrapper);
+    finish_wrapper(&wrapper);
     return is_found;
 }
 
-/* Each command of a server gets a new folder with its files. */
-static bool unwrap_server(const struct raft_virtual_program *program, struct raft_command *command,
-                          struct raft_virtual_end *end)
+bool raft_wrapper_find_node(const struct raft_virtual_program *program,
+                            struct raft_command *command, struct raft_virtual_end *end)
 {
-    char why[RAFT_VIRTUAL_TEXT];
-    if (!raft_sockets_test(why, sizeof why)) {
-        raft_text_append(end->text, sizeof end->text,
-                         "\nif the command is a wrapper, name the program that it starts: this "
-                         "machine does not let raftctl intercept sockets to find it");
-        return false;
-    }
-
-    char folder[PATH_MAX];
-    raft_text_format(folder, sizeof folder, "%s/node-XXXXXX", program->folder.path);
-    if (mkdtemp(folder) == NULL) {
-        return raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot create %s: %s", folder,
-                                 strerror(errno));
-    }
-
-    const char *working = program->working[0] != 0 ? program->working : folder;
-    return raft_command_write_files(command, folder, end) &&
-           unwrap_in(program, command, working, folder, end);
-}
-
-bool raft_command_unwrap(struct raft_virtual_program *program, struct raft_command *command,
-                         struct raft_virtual_end *end)
-{
-    if (program->folder.remover == 0 && !raft_virtual_make_folder(&program->folder, false, end)) {
-        return false;
-    }
-
-    if (program->is_server) {
-        return unwrap_server(program, command, end);
-    }
-
     if (program->working[0] != 0) {
-        return unwrap_in(program, command, program->working, NULL, end);
+        return find_node_in(program, command, program->working, end);
     }
 
-    if (unwrap_in(program, command, program->folder.path, NULL, end)) {
+    if (find_node_in(program, command, program->folder.path, end)) {
         return true;
     }
 
     /* Tries the current folder last, because the program may make files before it reads. */
-    return end->cause == RAFT_VIRTUAL_NO_PROGRAM && unwrap_in(program, command, ".", NULL, end);
+    return end->cause == RAFT_VIRTUAL_NO_PROGRAM && find_node_in(program, command, ".", end);
+}
+
+/* Copies the command of the process that has opened a port. */
+static bool copy_server(struct raft_command *command, const struct wrapper *wrapper)
+{
+    struct raft_execs *execs = wrapper->execs;
+    struct raft_exec *exec = raft_execs_find(execs, wrapper->server);
+    if (exec == NULL) { /* It is a fork. */
+        return raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_CHILDREN,
+                                 "the program starts another process");
+    }
+    if (exec->input.bytes > RAFT_COMMAND_INPUT_MAX) {
+        return raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_LIMIT,
+                                 "the program has more than %d bytes in its stdin",
+                                 RAFT_COMMAND_INPUT_MAX);
+    }
+
+    execs->server_copy = exec->copy;
+    command->hash = exec->hash;
+    command->input = exec->input;
+    exec->input.data = NULL;
+
+    char *working = raft_command_replace_text(exec->working, execs->node_folder, ".");
+    raft_text_format(command->working, sizeof command->working, "%s", working);
+    free(working);
+
+    /* The server may run elsewhere (see prepare.c), so paths to outside files become absolute. */
+    bool is_outside = command->working[0] == '/';
+    return copy_command_of(command, wrapper->server, is_outside ? command->working : NULL, wrapper);
+}
+
+static struct raft_command *add_choice(const struct wrapper *wrapper)
+{
+    struct raft_command **last = &wrapper->script->choices;
+    while (*last != NULL) {
+        last = &(*last)->next;
+    }
+
+    *last = raft_calloc(1, sizeof **last);
+    if (!copy_server(*last, wrapper)) {
+        raft_command_destroy(last);
+    }
+    return *last;
+}
+
+struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program *program,
+                                              struct raft_command *script, struct raft_execs *execs,
+                                              struct raft_virtual_end *end)
+{
+    const char *folder = program->working[0] != 0 ? program->working : execs->node_folder;
+    struct wrapper wrapper = {
+        .end = end, .spin_ms = program->spin_ms, .execs = execs, .script = script};
+    struct stat input;
+    if (init_wrapper(&wrapper, script, folder, execs->scratch) &&
+        fstat(wrapper.options.input, &input) == 0) {
+        execs->own_pipe = input.st_ino;
+        wrapper.calls = raft_sockets_watch_script(start_wrapper, serve_calls, &wrapper, end->text,
+                                                  sizeof end->text);
+    }
+
+    struct raft_command *chosen = NULL;
+    if (wrapper.running != NULL && wrapper.calls >= 0 && await_program(&wrapper)) {
+        chosen = wrapper.known != NULL ? wrapper.known : add_choice(&wrapper);
+    }
+
+    finish_wrapper(&wrapper);
+    return chosen;
 }

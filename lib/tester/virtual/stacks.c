@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the stacks of Go, Java and Python. */
-#include "guest/stacks.h"
+#include "virtual/stacks.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +16,7 @@ static const char *after_last(const char *text, char separator)
     return found != NULL ? found + 1 : text;
 }
 
-static void close_stack(struct raft_guest_stacks *stacks)
+static void close_stack(struct raft_virtual_stacks *stacks)
 {
     /* Threads with the same state and frames share one line. */
     uint32_t i = 0;
@@ -27,15 +27,15 @@ static void close_stack(struct raft_guest_stacks *stacks)
 
     if (i < stacks->count) {
         stacks->list[i].threads++;
-    } else if (i < RAFT_GUEST_STACKS && stacks->open.frames_count > 0) {
+    } else if (i < RAFT_VIRTUAL_STACKS && stacks->open.frames_count > 0) {
         stacks->open.threads = 1;
         stacks->list[stacks->count++] = stacks->open;
     }
 
-    stacks->open = (struct raft_guest_stack){.threads = 0};
+    stacks->open = (struct raft_virtual_stack){.threads = 0};
 }
 
-static void add_frame(struct raft_guest_stack *stack, const char *function, const char *place)
+static void add_frame(struct raft_virtual_stack *stack, const char *function, const char *place)
 {
     if (stack->frames_count++ < FRAMES_MAX) {
         raft_text_append(stack->frames, sizeof stack->frames, "%s%s %s",
@@ -44,7 +44,7 @@ static void add_frame(struct raft_guest_stack *stack, const char *function, cons
 }
 
 /* The function is "lab/raft.(*Raft).applier(0xc0000)", the place "/lab/raft/raft.go:120 +0x1f". */
-static void read_go_frame(struct raft_guest_stack *stack, char *function, const char *line)
+static void read_go_frame(struct raft_virtual_stack *stack, char *function, const char *line)
 {
     char place[WORD_BYTES] = "";
     const char *file = after_last(line, '/');
@@ -65,9 +65,9 @@ static void read_go_frame(struct raft_guest_stack *stack, char *function, const 
     add_frame(stack, name != NULL ? name + 1 : function, place);
 }
 
-void raft_guest_stacks_read(struct raft_guest_stacks *stacks, const char *line)
+void raft_virtual_stacks_read(struct raft_virtual_stacks *stacks, const char *line)
 {
-    struct raft_guest_stack *stack = &stacks->open;
+    struct raft_virtual_stack *stack = &stacks->open;
     char function[WORD_BYTES];
     char place[WORD_BYTES];
     char number[12];
@@ -97,13 +97,13 @@ void raft_guest_stacks_read(struct raft_guest_stacks *stacks, const char *line)
     (void)snprintf(stacks->previous, sizeof stacks->previous, "%s", line);
 }
 
-void raft_guest_stacks_write(struct raft_guest_stacks *stacks, uint32_t id, char *text,
-                             size_t bytes)
+void raft_virtual_stacks_write(struct raft_virtual_stacks *stacks, uint32_t id, char *text,
+                               size_t bytes)
 {
     close_stack(stacks);
 
     for (uint32_t i = 0; i < stacks->count; i++) {
-        const struct raft_guest_stack *stack = &stacks->list[i];
+        const struct raft_virtual_stack *stack = &stacks->list[i];
         raft_text_append(text, bytes, stack->state[0] != '\0' ? "n%u [%s] " : "n%u ", id,
                          stack->state);
         raft_text_append(text, bytes, stack->threads > 1 ? "%s (%u threads)\n" : "%s\n",

@@ -6,15 +6,15 @@
  *
  * Frames of the runtime, its standard library and raftctl are left out. Equal stacks share a line.
  */
-#ifndef RAFT_GUEST_STACKS_H
-#define RAFT_GUEST_STACKS_H
+#ifndef RAFT_VIRTUAL_STACKS_H
+#define RAFT_VIRTUAL_STACKS_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-enum { RAFT_GUEST_STACKS = 8 };
+enum { RAFT_VIRTUAL_STACKS = 8 };
 
-struct raft_guest_stack {
+struct raft_virtual_stack {
     char state[40]; /* such as "chan send"; "" = not known */
     char frames[200];
     uint32_t frames_count;
@@ -22,17 +22,17 @@ struct raft_guest_stack {
 };
 
 /* Begins as zeros. */
-struct raft_guest_stacks {
-    struct raft_guest_stack list[RAFT_GUEST_STACKS]; /* the first ones */
+struct raft_virtual_stacks {
+    struct raft_virtual_stack list[RAFT_VIRTUAL_STACKS]; /* the first ones */
     uint32_t count;
-    struct raft_guest_stack open; /* the one that is being read */
-    char previous[300];           /* line; in Go it has the function of a frame */
+    struct raft_virtual_stack open; /* the one that is being read */
+    char previous[300];             /* line; in Go it has the function of a frame */
 };
 
 /* Takes the next line of the output. Ignores lines that are no part of a stack. */
-void raft_guest_stacks_read(struct raft_guest_stacks *stacks, const char *line);
+void raft_virtual_stacks_read(struct raft_virtual_stacks *stacks, const char *line);
 /* Appends the lines, after the last read. */
-void raft_guest_stacks_write(struct raft_guest_stacks *stacks, uint32_t id, char *text,
-                             size_t bytes);
+void raft_virtual_stacks_write(struct raft_virtual_stacks *stacks, uint32_t id, char *text,
+                               size_t bytes);
 
 #endif

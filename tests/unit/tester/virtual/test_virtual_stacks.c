@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "guest/stacks.h"
+#include "virtual/stacks.h"
 
 #define GOROUTINE                                                                                  \
     "goroutine 7 gp=0x1 m=nil [sync.Mutex.Lock, 2 minutes]:\nsync.(*Mutex).Lock(...)\n"            \
@@ -28,12 +28,12 @@ static const char dump[] = GOROUTINE GOROUTINE
 static const char *shorten(char *lines)
 {
     static char text[4096];
-    struct raft_guest_stacks stacks = {.count = 0};
+    struct raft_virtual_stacks stacks = {.count = 0};
     while (lines != NULL) {
-        raft_guest_stacks_read(&stacks, strsep(&lines, "\n"));
+        raft_virtual_stacks_read(&stacks, strsep(&lines, "\n"));
     }
     text[0] = '\0';
-    raft_guest_stacks_write(&stacks, 2, text, sizeof text);
+    raft_virtual_stacks_write(&stacks, 2, text, sizeof text);
     return text;
 }
 

@@ -1,0 +1,107 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# How a socket server starts in virtual time, above all through a start script.
+# bats file_tags=tester
+# shellcheck disable=SC2016 # The start scripts expand their own variables.
+load ../cli.bash
+
+setup() {
+  cluster_home
+  require_pidfd_getfd
+  cd "$BATS_TEST_TMPDIR" || return 1
+  raftctl sim --story /dev/null -- cat 2> why || true
+  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  export SERVER="/usr/bin/python3 -S $PWD/my.py"
+  story 'elect n1' 'elect n2' 'verify' 'restart all' 'verify'
+}
+teardown() { cluster_down; }
+
+story() { printf '%s\n' 'nodes 3 T=1000ms beat=100ms' 'start all' "$@" > s.story; }
+script() { printf '%s\n' "$@" > start.sh; }
+edit() { sed "$1" "$CHECKOUT/clusters/own/socket_raft.py" > my.py; }
+begins_with() { edit "s|^def main.*|&\n    $1|"; }
+needs_recover() { edit 's/if os.path.exists(file)/& and "RECOVER" in os.environ/'; }
+
+# sim CODE OPTION..
+sim() { run "-$1" raftctl sim "${@:2}" -- sh "$PWD/start.sh" '{host}:{port}' '{peers}'; }
+play() { sim "$1" --story s.story --trace; }
+search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
+
+@test "sim: a restart runs the command that the start script chooses" {
+  needs_recover
+  script '[ -e state.json ] && export RECOVER=1' 'exec $SERVER "$@"'
+  search 0
+
+  script 'exec $SERVER "$@"'
+  play 10
+}
+
+@test "sim: a search accuses no server whose script changes its command only in later terms" {
+  edit 's/self.term, self.vote, self.log = json.load(stored)/&; assert self.term < 3 or os.environ["LATE"]/'
+  script 'grep -qsv "^.[012]," state.json && export LATE=1' 'exec $SERVER "$@"'
+  search 0
+
+  script 'exec $SERVER "$@"'
+  search 13
+}
+
+@test "sim: a start script finds the files that it has written before" {
+  needs_recover
+  script '[ -e started ] && export RECOVER=1' ': > started' '$SERVER "$@" 2>&1 | cat'
+  play 0
+}
+
+@test "sim: a search finds a start script that deletes the state" {
+  edit ''
+  script 'rm -f state.json' 'exec $SERVER "$@"'
+  search 10
+}
+
+@test "sim: a start script that fails or never repeats its command gets no verdict" {
+  edit ''
+  script 'mkdir lock || exit 3' 'exec $SERVER "$@"'
+  play 11
+  assert_output --regexp 'start script.*exit code 3'
+
+  script 'PID=$$ exec $SERVER "$@"'
+  story 'for $i in 1..10' 'restart n1' 'end'
+  play 11
+  assert_output --partial 'different commands'
+}
+
+@test "sim: a server keeps the directory and the files of its start script" {
+  begins_with 'os.chdir("deeper"); os.chdir(open("../config").read().strip())'
+  script 'mkdir -p data src/deeper' 'echo "$PWD/data" > src/config' 'cd src' 'exec $SERVER "$@"'
+  search 0
+}
+
+@test "sim: a start script may enter a directory outside that of the node" {
+  edit ''
+  script 'cd "${0%/*}"' 'exec /usr/bin/python3 -S my.py "$@"'
+  play 0
+  [[ ! -e state.json ]]
+
+  begins_with 'open("start.sh"); os.chdir(os.environ["OWN"])'
+  script 'export OWN=$PWD' 'cd "${0%/*}"' 'exec $SERVER "$@"'
+  play 0
+}
+
+@test "sim: a server keeps its redirected stdin" {
+  begins_with 'sys.argv[1:] = sys.stdin.read().split()'
+  script 'echo "$@" | cat | $SERVER'
+  play 0
+  script 'printf "title\n$*" > answers' '{ read -r title; exec $SERVER; } < answers'
+  play 0
+
+  begins_with 'sys.argv[1:] = input().split(); assert not select.select([0], [], [], 0)[0]'
+  script '{ echo "$@"; exec tail -f /dev/null; } | $SERVER'
+  story 'elect n1'
+  play 0
+}
+
+@test "sim: the trace shows the prompt at which a server waits" {
+  begins_with 'input("Your id: ")'
+  story 'run for 100ms'
+  run raftctl sim --story s.story --trace -- /usr/bin/python3 my.py '{host}:{port}' '{peers}'
+  assert_line --partial 'n1 prints: Your id:'
+}
