@@ -31,6 +31,7 @@ static struct {
     struct raft_traffic_layouts layouts;
     bool has_missed; /* some traffic was not read before the node ran */
     bool has_news;
+    bool has_told_error;
     struct {
         uint64_t at; /* raft_clock_ns() */
         uint64_t changes;
@@ -91,6 +92,19 @@ static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
     traffic_note_unread(tap->peer, why, tap->is_lost);
 }
 
+/* Errors tend to repeat with each heartbeat, so only the first of a process becomes an event. */
+static void take_error(struct raft_traffic_tap *tap, const char *error)
+{
+    if (traffic.has_told_error || !tap->has_messages) {
+        return;
+    }
+
+    char text[RAFT_SHM_DETAIL];
+    raft_text_format(text, sizeof text, "responded to n%u with an error: %s", tap->peer, error);
+    adapter_tell(&adapter.common, 0, text);
+    traffic.has_told_error = true;
+}
+
 /* -- the decoder ------------------------------------------------------------------------------- */
 
 static struct raft_traffic_tap *create_tap(uint64_t id, raft_id peer, uint16_t port, bool is_opener)
@@ -149,9 +163,9 @@ const struct raft_relay_decoder *traffic_open(void)
                                                       .close = close_tap,
                                                       .datagram = read_datagram,
                                                       .only_reads = true};
-    static const struct raft_traffic_host host = {read_clock,   traffic_note_shows_group,
-                                                  take_message, keep_early,
-                                                  skip_bytes,   traffic_note_has_verdict};
+    static const struct raft_traffic_host host = {
+        read_clock, traffic_note_shows_group, take_message, keep_early,
+        skip_bytes, traffic_note_has_verdict, take_error};
     const struct raft_spec *spec = &server.parts->spec;
     char why[RAFT_SHM_DETAIL];
 

@@ -97,10 +97,16 @@ static void skip(void *context, const char *why, bool is_final)
     check_printable(why);
 }
 
+static void take_error(void *context, enum raft_traffic_side side, const char *text)
+{
+    (void)context, (void)side;
+    check_printable(text);
+}
+
 static void feed(struct result *result, struct raft_span input, size_t part)
 {
     struct raft_traffic_connection *connection =
-        raft_traffic_open(&(struct raft_traffic_sink){take, skip, result, proto});
+        raft_traffic_open(&(struct raft_traffic_sink){take, skip, result, proto, take_error});
     struct raft_reader reader;
     raft_reader_init(&reader, input);
     while (reader.left > 3) {

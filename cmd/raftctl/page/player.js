@@ -270,7 +270,7 @@ function showFailure(film) {
   $("cause").hidden = film.causes.length === 0;
 }
 
-function show(film, goal = max(film.failure, 0)) {
+function show(film, goal = max(film.decisive >= 0 ? film.decisive : film.failure, 0)) {
   Object.assign(now, { film, at: goal, goal });
   $("player").hidden = $("more").hidden = false;
   document.title = $("title").textContent = film.title;
@@ -358,7 +358,7 @@ function toggleLight() {
   style.colorScheme = isDark ? "light" : "dark";
 }
 
-// The address "#1.18" is step 18 of the first recording. Without it, a run that failed opens at its failure.
+// The address "#1.18" is step 18 of the first recording. Without it, a run that failed opens at its decisive step.
 function openPlace() {
   const [, film, place] = location.hash.match(/^#(\d+)\.(\d+)$/) || [];
   const chosen = films[film - 1] || films.find((one) => one.failure >= 0) || films[0];

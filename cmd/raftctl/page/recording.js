@@ -196,6 +196,22 @@ function findCauses({ steps, failure }) {
   return [...earlier.filter((one) => one.kind === "network").slice(-1), ...earlier.filter((one) => one.isChanged).slice(-2), ...since].map((one) => one.i).sort((a, b) => a - b);
 }
 
+/** Returns the step at which a failed run opens: the restart in which a node has lost its state, or else the failure.
+    @param {any} film
+    @returns {number} */
+function markDecisiveStep(film) {
+  const { steps, failure } = film;
+  const node = film.nodes.indexOf(film.bad_restart);
+  const isDown = (i) => steps[i].roles[node].role === "down";
+  const wasDown = (i) => isDown(i - 1) || steps[i].changes.some(({ kind, rest }) => kind === "node" && rest[0] === node + 1 && rest[1] === "down");
+  const restart = node < 0 ? -1 : steps.findLastIndex((_, i) => i > 0 && i < failure && wasDown(i) && !isDown(i));
+  if (restart < 0) return failure;
+
+  steps[restart].why = `This restart leads to the failure in step ${failure + 1}: ${steps[failure].say}`;
+  film.causes = [...new Set([...film.causes, restart])].sort((a, b) => a - b);
+  return restart;
+}
+
 function readRecording(data) {
   const { events } = data;
   const most = (kind, value) => events.reduce((high, event) => event[1] === kind ? max(high, value(event)) : high, 1);
@@ -216,6 +232,7 @@ function readRecording(data) {
   addPrints(film);
   film.failure = film.steps.findIndex((one) => one.fact.kind === "broken");
   film.causes = film.failure >= 0 ? findCauses(film) : [];
+  film.decisive = markDecisiveStep(film);
   film.flights = [...film.flights.values()];
   // A lost message soon leaves the picture, and so does one whose fate is not known.
   for (const flight of film.flights.filter((one) => !one.isHeld)) {

@@ -387,9 +387,13 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
     }
 
     raft_recording_abilities(sim->recording, view);
+    const struct raft_sim *world = raft_player_world(sim->player);
+    bool is_probed = world != NULL && world->guest != NULL && world->guest->is_probed;
+    uint32_t source = is_probed ? RAFT_SHM_POLLED : 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) { /* Some fields may be unknown. */
         if (view->nodes[i].process != RAFT_SHM_PROCESS_DOWN) {
-            raft_recording_unknown(sim->recording, view->nodes[i].id, view->nodes[i].node.unknown);
+            raft_recording_unknown(sim->recording, view->nodes[i].id,
+                                   view->nodes[i].node.unknown | source);
         }
     }
 

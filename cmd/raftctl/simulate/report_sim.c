@@ -170,6 +170,16 @@ static void describe_nodes(struct raft_summary *summary)
              cluster->election_timeout / 1000, cluster->heartbeat_interval / 1000);
 }
 
+/* Lost state shows only in a later message, so the page opens at the restart instead. */
+static void mark_bad_restart(struct raft_json *recordings)
+{
+    size_t count = raft_json_count(recordings);
+    if (page.guest != NULL && count > 0) {
+        raft_json_add_id(raft_json_at(recordings, count - 1), "bad_restart", 'n',
+                         raft_guest_report(page.guest)->bad_restart);
+    }
+}
+
 static int save_page(void)
 {
     describe_nodes(&page.report.summary);
@@ -179,6 +189,7 @@ static int save_page(void)
     raft_timeline_end(&page.report.timeline, page.view, page.sim.now);
     raft_json_free(&page.report.recordings);
     page.report.recordings = record_sim_json(&page.sim, page.title, RECORDING_BYTES);
+    mark_bad_restart(page.report.recordings);
     record_sim_free(&page.sim);
 
     int code = report_save(page.call, &page.report, page.view, page.title,

@@ -58,6 +58,7 @@ struct raft_sim_guest {
     /* The nodes are socket servers. Their timers depend on the faults of the links, and they may
      * wait long before they connect again. */
     bool has_sockets;
+    bool is_probed;       /* their state comes from the probes of a recipe, not from messages */
     bool lacks_requests;  /* no client can write or read */
     bool has_stale_reads; /* a correct node may answer a read with an old value */
 };

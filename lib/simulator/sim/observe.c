@@ -15,18 +15,31 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
     raft_audit_feed(process->sim->audit, event);
 }
 
-/* Ends trace lines about a user's program (sim->guest), whose state is only inferred. */
-static const char inferred[] = ", according to the messages";
+/* Returns the end of a trace line. The state of a user's program (sim->guest) is only inferred. */
+static const char *name_source(const struct raft_sim *sim)
+{
+    if (sim->guest == NULL) {
+        return "";
+    }
+    return sim->guest->is_probed ? ", according to the probes" : ", according to the messages";
+}
 
 static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
 
-    bool lacks_term = term == 0 && process->sim->guest != NULL && process->sim->options.nodes == 1;
-    raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id,
-                   lacks_term ? "%s -> %s" : "%s -> %s (term %llu)%s", raft_role_name(from),
-                   raft_role_name(to), (ull)term, process->sim->guest != NULL ? inferred : "");
+    /* A probe may show neither the former role nor the term. */
+    const struct raft_sim_guest *guest = process->sim->guest;
+    bool is_probed = guest != NULL && guest->is_probed;
+    const char *former = is_probed && from == to ? "unknown" : raft_role_name(from);
+    if (term == 0 && guest != NULL && (is_probed || process->sim->options.nodes == 1)) {
+        raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s%s", former,
+                       raft_role_name(to), is_probed ? name_source(process->sim) : "");
+    } else {
+        raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s (term %llu)%s", former,
+                       raft_role_name(to), (ull)term, name_source(process->sim));
+    }
 
     if (to == RAFT_ROLE_LEADER) {
         process->sim->counts.elections++;
@@ -81,7 +94,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
 
     if (commit > before && process->sim->guest != NULL) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id, "commit %llu -> %llu%s",
-                       (ull)before, (ull)commit, inferred);
+                       (ull)before, (ull)commit, name_source(process->sim));
     } else if (commit > before) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id,
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
@@ -141,7 +154,7 @@ static void on_trace(void *context, enum raft_trace_code code, raft_id peer, uin
             process->sim->guest != NULL && (code == RAFT_TRACE_TRUNCATED ||
                                             code == RAFT_TRACE_COMMITTED || code == RAFT_TRACE_WON);
         raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s%s", text,
-                       is_inferred ? inferred : "");
+                       is_inferred ? name_source(process->sim) : "");
     }
 }
 
@@ -181,7 +194,7 @@ static void on_appended(void *context, const struct raft_entry *entry)
     const struct raft_chain *chain = &process->facts->chain;
     if (process->sim->guest != NULL) {
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "has entry %llu of term %llu%s",
-                       (ull)entry->index, (ull)entry->term, inferred);
+                       (ull)entry->index, (ull)entry->term, name_source(process->sim));
     } else {
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "appends %llu of term %llu (%s)",
                        (ull)entry->index, (ull)entry->term, raft_entry_type_name(entry->type));

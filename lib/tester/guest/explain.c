@@ -63,6 +63,9 @@ void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
         explain_answers(guest, text, bytes);
         break;
     case RAFT_CHECK_LIVENESS:
+        if (guest->servers != NULL) {
+            raft_text_append(text, bytes, "%s", raft_guest_servers_find_cause(guest));
+        }
         raft_text_append(text, bytes, "%s", raft_guest_standstill_causes(guest));
         break;
     }

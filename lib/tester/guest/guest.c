@@ -103,6 +103,7 @@ struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
 
     guest->server = server;
     guest->nodes.has_sockets = true;
+    guest->nodes.is_probed = abilities->source == RAFT_GUEST_PROBES;
     guest->nodes.lacks_requests = abilities->no_requests[0] != '\0';
     guest->nodes.has_stale_reads = abilities->has_stale_reads;
     return guest;
@@ -195,6 +196,17 @@ const char *raft_guest_denied(const struct raft_guest *guest)
     return guest != NULL ? raft_virtual_denied(guest->cluster) : "";
 }
 
+void raft_guest_note_rule(struct raft_guest_node *node, enum raft_program_rule rule)
+{
+    struct raft_guest_report *report = &node->guest->report;
+    report->rule = 1 + rule; /* 0 = no verdict */
+
+    if (rule == RAFT_PROGRAM_RULE_TERM_KEPT || rule == RAFT_PROGRAM_RULE_VOTE_KEPT ||
+        rule == RAFT_PROGRAM_RULE_LOG_KEPT) {
+        report->bad_restart = node->process->lives > 1 ? node->adapter.id : 0;
+    }
+}
+
 void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const char *check,
                      const char *text)
 {
@@ -259,7 +271,7 @@ static void stop_with_verdict(struct raft_adapter *adapter,
     struct raft_guest *guest = guest_of(adapter);
     if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
         guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
-        guest->report.rule = 1 + verdict->rule; /* 0 = no verdict */
+        raft_guest_note_rule(&guest->list[id - 1], verdict->rule);
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
                         raft_live_name(raft_adapter_rule(verdict->rule)->check), text);
     }
@@ -387,6 +399,7 @@ static void begin_world(void *context, struct raft_sim *sim)
     guest->id = 0;
     guest->entry_count = 0;
     guest->unread = 0;
+    guest->restarted = UINT64_MAX;
     memset(&guest->flood, 0, sizeof guest->flood);
     memset(guest->leads, 0, sizeof guest->leads);
     memset(guest->applied, 0, sizeof guest->applied);

@@ -74,6 +74,7 @@ struct raft_guest_report {
     uint32_t cuts;
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */
+    raft_id bad_restart;       /* the node whose last restart has lost its state; 0 = none */
     uint32_t idle_messages;    /* the most that have arrived in a second without progress */
     bool has_leader;
     bool has_entry;       /* in an append; one of term 0 does not count */
@@ -92,7 +93,8 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
  */
 void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes);
 /* For a cluster without progress: returns an object whose "messages" are the last ones between the
- * leader and the node that stays behind. The caller frees it. NULL = there are no such nodes. */
+ * leader and the node that stays behind, and for servers their recent errors or what their probes
+ * have read. The caller frees it. */
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest);
 /* For the same: appends a line about each node. Ends the node that seems to hang, and puts its
  * stacks into the report. */

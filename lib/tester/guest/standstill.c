@@ -186,22 +186,24 @@ const char *raft_guest_standstill_causes(const struct raft_guest *guest)
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
 {
+    struct raft_json *proof = raft_json_object();
+    struct raft_json *messages = raft_json_add_array(proof, "messages");
+    if (guest->servers != NULL) {
+        raft_guest_servers_add_evidence(guest, messages);
+    }
+
     raft_id leader = raft_sim_leader(guest->sim);
     if (leader == 0) {
-        return NULL;
+        return proof;
     }
 
     raft_id behind = guest->sim->suspect;
     if (behind == 0) {
         behind = find_behind(guest, leader);
     }
-    if (behind == 0 || behind == leader) {
-        return NULL;
+    if (behind != 0 && behind != leader) {
+        raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind, messages);
     }
-
-    struct raft_json *proof = raft_json_object();
-    raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind,
-                              raft_json_add_array(proof, "messages"));
     return proof;
 }
 

@@ -140,15 +140,17 @@ static bool explain_missing_election(uint32_t clues, char *text, size_t bytes)
 {
     bool has_led = (clues & RAFT_CLUE_LED_BEFORE) != 0;
     if (has_led && (clues & RAFT_CLUE_OLD_REPLY) != 0) {
+        raft_text_append(text, bytes, OLD_VOTES "; " STAYS_LEADER);
+        return false;
+    }
+
+    /* A thread may handle a vote long after it has arrived, which no message shows. */
+    if (has_led) {
         raft_text_append(text, bytes, STAYS_LEADER "; " OLD_VOTES);
         return false;
     }
-    if (has_led) {
-        raft_text_append(text, bytes, STAYS_LEADER);
-        return true;
-    }
 
-    if ((clues & RAFT_CLUE_OLD_VOTE) != 0) {
+    if ((clues & (RAFT_CLUE_OLD_VOTE | RAFT_CLUE_OLD_REPLY)) != 0) {
         raft_text_append(text, bytes,
                          OLD_VOTES "; a new leader reads the term for its first append after it "
                                    "has stepped down");

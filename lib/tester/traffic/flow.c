@@ -201,6 +201,33 @@ static void open_strings(struct raft_json *body)
     }
 }
 
+void raft_traffic_emit_error(const struct raft_traffic_flow *flow, const char *title,
+                             struct raft_span detail)
+{
+    const struct raft_traffic_sink *sink = &flow->connection->sink;
+    char safe[RAFT_TRAFFIC_TEXT_BYTES / 2] = "";
+    char text[RAFT_TRAFFIC_TEXT_BYTES];
+    if (sink->take_error == NULL) {
+        return;
+    }
+
+    if (detail.bytes > 0) {
+        raft_text_escape(detail, safe, sizeof safe);
+    }
+    raft_text_format(text, sizeof text, "%s%s%s", title, safe[0] != 0 ? ": " : "", safe);
+    sink->take_error(sink->context, flow->side, text);
+}
+
+/* The error is a text in JSON-RPC 1.0, and an object with a message in 2.0. */
+static void emit_json_rpc_error(const struct raft_traffic_flow *flow, const struct raft_json *body)
+{
+    const char *text = raft_json_string(raft_json_get(body, "error"), "message",
+                                        raft_json_string(body, "error", ""));
+    if (text[0] != 0 && raft_json_get(body, "id") != NULL) {
+        raft_traffic_emit_error(flow, "JSON-RPC", (struct raft_span){text, strlen(text)});
+    }
+}
+
 void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value value)
 {
     const struct raft_traffic_sink *sink = &flow->connection->sink;
@@ -220,12 +247,18 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
         value.format = "Go's net/rpc";
         value.part = is_return ? RAFT_TRAFFIC_RETURN : RAFT_TRAFFIC_CALL;
         value.number = (uint64_t)raft_json_integer(flow->header, "Seq", 0);
+
+        const char *error = raft_json_string(flow->header, "Error", "");
+        if (error[0] != 0) {
+            raft_traffic_emit_error(flow, method, (struct raft_span){error, strlen(error)});
+        }
         raft_json_free(&flow->header);
     } else if (raft_json_get(value.body, "ServiceMethod") != NULL) {
         flow->header = value.body;
         return;
     }
 
+    emit_json_rpc_error(flow, value.body);
     open_strings(value.body);
     open_json_rpc(&value);
     sink->take(sink->context, &value);

@@ -44,6 +44,8 @@ struct raft_traffic_sink {
     void (*skip)(void *context, const char *why, bool is_final);
     void *context;
     const struct raft_proto *proto; /* borrowed; NULL = none */
+    /* Gets each error response as printable text, with the side that has sent it. May be NULL. */
+    void (*take_error)(void *context, enum raft_traffic_side side, const char *text);
 };
 
 struct raft_traffic_connection;

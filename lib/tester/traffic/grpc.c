@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Reads gRPC. Each call is a stream of HTTP/2 (RFC 9113): its headers name the method, and its data
- * are messages, each after a flag and a length. Only the headers of requests are needed; libnghttp2
- * unpacks them. The opener's flow owns the calls of both directions.
+ * are messages, each after a flag and a length. The last headers of a response have its status.
+ * libnghttp2 unpacks the headers. The opener's flow owns the calls of both directions.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,11 +21,13 @@ struct grpc_call {
     uint32_t stream;
     char path[RAFT_TRAFFIC_NAME_BYTES];
     struct raft_json *metadata;
-    struct raft_http_text data[2]; /* by side: the beginning of its next message */
+    char status[8];                      /* of the response, in decimal; "" = it has not come */
+    char error[RAFT_TRAFFIC_NAME_BYTES]; /* the message that explains the status */
+    struct raft_http_text data[2];       /* by side: the beginning of its next message */
 };
 
 struct raft_traffic_grpc {
-    nghttp2_hd_inflater *inflater;
+    nghttp2_hd_inflater *inflaters[2];  /* by side */
     struct grpc_call *calls[CALLS_MAX]; /* oldest first */
     size_t count;
     size_t data_bytes; /* of all calls */
@@ -82,17 +84,43 @@ static struct grpc_call *begin_call(struct raft_traffic_grpc *grpc, uint32_t str
     return call;
 }
 
-static bool read_headers(struct raft_traffic_grpc *grpc, const struct grpc_frame *frame)
+static bool is_named(struct raft_span name, const char *wanted)
 {
-    struct grpc_call *call = begin_call(grpc, frame->stream);
+    return name.bytes == strlen(wanted) && memcmp(name.data, wanted, name.bytes) == 0;
+}
+
+static void take_header(struct grpc_call *call, enum raft_traffic_side side,
+                        const nghttp2_nv *header)
+{
+    const struct raft_span name = {header->name, header->namelen};
+    const struct raft_span value = {header->value, header->valuelen};
+    if (side == RAFT_TRAFFIC_ACCEPTOR) {
+        if (is_named(name, "grpc-status")) {
+            raft_text_escape(value, call->status, sizeof call->status);
+        } else if (is_named(name, "grpc-message")) {
+            raft_text_escape(value, call->error, sizeof call->error);
+        }
+    } else if (is_named(name, ":path")) {
+        raft_text_escape(value, call->path, sizeof call->path);
+    } else if (name.bytes > 0 && header->name[0] != ':') {
+        raft_traffic_add_header(call->metadata, name, value);
+    }
+}
+
+/* `call` is NULL if it has ended. Its headers must be unpacked anyway, as later ones refer to them.
+ */
+static bool read_headers(struct raft_traffic_grpc *grpc, enum raft_traffic_side side,
+                         struct grpc_call *call, const struct grpc_frame *frame)
+{
+    nghttp2_hd_inflater *inflater = grpc->inflaters[side];
     struct raft_reader reader;
     raft_reader_init(&reader, frame->content);
 
     for (;;) {
         nghttp2_nv header;
         int flags = 0;
-        ssize_t used = nghttp2_hd_inflate_hd2(grpc->inflater, &header, &flags, reader.next,
-                                              reader.left, frame->flags & NGHTTP2_FLAG_END_HEADERS);
+        ssize_t used = nghttp2_hd_inflate_hd2(inflater, &header, &flags, reader.next, reader.left,
+                                              frame->flags & NGHTTP2_FLAG_END_HEADERS);
         if (used < 0) {
             return false;
         }
@@ -100,16 +128,21 @@ static bool read_headers(struct raft_traffic_grpc *grpc, const struct grpc_frame
         (void)raft_reader_take(&reader, (uint64_t)used);
         if ((flags & NGHTTP2_HD_INFLATE_EMIT) == 0) {
             return (flags & NGHTTP2_HD_INFLATE_FINAL) == 0 ||
-                   nghttp2_hd_inflate_end_headers(grpc->inflater) == 0;
+                   nghttp2_hd_inflate_end_headers(inflater) == 0;
         }
 
-        const struct raft_span name = {header.name, header.namelen};
-        const struct raft_span value = {header.value, header.valuelen};
-        if (name.bytes == strlen(":path") && memcmp(name.data, ":path", name.bytes) == 0) {
-            raft_text_escape(value, call->path, sizeof call->path);
-        } else if (name.bytes > 0 && header.name[0] != ':') {
-            raft_traffic_add_header(call->metadata, name, value);
+        if (call != NULL) {
+            take_header(call, side, &header);
         }
+    }
+}
+
+static void emit_status(const struct raft_traffic_flow *flow, const struct grpc_call *call)
+{
+    if (call->status[0] != 0 && strcmp(call->status, "0") != 0) {
+        char title[RAFT_TRAFFIC_NAME_BYTES + 32];
+        raft_text_format(title, sizeof title, "%s: gRPC status %s", call->path, call->status);
+        raft_traffic_emit_error(flow, title, (struct raft_span){call->error, strlen(call->error)});
     }
 }
 
@@ -213,11 +246,16 @@ static bool read_frame(struct raft_traffic_flow *flow, struct raft_traffic_grpc 
         return false;
     }
 
-    if (is_request && (frame->type == NGHTTP2_HEADERS || frame->type == NGHTTP2_CONTINUATION)) {
-        return read_headers(grpc, frame);
+    bool has_headers = frame->type == NGHTTP2_HEADERS || frame->type == NGHTTP2_CONTINUATION;
+    if (is_request && has_headers) {
+        return read_headers(grpc, flow->side, begin_call(grpc, frame->stream), frame);
     }
 
     size_t place = find_call(grpc, frame->stream);
+    if (has_headers) { /* If they are damaged, the messages can still be read. */
+        (void)read_headers(grpc, flow->side, place < grpc->count ? grpc->calls[place] : NULL,
+                           frame);
+    }
     if (place == grpc->count) {
         return true;
     }
@@ -227,11 +265,24 @@ static bool read_frame(struct raft_traffic_flow *flow, struct raft_traffic_grpc 
     }
 
     bool is_answered = !is_request && has_content && (frame->flags & NGHTTP2_FLAG_END_STREAM) != 0;
+    if (is_answered) {
+        emit_status(flow, grpc->calls[place]);
+    }
     if (is_answered || frame->type == NGHTTP2_RST_STREAM) {
         end_call(grpc, place);
     }
 
     return true;
+}
+
+static nghttp2_hd_inflater *create_inflater(void)
+{
+    nghttp2_hd_inflater *inflater;
+    int error = nghttp2_hd_inflate_new(&inflater);
+    ASSERT(error == 0); /* out of memory */
+    error = nghttp2_hd_inflate_change_table_size(inflater, TABLE_BYTES_MAX);
+    ASSERT(error == 0);
+    return inflater;
 }
 
 size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span bytes)
@@ -242,10 +293,8 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
         }
 
         flow->grpc = raft_calloc(1, sizeof *flow->grpc);
-        int error = nghttp2_hd_inflate_new(&flow->grpc->inflater);
-        ASSERT(error == 0); /* out of memory */
-        error = nghttp2_hd_inflate_change_table_size(flow->grpc->inflater, TABLE_BYTES_MAX);
-        ASSERT(error == 0);
+        flow->grpc->inflaters[RAFT_TRAFFIC_OPENER] = create_inflater();
+        flow->grpc->inflaters[RAFT_TRAFFIC_ACCEPTOR] = create_inflater();
         return NGHTTP2_CLIENT_MAGIC_LEN;
     }
 
@@ -279,6 +328,7 @@ void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc)
         end_call(grpc, grpc->count - 1);
     }
 
-    nghttp2_hd_inflate_del(grpc->inflater);
+    nghttp2_hd_inflate_del(grpc->inflaters[RAFT_TRAFFIC_OPENER]);
+    nghttp2_hd_inflate_del(grpc->inflaters[RAFT_TRAFFIC_ACCEPTOR]);
     free(grpc);
 }

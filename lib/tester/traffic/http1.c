@@ -149,6 +149,12 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
         return used;
     }
 
+    if (is_response && http->target[1] >= '4') {
+        char title[16];
+        raft_text_format(title, sizeof title, "HTTP %.3s", http->target + 1);
+        raft_traffic_emit_error(flow, title, (struct raft_span){http->body.data, http->body.bytes});
+    }
+
     if (is_response && raft_traffic_is_open_ended(http)) {
         flow->read = NULL; /* The rest is a body or a tunnel. `http` stays whole, for values.c. */
         return used > 0 ? used : raft_traffic_stop(flow, "it has damaged HTTP");

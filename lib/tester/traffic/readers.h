@@ -48,6 +48,9 @@ struct raft_traffic_connection {
 
 /* flow.c. Gives a message to the sink, and frees its body. */
 void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value value);
+/* Reports an error response. `title` is printable, and `detail` may be any bytes. */
+void raft_traffic_emit_error(const struct raft_traffic_flow *flow, const char *title,
+                             struct raft_span detail);
 /* Reports a message that is not read, with its first bytes. */
 void raft_traffic_skip(struct raft_traffic_flow *flow, const char *why, struct raft_span bytes);
 /* Ends the reading of the connection. Returns 0. */

@@ -92,6 +92,15 @@ static void skip_bytes(void *context, const char *why, bool is_final)
     tap->node->host->skip(tap, why);
 }
 
+static void take_error(void *context, enum raft_traffic_side side, const char *text)
+{
+    struct raft_traffic_tap *tap = context;
+    bool is_sent = tap->is_opener == (side == RAFT_TRAFFIC_OPENER);
+    if (is_alive(tap) && is_sent) {
+        tap->node->host->take_error(tap, text);
+    }
+}
+
 void raft_traffic_tap_feed(struct raft_traffic_tap *tap, bool is_sent, struct raft_span bytes)
 {
     if (!is_alive(tap) || bytes.bytes == 0) {
@@ -100,7 +109,7 @@ void raft_traffic_tap_feed(struct raft_traffic_tap *tap, bool is_sent, struct ra
 
     if (tap->reader == NULL) {
         const struct raft_traffic_sink sink = {raft_traffic_tap_take, skip_bytes, tap,
-                                               tap->node->proto};
+                                               tap->node->proto, take_error};
         tap->reader = raft_traffic_open(&sink);
     }
 

@@ -22,6 +22,8 @@ struct raft_traffic_host {
     void (*take_early)(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading);
     void (*skip)(struct raft_traffic_tap *tap, const char *why);
     bool (*has_two_leaders)(void *context); /* in one term, and that is proved */
+    /* Gets each error response that the node sends, as printable text. */
+    void (*take_error)(struct raft_traffic_tap *tap, const char *text);
 };
 
 /* The host sets the members up to `witness`. */

@@ -38,9 +38,9 @@ struct own_campaign {
     char answers[ANSWERS_MAX][RAFT_TRAFFIC_LINE_BYTES];
     uint32_t answers_count;
     bool has_refusal;
-    bool has_vote;       /* of another node */
-    bool has_late_vote;  /* that came after the node had moved on to a higher term */
-    bool has_older_vote; /* a vote for an earlier campaign has come during this one */
+    bool has_vote; /* of another node */
+    /* The newest vote that came when the node had already seen a higher term; "" = none did. */
+    char outdated_vote[RAFT_TRAFFIC_LINE_BYTES];
 };
 
 /* Entries that the node has written as a leader, and that no later append can have replaced. */
@@ -62,6 +62,7 @@ struct raft_traffic_witness {
     struct raft_traffic_ports ports;
     bool has_led;       /* in this process */
     raft_term led;      /* the newest such term */
+    raft_term highest;  /* in any message so far, except pre-votes */
     uint64_t sampled;   /* hash of the origin of the last append whose marks were compared */
     raft_time share_at; /* when a commit index may be shared again */
     bool is_changed;    /* the record, since it was shared */
@@ -270,7 +271,7 @@ static uint32_t clues_of_missing_election(const struct raft_traffic_witness *wit
         clues |= RAFT_CLUE_REFUSAL;
     }
 
-    if (campaign->has_late_vote) {
+    if (campaign->outdated_vote[0] != 0) {
         clues |= RAFT_CLUE_OLD_REPLY;
     }
     return clues;
@@ -282,7 +283,7 @@ static uint32_t clues_of_missing_votes(const struct raft_traffic_witness *witnes
     if (witness->campaign.has_refusal) {
         clues |= RAFT_CLUE_REFUSAL;
     }
-    if (witness->campaign.has_older_vote) {
+    if (witness->campaign.outdated_vote[0] != 0) {
         clues |= RAFT_CLUE_OLD_REPLY;
     }
     if (witness->has_led && witness->led < witness->campaign.term) {
@@ -314,8 +315,13 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
 
     /* The replies show which votes it may have counted. Those of a term that it led do not. */
     bool has_won = campaign->term != term && (finding.clues & RAFT_CLUE_LED_BEFORE) != 0;
-    for (uint32_t i = 0; i < campaign->answers_count && !has_won; i++) {
+    bool has_outdated = campaign->outdated_vote[0] != 0;
+    uint32_t room = has_outdated ? ANSWERS_MAX - 1 : ANSWERS_MAX;
+    for (uint32_t i = 0; i < MIN(campaign->answers_count, room) && !has_won; i++) {
         finding.lines[count++] = campaign->answers[i];
+    }
+    if (has_outdated) {
+        finding.lines[count++] = campaign->outdated_vote;
     }
 
     finding.lines[count] = quote(witness);
@@ -356,6 +362,17 @@ static void note_promise(struct raft_traffic_witness *witness)
     witness->is_changed = true;
 }
 
+/* A pre-vote names a term that may never begin. */
+static void note_term(struct raft_traffic_witness *witness)
+{
+    const struct raft_message *meaning = &witness->message->meaning;
+    bool is_pre = (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre) ||
+                  (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.pre);
+    if (meaning->type != 0 && !is_pre) {
+        witness->highest = MAX(witness->highest, meaning->term);
+    }
+}
+
 static void note_campaign(struct raft_traffic_witness *witness)
 {
     const struct raft_traffic_message *request = witness->message;
@@ -387,15 +404,19 @@ static void note_answer(struct raft_traffic_witness *witness)
         return;
     }
 
+    bool is_outdated = reply->is_yes && asked->term < witness->highest;
+    if (is_outdated) {
+        raft_text_format(campaign->outdated_vote, sizeof campaign->outdated_vote,
+                         "%.280s (an outdated vote, for term %llu)", quote(witness),
+                         (ull)asked->term);
+    }
     if (asked->term != campaign->term) {
-        campaign->has_older_vote |= reply->is_yes && asked->term < campaign->term;
         return;
     }
 
     campaign->has_refusal |= !reply->is_yes;
     campaign->has_vote |= reply->is_yes;
-    campaign->has_late_vote |= reply->is_yes && witness->record->promise.term > campaign->term;
-    if (campaign->answers_count < ANSWERS_MAX) {
+    if (!is_outdated && campaign->answers_count < ANSWERS_MAX) {
         keep_line(witness, campaign->answers[campaign->answers_count++]);
     }
 }
@@ -677,6 +698,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
         note_commit(witness, false, now);
     }
 
+    note_term(witness);
     if (witness->is_changed) {
         share(witness);
     }

@@ -70,6 +70,15 @@ fails() {
   assert_output --partial '>Crashed: a node crashes in step '
 }
 
+@test "the page of a lost term opens at the restart that lost it" {
+  cd "$RAFTCTL_HOME"
+  sed 's/if os.path.exists(file)/if False/' "$CHECKOUT/clusters/own/socket_raft.py" > my.py
+  printf '%s\n' 'nodes 3 T=1s' 'start all' 'elect n1' 'elect n2' 'isolate n2' 'restart n2' 'restart n1' 'run for 2s' > s.story
+  raftctl sim --story s.story --report lost.html -- python3 my.py '{host}:{port}' '{peers}'
+  run -0 browse lost.html
+  assert_output --regexp '<p class="say">[^<]*start[^<]*</p>[^<]*<p class="why">This restart leads to the failure in step [0-9]+: n[12] had'
+}
+
 @test "the report of a program that exited with an error opens there" {
   raftctl up 1 -d --restart never -- python3 "$CHECKOUT/clusters/own/raft.py"
   raftctl kill -s USR1 n1

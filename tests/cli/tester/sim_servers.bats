@@ -127,6 +127,45 @@ fails_until_fixed() {
   play 0
 }
 
+@test "sim: a verdict that rests on a probe quotes it, and names it as a cause" {
+  edit 's/^            self.vote = peer/&; print("voted for the leader in term", self.term)/'
+  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+    "probe: {file: log, role: '(\w+) in term', term: 'term (\d+)'}" > my.yaml
+  subject=(-f my.yaml)
+  story 'run for 2s'
+  play 10
+  assert_line --regexp '^  message: the probe of n. read: voted for the leader in term 1'
+  assert_line --regexp '^  causes: .*probe'
+  refute_output --partial 'according to the messages'
+
+  sed -i 's/probe: .*/probe: {file: log, role: "I am (.*)"}/' my.yaml
+  run -11 raftctl sim --nodes 3 --seeds 1..1 -f my.yaml
+  assert_line --partial 'the probe of n1 has matched nothing'
+}
+
+# bats test_tags=needs:go
+@test "sim: an error of net/rpc is in the trace, the verdict and the page" {
+  sed 's/^func (r .Raft) AppendEntries.*/&\nif len(args.Entries) > 0 { return rpc.ServerError("no space") }/' \
+    "$subjects_folder/rpc_raft.go" > my.go
+  go build -o rpc_raft my.go
+  cp "$subjects_folder/rpc_raft.yaml" .
+  subject=(-f rpc_raft.yaml)
+  story 'verify'
+  play 12
+  assert_line --regexp '\] n. responds to n. with an error: Raft.AppendEntries: no space'
+  assert_line --regexp '^  message: n. responds .*no space'
+  assert_line --regexp '^  causes: .*error'
+
+  play 0 --report page.html
+  grep -q 'no space' page.html
+}
+
+@test "sim: nodes that all draw the same timeouts elect a leader after they restart together" {
+  edit 's/^def main.*/&\n    random.seed(int(time.time()))/'
+  story 'elect n1' 'run for 100ms' 'restart all' 'verify'
+  play 0
+}
+
 @test "sim: setup runs before the first request, and its values are kept" {
   choose_subject tcp-python
   sed "s,tcp_raft.py,'$subjects_folder/tcp_raft.py',; s,{key},{setup.word}{key},g" "${subject[1]}" > my.yaml

@@ -9,10 +9,21 @@
 #include "guest/server/internal.h"
 #include "rules/causes.h"
 
-void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_finding *finding,
-                       uint32_t clues)
+static bool has_any_restarted(const struct raft_guest *guest)
 {
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (guest->list[i].process->lives > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding)
+{
+    struct raft_guest *guest = node->guest;
     const struct raft_adapter_rule *rule = raft_adapter_rule(finding->rule);
+    uint32_t clues = finding->clues | (has_any_restarted(guest) ? RAFT_CLUE_RESTART : 0);
     char causes[512] = "";
 
     /* A wipe excuses a broken rule. */
@@ -20,9 +31,15 @@ void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_findi
         return;
     }
 
+    if (guest->servers->source == RAFT_GUEST_PROBES) {
+        raft_text_append(
+            causes, sizeof causes,
+            "the recipe's probe matches text that does not state the node's own role and term; ");
+    }
     (void)raft_rules_causes(finding->rule, clues, causes,
                             sizeof causes); /* One cause or several. */
-    guest->report.rule = 1 + finding->rule;
+
+    raft_guest_note_rule(node, finding->rule);
     guest->report.verdict = raft_json_object();
     raft_json_add_string(guest->report.verdict, "rule", rule->rule);
     raft_json_add_string(guest->report.verdict, "causes", causes);
@@ -38,9 +55,15 @@ void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_findi
 void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
 {
     struct raft_traffic_finding finding = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER, .term = term};
-    const struct raft_guest_lead lead = {.term = term, .id = node->adapter.id};
-    if (raft_guest_find_rival(node->guest, &lead, finding.text, sizeof finding.text) != NULL) {
-        raft_guest_accuse(node->guest, &finding, 0);
+    struct raft_guest_lead lead = {.term = term, .id = node->adapter.id};
+    raft_guest_quote_probe(node, lead.line, sizeof lead.line);
+
+    const struct raft_guest_lead *rival =
+        raft_guest_find_rival(node->guest, &lead, finding.text, sizeof finding.text);
+    if (rival != NULL) {
+        finding.lines[0] = rival->line;
+        finding.lines[1] = lead.line;
+        raft_guest_accuse(node, &finding);
     }
 
     node->guest->servers->has_claim = true;

@@ -9,6 +9,7 @@
  *     steps.c      runs the recipe, and calls.c carries its requests over connections
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
+ *     evidence.c   quotes probes and error responses for a verdict
  */
 #ifndef RAFT_GUEST_SERVER_INTERNAL_H
 #define RAFT_GUEST_SERVER_INTERNAL_H
@@ -43,6 +44,12 @@ struct raft_guest_acceptance {
     raft_index last;
 };
 
+/* The newest error response that a node has sent to a peer. */
+struct raft_guest_error {
+    char text[RAFT_TRAFFIC_LINE_BYTES]; /* "" = none */
+    raft_time time;                     /* of the world */
+};
+
 /* What a node has as a server. Its `record` lasts, and the rest begins again with each life. */
 struct raft_guest_host {
     struct raft_traffic_record record;
@@ -55,6 +62,7 @@ struct raft_guest_host {
     struct raft_message sent; /* in its last bytes, as it is shown; the type 0 = none */
     raft_index commit;
     struct raft_guest_acceptance accepted;
+    struct raft_guest_error error;
     /* With probes: */
     struct raft_probe_reading reading;
     struct raft_probe_poller poller;
@@ -134,10 +142,12 @@ struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_
                                              bool is_sent, const struct raft_frame *frame,
                                              struct raft_span data);
 
+/* evidence.c. Writes what the probe for the role has read last. */
+void raft_guest_quote_probe(const struct raft_guest_node *node, char *line, size_t bytes);
+
 /* checks.c */
-/* Stops the world with this verdict. clues: of rules/causes.h. */
-void raft_guest_accuse(struct raft_guest *guest, const struct raft_traffic_finding *finding,
-                       uint32_t clues);
+/* Stops the world with this verdict about the node. */
+void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding);
 /* Stops the world if another node has led this term. */
 void raft_guest_claim_term(struct raft_guest_node *node, raft_term term);
 /* Keeps the first reason why this world cannot make a check. */

@@ -6,7 +6,6 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "guest/server/internal.h"
-#include "rules/causes.h"
 
 static raft_time read_clock(void *node)
 {
@@ -89,6 +88,24 @@ static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
     }
 }
 
+static void take_error(struct raft_traffic_tap *tap, const char *error)
+{
+    struct raft_guest_node *node = tap->node->context;
+    struct raft_guest_error *last = &raft_guest_host_of(node)->error;
+    struct raft_sim *sim = node->guest->sim;
+    char text[sizeof last->text];
+    raft_text_format(text, sizeof text, "responds to n%u with an error: %s", tap->peer, error);
+    raft_sim_trace(sim, RAFT_SIM_WHY, node->adapter.id, "%s", text);
+
+    /* A page shows it among the node's output, but not again with each heartbeat. */
+    if (strcmp(text, last->text) != 0 && sim->guest->printed != NULL) {
+        sim->guest->printed(sim->guest->printed_context, node->adapter.id, text);
+    }
+
+    memcpy(last->text, text, sizeof text);
+    last->time = sim->now;
+}
+
 static struct raft_traffic_tap make_tap(struct raft_guest_node *node, raft_id peer, bool is_opener,
                                         const struct raft_frame *frame)
 {
@@ -165,16 +182,6 @@ void raft_guest_traffic_tap(struct raft_carrier_host *host)
 
 /* -- the witness ------------------------------------------------------------------------------- */
 
-static bool has_any_restarted(const struct raft_guest *guest)
-{
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        if (guest->list[i].process->lives > 1) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void take_finding(void *context, const struct raft_traffic_finding *finding)
 {
     struct raft_guest *guest = ((struct raft_guest_node *)context)->guest;
@@ -186,8 +193,7 @@ static void take_finding(void *context, const struct raft_traffic_finding *findi
         return;
     }
 
-    uint32_t clues = finding->clues | (has_any_restarted(guest) ? RAFT_CLUE_RESTART : 0);
-    raft_guest_accuse(guest, finding, clues);
+    raft_guest_accuse(context, finding);
 }
 
 /* All records are in this process. */
@@ -220,10 +226,11 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
     host->record.has_restarted = host->record.node != 0;
     host->record.node = adapter->id;
     host->commit = 0;
+    host->error.text[0] = '\0';
     host->accepted = (struct raft_guest_acceptance){.term = 0};
 
     static const struct raft_traffic_host virtual_time = {
-        read_clock, is_first_group, take_message, NULL, skip_bytes, has_two_leaders};
+        read_clock, is_first_group, take_message, NULL, skip_bytes, has_two_leaders, take_error};
     host->traffic = (struct raft_traffic_node){&virtual_time,
                                                node,
                                                adapter->id,

@@ -42,6 +42,7 @@ static struct {
     raft_time now;
     char messages[1024]; /* as n1 shows them */
     char skipped[1024];
+    char errors[1024];
 } seen;
 
 static void note_message(void *context, bool is_sent, const struct raft_message *message)
@@ -92,6 +93,12 @@ static void note_skipped(void *context, const char *why, bool is_final)
     raft_text_append(seen.skipped, sizeof seen.skipped, "%s%s\n", is_final ? "end: " : "", why);
 }
 
+static void note_error(void *context, enum raft_traffic_side side, const char *text)
+{
+    (void)context;
+    raft_text_append(seen.errors, sizeof seen.errors, "n%d %s", 1 + (int)side, text);
+}
+
 static int end(void **state)
 {
     (void)state;
@@ -113,8 +120,8 @@ static void begin(const char *fields, const char *proto)
     end(NULL);
     assert_true(raft_program_names_add(&seen.names, fields, why, sizeof why));
     seen.proto = proto != NULL ? raft_proto_load(proto, why, sizeof why) : NULL;
-    seen.connection =
-        raft_traffic_open(&(struct raft_traffic_sink){take, note_skipped, NULL, seen.proto});
+    seen.connection = raft_traffic_open(
+        &(struct raft_traffic_sink){take, note_skipped, NULL, seen.proto, note_error});
     for (raft_id i = 0; i < 2; i++) {
         seen.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
             .self = i + 1,
@@ -562,6 +569,33 @@ static void two_claims_prove_only_what_no_group_explains(void **state)
     }
 }
 
+static void error_responses_are_reported(void **state)
+{
+#define CALL "POST /append HTTP/1.1\r\nHost: n2\r\nContent-Length: 0\r\n\r\n|"
+    static const char *const rows[][2] = {
+        {CALL "HTTP/1.1 500 Oops\r\nContent-Length: 4\r\n\r\nfull", "n2 HTTP 500: full"},
+        {CALL "HTTP/1.0 404 Not Found\r\n\r\n", "n2 HTTP 404"},
+        {CALL "HTTP/1.1 204 No Content\r\n\r\n", ""},
+        {"|{'id':1,'result':null,'error':'full'}", "n2 JSON-RPC: full"},
+        {"|{'id':1,'error':{'code':-1,'message':'full'}}", "n2 JSON-RPC: full"},
+        {"|{'id':1,'result':{},'error':null}", ""}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        begin("", NULL);
+        talk(rows[i][0]);
+        assert_string_equal(seen.errors, rows[i][1]);
+    }
+
+    /* The headers of a call; then SETTINGS, and a response that has only trailers. */
+    const struct raft_span grpc[] = {
+        SPAN("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\1\4\0\0\0\1\4\4/R/A"),
+        SPAN("\0\0\0\4\0\0\0\0\0\0\0\42\1\5\0\0\0\1\0\13grpc-status\0012\0\14grpc-message\4full")};
+    begin("", NULL);
+    raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER, grpc[0]);
+    raft_traffic_feed(seen.connection, RAFT_TRAFFIC_ACCEPTOR, grpc[1]);
+    assert_string_equal(seen.errors, "n2 /R/A: gRPC status 2: full");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -571,6 +605,7 @@ int main(void)
         cmocka_unit_test(a_too_large_value_is_refused_also_in_one_piece),
         cmocka_unit_test(the_data_of_a_snapshot_of_hashicorp_is_not_read),
         cmocka_unit_test(short_lines_of_text_are_reported),
+        cmocka_unit_test(error_responses_are_reported),
         cmocka_unit_test(messages_show_the_state),
         cmocka_unit_test(a_node_that_keeps_a_lower_term_shows_it),
         cmocka_unit_test(a_message_below_the_lower_term_is_late),

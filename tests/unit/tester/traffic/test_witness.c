@@ -218,6 +218,11 @@ static void a_leader_lacks_its_votes(void **state)
         {WINS(1, 2, 5, 0) "1>2" BEAT(6),
          "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to "
          "n2,) a former leader"},
+        /* It has led term 5, learns of term 6 from a reply, and then gets another vote. */
+        {ASKS "2>1" VOTE(5, true) "1>2" BEAT(5) "2>1" ACK(6, false) "3>1" VOTE(5, true)
+         "1>2" BEAT(6),
+         "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n3 to n1,"
+         "n1 to n2,) a candidate counts the votes of an earlier election"},
         /* It has led before, but this time it counts the vote of its last campaign too late. */
         {WINS(1, 2, 3, 0) ASKS "2>1" VOTE(5, true) "3>1" VOTE(6, false) "1>2" BEAT(6),
          "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n2 to n1,"
