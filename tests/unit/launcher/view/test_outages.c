@@ -482,6 +482,7 @@ static void an_open_outage_counts_up_to_now_and_from_the_given_event(void **stat
     process(100, 1, RAFT_SHM_PROCESS_DOWN);
     expect_answers(2099, "outage<2s failovers=0", "yy");
     expect_answers(2100, "outage<2s outage=2s", "ny");
+    expect_answers(2100, "outage < 2s outage <=2s failovers!= 0 failovers = 0", "nyny");
 
     meter.after = timeline->seq + 1;
     command(5000, RAFT_SHM_CHANGE_NONE);
