@@ -69,11 +69,6 @@ void raft_server_report_slow(struct raft_server *server)
                      "the %s callback blocked the node for %" PRIu64 " ms", event.data.kind,
                      slow.ms);
     raft_server_publish_logged(&server->publisher, &event);
-
-    /* Without raftctl and without a logger, no event reaches stderr. */
-    if (is_severe && server->options.silent && server->options.lines.write == NULL) {
-        raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", event.text);
-    }
 }
 
 void raft_server_say(const struct raft_server *server, enum raft_line_level level, const char *text)
