@@ -43,23 +43,23 @@ static void mend_head(uint8_t *ring, uint64_t block, uint64_t seq)
 static void read_body(struct raft_span body)
 {
     static uint8_t again[RING_BYTES];
-    struct raft_frame_reader reader;
+    struct raft_log_frame_reader reader;
     struct raft_log_write write;
     size_t used = 0;
-    raft_frame_reader_init(&reader, body);
-    while (raft_frame_next(&reader, &write) == RAFT_OK) {
-        size_t bytes = raft_frame_bytes(&write, 1);
+    raft_log_frame_reader_init(&reader, body);
+    while (raft_log_frame_next(&reader, &write) == RAFT_OK) {
+        size_t bytes = raft_log_frame_bytes(&write, 1);
         ASSERT(bytes <= body.bytes - used);
         if (reader.first != 0) {
-            raft_frame_put_compaction(again, &reader.snapshot, write.image, reader.first);
+            raft_log_frame_put_compaction(again, &reader.snapshot, write.image, reader.first);
         } else {
-            raft_frame_put(again, &write, 1);
+            raft_log_frame_put(again, &write, 1);
         }
         /* The index of a first entry that does not exist is not kept. */
         ASSERT(write.count == 0 || memcmp(again, (const uint8_t *)body.data + used, bytes) == 0);
         used += bytes;
     }
-    raft_frame_reader_finish(&reader);
+    raft_log_frame_reader_finish(&reader);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)

@@ -9,25 +9,25 @@
 #include "log/frame.h"
 
 /* Reads the node's state after a frame; its term is 0 if the frame does not have it. */
-static enum raft_error read_state_after(struct raft_span body, struct raft_frame_end *end)
+static enum raft_error read_state_after(struct raft_span body, struct raft_log_frame_end *end)
 {
-    struct raft_frame_reader reader;
+    struct raft_log_frame_reader reader;
     struct raft_log_write write;
     enum raft_error error = RAFT_OK;
 
-    raft_frame_reader_init(&reader, body);
+    raft_log_frame_reader_init(&reader, body);
     while (error == RAFT_OK) {
-        error = raft_frame_next(&reader, &write);
+        error = raft_log_frame_next(&reader, &write);
     }
 
     *end = reader.end;
-    raft_frame_reader_finish(&reader);
+    raft_log_frame_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
 
 /* Moves the reader past all valid frames after a missing one. *end is the state after the last. */
 static enum raft_error read_later_frames(struct raft_journal_reader *reader,
-                                         struct raft_frame_end *end)
+                                         struct raft_log_frame_end *end)
 {
     struct raft_span body;
     uint64_t position;
@@ -50,7 +50,7 @@ enum raft_error raft_damage_find(const struct raft_store *store, struct raft_jou
 {
     const struct raft_last_write_record *last_write = &store->last_write.record;
     const uint64_t missing_seq = reader->next.seq;
-    struct raft_frame_end end = {.term = 0};
+    struct raft_log_frame_end end = {.term = 0};
 
     /* A crash can interrupt only the last write. So a valid frame after a missing one shows
      * damage. */

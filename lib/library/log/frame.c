@@ -10,24 +10,24 @@
 #include "base/array.h"
 #include "base/bytes.h"
 
-const char raft_frame_image_in_store[1];
+const char raft_log_frame_image_in_store[1];
 
 static size_t snapshot_bytes(const struct raft_snapshot *snapshot, const void *image)
 {
-    return sizeof(struct raft_frame_snapshot) +
-           (raft_frame_has_image(snapshot, image) ? snapshot->bytes : 0);
+    return sizeof(struct raft_log_frame_snapshot) +
+           (raft_log_frame_has_image(snapshot, image) ? snapshot->bytes : 0);
 }
 
-size_t raft_frame_compaction_bytes(const struct raft_snapshot *snapshot, const void *image)
+size_t raft_log_frame_compaction_bytes(const struct raft_snapshot *snapshot, const void *image)
 {
-    return sizeof(struct raft_frame_write) + snapshot_bytes(snapshot, image);
+    return sizeof(struct raft_log_frame_write) + snapshot_bytes(snapshot, image);
 }
 
-size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count)
+size_t raft_log_frame_bytes(const struct raft_log_write *writes, uint32_t count)
 {
-    size_t bytes = count * sizeof(struct raft_frame_write);
+    size_t bytes = count * sizeof(struct raft_log_frame_write);
     for (uint32_t w = 0; w < count; w++) {
-        bytes += writes[w].count * sizeof(struct raft_frame_entry);
+        bytes += writes[w].count * sizeof(struct raft_log_frame_entry);
         if (writes[w].install != NULL) {
             bytes += snapshot_bytes(writes[w].install, writes[w].image);
         }
@@ -42,7 +42,7 @@ size_t raft_frame_bytes(const struct raft_log_write *writes, uint32_t count)
 /* The put_*() functions write at `at`, and return the end of what they wrote. */
 static uint8_t *put_entry(uint8_t *at, const struct raft_entry *entry)
 {
-    const struct raft_frame_entry head = {
+    const struct raft_log_frame_entry head = {
         .term = entry->term, .type = (uint32_t)entry->type, .bytes = entry->bytes};
     memcpy(at, &head, sizeof head);
     return raft_bytes_put_span(at + sizeof head, (struct raft_span){entry->data, entry->bytes});
@@ -50,7 +50,7 @@ static uint8_t *put_entry(uint8_t *at, const struct raft_entry *entry)
 
 static uint8_t *put_snapshot(uint8_t *at, const struct raft_snapshot *snapshot, raft_index first)
 {
-    const struct raft_frame_snapshot record = {
+    const struct raft_log_frame_snapshot record = {
         .index = snapshot->index,
         .term = snapshot->term,
         .bytes = snapshot->bytes,
@@ -63,14 +63,14 @@ static uint8_t *put_snapshot(uint8_t *at, const struct raft_snapshot *snapshot, 
 
 static uint32_t flags_of(const struct raft_log_write *write)
 {
-    uint32_t flags = write->edited ? RAFT_FRAME_EDITED : 0;
+    uint32_t flags = write->edited ? RAFT_LOG_FRAME_EDITED : 0;
     if (write->install != NULL) {
-        flags |= RAFT_FRAME_INSTALLS;
+        flags |= RAFT_LOG_FRAME_INSTALLS;
         if (write->keep_suffix) {
-            flags |= RAFT_FRAME_KEEPS_SUFFIX;
+            flags |= RAFT_LOG_FRAME_KEEPS_SUFFIX;
         }
-        if (raft_frame_has_image(write->install, write->image)) {
-            flags |= RAFT_FRAME_HAS_IMAGE;
+        if (raft_log_frame_has_image(write->install, write->image)) {
+            flags |= RAFT_LOG_FRAME_HAS_IMAGE;
         }
     }
 
@@ -79,26 +79,26 @@ static uint32_t flags_of(const struct raft_log_write *write)
 
 static uint8_t *put_image(uint8_t *at, const struct raft_snapshot *snapshot, const void *image)
 {
-    return raft_frame_has_image(snapshot, image)
+    return raft_log_frame_has_image(snapshot, image)
                ? raft_bytes_put_span(at, (struct raft_span){image, snapshot->bytes})
                : at;
 }
 
-void raft_frame_put_compaction(void *to, const struct raft_snapshot *snapshot, const void *image,
-                               raft_index first)
+void raft_log_frame_put_compaction(void *to, const struct raft_snapshot *snapshot,
+                                   const void *image, raft_index first)
 {
     const struct raft_log_write write = {.install = snapshot, .image = image};
-    const struct raft_frame_write head = {.flags = flags_of(&write)};
+    const struct raft_log_frame_write head = {.flags = flags_of(&write)};
     memcpy(to, &head, sizeof head);
     (void)put_image(put_snapshot((uint8_t *)to + sizeof head, snapshot, first), snapshot, image);
 }
 
-void raft_frame_put(void *to, const struct raft_log_write *writes, uint32_t count)
+void raft_log_frame_put(void *to, const struct raft_log_write *writes, uint32_t count)
 {
     uint8_t *at = to;
     for (uint32_t w = 0; w < count; w++) {
         const struct raft_log_write *write = &writes[w];
-        const struct raft_frame_write head = {
+        const struct raft_log_frame_write head = {
             .term = write->term,
             .commit = write->commit,
             .truncate = write->truncate,
@@ -124,31 +124,31 @@ void raft_frame_put(void *to, const struct raft_log_write *writes, uint32_t coun
     }
 }
 
-void raft_frame_put_end(void *frame, size_t bytes, const struct raft_log_summary *summary)
+void raft_log_frame_put_end(void *frame, size_t bytes, const struct raft_log_summary *summary)
 {
-    const struct raft_frame_end end = {.term = summary->term,
-                                       .last = summary->last,
-                                       .last_term = summary->last_term,
-                                       .vote = summary->vote};
+    const struct raft_log_frame_end end = {.term = summary->term,
+                                           .last = summary->last,
+                                           .last_term = summary->last_term,
+                                           .vote = summary->vote};
     memcpy((uint8_t *)frame + bytes - sizeof end, &end, sizeof end);
 }
 
-void raft_frame_reader_init(struct raft_frame_reader *reader, struct raft_span body)
+void raft_log_frame_reader_init(struct raft_log_frame_reader *reader, struct raft_span body)
 {
-    *reader = (struct raft_frame_reader){.room = 0};
+    *reader = (struct raft_log_frame_reader){.room = 0};
     raft_reader_init(&reader->reader, body);
 }
 
-void raft_frame_reader_finish(struct raft_frame_reader *reader)
+void raft_log_frame_reader_finish(struct raft_log_frame_reader *reader)
 {
     free(reader->entries);
     reader->entries = NULL;
 }
 
-/* After an error the reader is bad, which raft_frame_next() reports at its end. */
+/* After an error the reader is bad, which raft_log_frame_next() reports at its end. */
 static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
 {
-    struct raft_frame_entry head = {.bytes = 0};
+    struct raft_log_frame_entry head = {.bytes = 0};
     const uint8_t *from = raft_reader_take(reader, sizeof head);
     if (from != NULL) {
         memcpy(&head, from, sizeof head);
@@ -162,26 +162,27 @@ static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
 }
 
 /* Only a write that installs may keep the suffix or have an image. */
-static bool has_valid_flags(const struct raft_frame_write *head)
+static bool has_valid_flags(const struct raft_log_frame_write *head)
 {
-    uint32_t install_flags = RAFT_FRAME_KEEPS_SUFFIX | RAFT_FRAME_HAS_IMAGE;
-    uint32_t all = RAFT_FRAME_EDITED | RAFT_FRAME_INSTALLS | install_flags;
-    bool installs = (head->flags & RAFT_FRAME_INSTALLS) != 0;
+    uint32_t install_flags = RAFT_LOG_FRAME_KEEPS_SUFFIX | RAFT_LOG_FRAME_HAS_IMAGE;
+    uint32_t all = RAFT_LOG_FRAME_EDITED | RAFT_LOG_FRAME_INSTALLS | install_flags;
+    bool installs = (head->flags & RAFT_LOG_FRAME_INSTALLS) != 0;
     return (head->flags & ~all) == 0 && head->zero == 0 &&
            (installs || (head->flags & install_flags) == 0);
 }
 
 /* Reads a snapshot. A compaction (first != 0) is invalid if its write changes anything else. */
-static void read_snapshot(struct raft_frame_reader *reader, const struct raft_frame_write *head)
+static void read_snapshot(struct raft_log_frame_reader *reader,
+                          const struct raft_log_frame_write *head)
 {
-    struct raft_frame_snapshot record = {.first = 0};
+    struct raft_log_frame_snapshot record = {.first = 0};
     const uint8_t *from = raft_reader_take(&reader->reader, sizeof record);
     if (from != NULL) {
         memcpy(&record, from, sizeof record);
     }
 
-    const struct raft_frame_write compaction = {.flags = RAFT_FRAME_INSTALLS |
-                                                         (head->flags & RAFT_FRAME_HAS_IMAGE)};
+    const struct raft_log_frame_write compaction = {
+        .flags = RAFT_LOG_FRAME_INSTALLS | (head->flags & RAFT_LOG_FRAME_HAS_IMAGE)};
     raft_reader_require(&reader->reader,
                         record.first == 0 || memcmp(head, &compaction, sizeof compaction) == 0);
 
@@ -192,22 +193,24 @@ static void read_snapshot(struct raft_frame_reader *reader, const struct raft_fr
     reader->snapshot.checksum = record.checksum;
 }
 
-static const void *read_image(struct raft_frame_reader *reader, const struct raft_frame_write *head)
+static const void *read_image(struct raft_log_frame_reader *reader,
+                              const struct raft_log_frame_write *head)
 {
-    if ((head->flags & RAFT_FRAME_HAS_IMAGE) == 0) {
-        return raft_frame_image_in_store;
+    if ((head->flags & RAFT_LOG_FRAME_HAS_IMAGE) == 0) {
+        return raft_log_frame_image_in_store;
     }
 
-    raft_reader_require(&reader->reader, reader->snapshot.bytes <= RAFT_FRAME_IMAGE_MAX);
+    raft_reader_require(&reader->reader, reader->snapshot.bytes <= RAFT_LOG_FRAME_IMAGE_MAX);
     return raft_reader_span(&reader->reader, reader->snapshot.bytes).data;
 }
 
-enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_log_write *write)
+enum raft_error raft_log_frame_next(struct raft_log_frame_reader *reader,
+                                    struct raft_log_write *write)
 {
     struct raft_reader *bytes = &reader->reader;
-    struct raft_frame_write head;
+    struct raft_log_frame_write head;
 
-    /* A rest of exactly this size is the raft_frame_end, because each write is longer. */
+    /* A rest of exactly this size is the raft_log_frame_end, because each write is longer. */
     if (bytes->left == sizeof reader->end && !bytes->bad) {
         memcpy(&reader->end, raft_reader_take(bytes, sizeof reader->end), sizeof reader->end);
     }
@@ -224,11 +227,11 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
 
     /* Each entry has at least its header. This bounds the count before memory is allocated for
      * it. */
-    if (!has_valid_flags(&head) || head.count > bytes->left / sizeof(struct raft_frame_entry)) {
+    if (!has_valid_flags(&head) || head.count > bytes->left / sizeof(struct raft_log_frame_entry)) {
         return RAFT_CORRUPT;
     }
 
-    bool installs = (head.flags & RAFT_FRAME_INSTALLS) != 0;
+    bool installs = (head.flags & RAFT_LOG_FRAME_INSTALLS) != 0;
     reader->first = 0;
     if (installs) {
         read_snapshot(reader, &head);
@@ -250,7 +253,7 @@ enum raft_error raft_frame_next(struct raft_frame_reader *reader, struct raft_lo
                                      .count = head.count,
                                      .install = installs ? &reader->snapshot : NULL,
                                      .image = installs ? read_image(reader, &head) : NULL,
-                                     .keep_suffix = (head.flags & RAFT_FRAME_KEEPS_SUFFIX) != 0,
-                                     .edited = (head.flags & RAFT_FRAME_EDITED) != 0};
+                                     .keep_suffix = (head.flags & RAFT_LOG_FRAME_KEEPS_SUFFIX) != 0,
+                                     .edited = (head.flags & RAFT_LOG_FRAME_EDITED) != 0};
     return bytes->bad ? RAFT_CORRUPT : RAFT_OK;
 }

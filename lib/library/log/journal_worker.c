@@ -181,7 +181,7 @@ void raft_log_journal_count_uncopied(struct raft_log_journal *self,
                                                                    write->entries[i].bytes);
     }
 
-    if (write->install != NULL && raft_frame_has_image(write->install, write->image)) {
+    if (write->install != NULL && raft_log_frame_has_image(write->install, write->image)) {
         self->uncopied_bytes += raft_table_record_bytes(table, write->install->bytes);
     }
 }

@@ -137,7 +137,7 @@ enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_
 {
     file->record.salt = salt;
     file->record.seq = seq;
-    raft_frame_put_end(&file->record.end, sizeof file->record.end, summary);
+    raft_log_frame_put_end(&file->record.end, sizeof file->record.end, summary);
 
     write_record(file);
 

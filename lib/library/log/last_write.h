@@ -18,15 +18,15 @@
 
 /* The content of the file. Versions of raftctl that do not know it ignore it. */
 struct raft_last_write_record {
-    uint64_t hash;             /* over the rest */
-    uint64_t boot;             /* a hash of the kernel's boot id */
-    uint64_t time;             /* of this record, in nanoseconds since 1970 */
-    uint64_t files;            /* a hash of the identities of the store's files (origin.h) */
-    uint64_t transaction;      /* data.mdb has at least this one */
-    uint64_t is_closed;        /* the log was closed after the write */
-    uint64_t salt;             /* of the journal; 0 = no frame was written */
-    uint64_t seq;              /* of the newest frame */
-    struct raft_frame_end end; /* the state after that frame */
+    uint64_t hash;                 /* over the rest */
+    uint64_t boot;                 /* a hash of the kernel's boot id */
+    uint64_t time;                 /* of this record, in nanoseconds since 1970 */
+    uint64_t files;                /* a hash of the identities of the store's files (origin.h) */
+    uint64_t transaction;          /* data.mdb has at least this one */
+    uint64_t is_closed;            /* the log was closed after the write */
+    uint64_t salt;                 /* of the journal; 0 = no frame was written */
+    uint64_t seq;                  /* of the newest frame */
+    struct raft_log_frame_end end; /* the state after that frame */
 };
 
 _Static_assert(sizeof(struct raft_last_write_record) == 96, "no padding");

@@ -141,14 +141,14 @@ static enum raft_error write_directly(struct raft_log_journal *self,
 static bool claim_image(const struct raft_log_journal *self, const struct raft_snapshot *snapshot,
                         const void *image)
 {
-    return raft_frame_has_image(snapshot, image) || raft_store_claim(self->store, snapshot);
+    return raft_log_frame_has_image(snapshot, image) || raft_store_claim(self->store, snapshot);
 }
 
 /* Returns the bytes of the frame; 0 if the writes must go to the store. */
 static size_t frame_bytes_for(const struct raft_log_journal *self,
                               const struct raft_log_write *writes, uint32_t count)
 {
-    size_t bytes = raft_frame_bytes(writes, count) + sizeof(struct raft_frame_end);
+    size_t bytes = raft_log_frame_bytes(writes, count) + sizeof(struct raft_log_frame_end);
     bool fits = self->is_active && raft_journal_is_large_enough(self->journal, bytes);
 
     /* A snapshot needs a direct write if it must be in the store at once, or if its image is large
@@ -190,8 +190,8 @@ static enum raft_error store_writes(struct raft_log *log, const struct raft_log_
     }
 
     void *frame = raft_journal_prepare(self->journal, bytes);
-    raft_frame_put(frame, writes, count);
-    raft_frame_put_end(frame, bytes, &summary);
+    raft_log_frame_put(frame, writes, count);
+    raft_log_frame_put_end(frame, bytes, &summary);
     error = append_frame(self, bytes, &summary, &position);
 
     /* The state in memory changes only when the frame is durable. */
@@ -228,8 +228,8 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
                                          const struct raft_snapshot *snapshot, const void *image,
                                          raft_index first)
 {
-    size_t used = raft_frame_compaction_bytes(snapshot, image);
-    size_t bytes = used + sizeof(struct raft_frame_end);
+    size_t used = raft_log_frame_compaction_bytes(snapshot, image);
+    size_t bytes = used + sizeof(struct raft_log_frame_end);
     struct raft_log_summary summary = self->summary;
     uint64_t position;
 
@@ -242,8 +242,8 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
     }
 
     void *frame = raft_journal_prepare(self->journal, bytes);
-    raft_frame_put_compaction(frame, snapshot, image, first);
-    raft_frame_put_end(frame, bytes, &summary);
+    raft_log_frame_put_compaction(frame, snapshot, image, first);
+    raft_log_frame_put_end(frame, bytes, &summary);
     error = append_frame(self, bytes, &summary, &position);
 
     if (error == RAFT_OK) {
@@ -252,7 +252,7 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
         raft_log_journal_count_uncopied(
             self, &(struct raft_log_write){.install = snapshot, .image = image});
         self->is_compacted = true;
-        self->images += !raft_frame_has_image(snapshot, image); /* counts the large ones */
+        self->images += !raft_log_frame_has_image(snapshot, image); /* counts the large ones */
     }
 
     /* An app with its state on disk needs the snapshot in the store: see
@@ -310,7 +310,7 @@ static enum raft_error store_compaction(struct raft_log *log, const struct raft_
                                         const void *image, raft_index first)
 {
     struct raft_log_journal *self = cast_log(log);
-    size_t bytes = raft_frame_compaction_bytes(snapshot, image);
+    size_t bytes = raft_log_frame_compaction_bytes(snapshot, image);
 
     /* A frame needs an active journal of sufficient size, and an image that is small or prepared.
      * The claim comes last, because it has an effect: the store then keeps the image. */
@@ -346,7 +346,7 @@ static enum raft_error prepare_image(struct raft_log *log, const struct raft_sna
                                      const void *image, uint64_t *done)
 {
     /* A small image goes into the frame, so there is nothing to prepare. */
-    if (raft_frame_has_image(snapshot, image)) {
+    if (raft_log_frame_has_image(snapshot, image)) {
         *done = snapshot->bytes;
         return RAFT_OK;
     }

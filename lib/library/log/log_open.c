@@ -30,19 +30,19 @@ enum { READ_ATTEMPTS_MAX = 100 }; /* for a store that a node is writing */
 static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span body,
                                  uint64_t position)
 {
-    struct raft_frame_reader reader;
+    struct raft_log_frame_reader reader;
     struct raft_log_write write;
     const uint64_t frame_position = position;
 
-    raft_frame_reader_init(&reader, body);
-    enum raft_error error = raft_frame_next(&reader, &write);
+    raft_log_frame_reader_init(&reader, body);
+    enum raft_error error = raft_log_frame_next(&reader, &write);
     while (error == RAFT_OK) {
         bool is_compaction = reader.first != 0;
         error = is_compaction ? raft_log_journal_check_compaction(log, &reader.snapshot,
                                                                   reader.first, &log->summary)
                               : raft_log_journal_check(log, &write, 1, &log->summary);
         if (error == RAFT_OK) {
-            size_t bytes = raft_frame_bytes(&write, 1);
+            size_t bytes = raft_log_frame_bytes(&write, 1);
             if (is_compaction) {
                 raft_recent_add_image(&log->recent, &reader.snapshot, write.image,
                                       position + bytes);
@@ -50,11 +50,11 @@ static enum raft_error add_frame(struct raft_log_journal *log, struct raft_span 
                 raft_recent_add(&log->recent, &write, 1, position, frame_position);
             }
             position += bytes;
-            error = raft_frame_next(&reader, &write);
+            error = raft_log_frame_next(&reader, &write);
         }
     }
 
-    raft_frame_reader_finish(&reader);
+    raft_log_frame_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
 

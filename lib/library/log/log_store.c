@@ -306,7 +306,7 @@ static enum raft_error store_snapshot(struct raft_store *self,
 {
     self->has_old_entries = true;
     enum raft_error error = raft_store_put_snapshot(self, summary);
-    return error == RAFT_OK && write->image != raft_frame_image_in_store
+    return error == RAFT_OK && write->image != raft_log_frame_image_in_store
                ? raft_store_put_image(self, write->install, write->image)
                : error;
 }

@@ -54,7 +54,7 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
                       uint64_t position, uint64_t frame)
 {
     if (write->install != NULL) {
-        position += sizeof(struct raft_frame_snapshot);
+        position += sizeof(struct raft_log_frame_snapshot);
         if (!write->keep_suffix) {
             raft_recent_clear(recent, write->install->index);
         }
@@ -70,7 +70,7 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
             grow_ring(recent);
         }
 
-        position += sizeof(struct raft_frame_entry);
+        position += sizeof(struct raft_log_frame_entry);
         recent->last = entry->index;
         *slot_of(recent, entry->index) = (struct raft_recent_entry){
             .position = position,
@@ -86,7 +86,7 @@ static void add_write(struct raft_recent *recent, const struct raft_log_write *w
 void raft_recent_add_image(struct raft_recent *recent, const struct raft_snapshot *snapshot,
                            const void *image, uint64_t end)
 {
-    recent->image = raft_frame_has_image(snapshot, image) ? snapshot->index : 0;
+    recent->image = raft_log_frame_has_image(snapshot, image) ? snapshot->index : 0;
     recent->image_position = end - snapshot->bytes;
 }
 
@@ -94,8 +94,8 @@ void raft_recent_add(struct raft_recent *recent, const struct raft_log_write *wr
                      uint32_t count, uint64_t position, uint64_t frame)
 {
     for (uint32_t i = 0; i < count; i++) {
-        add_write(recent, &writes[i], position + sizeof(struct raft_frame_write), frame);
-        position += raft_frame_bytes(&writes[i], 1);
+        add_write(recent, &writes[i], position + sizeof(struct raft_log_frame_write), frame);
+        position += raft_log_frame_bytes(&writes[i], 1);
         if (writes[i].install != NULL) {
             raft_recent_add_image(recent, writes[i].install, writes[i].image, position);
         }

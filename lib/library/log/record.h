@@ -109,7 +109,9 @@ struct raft_record_reserve {
 };
 
 /* The journal's format; raft_hash_words() is a part of it. */
-enum { RAFT_JOURNAL_VERSION = 2 }; /* version 1 had no images of snapshots and no raft_frame_end */
+enum {
+    RAFT_JOURNAL_VERSION = 2
+}; /* version 1 had no images of snapshots and no raft_log_frame_end */
 
 _Static_assert(sizeof(struct raft_record_journal) == 40, "no padding");
 _Static_assert(sizeof(struct raft_record_lost) == 24, "no padding");

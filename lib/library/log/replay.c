@@ -61,20 +61,20 @@ static enum raft_error check_damage(struct raft_store *store, struct raft_journa
 static enum raft_error apply_frame(struct raft_store *store, struct raft_log_summary *summary,
                                    struct raft_span body)
 {
-    struct raft_frame_reader reader;
+    struct raft_log_frame_reader reader;
     struct raft_log_write write;
 
-    raft_frame_reader_init(&reader, body);
-    enum raft_error error = raft_frame_next(&reader, &write);
+    raft_log_frame_reader_init(&reader, body);
+    enum raft_error error = raft_log_frame_next(&reader, &write);
     while (error == RAFT_OK) {
         error = reader.first != 0 ? raft_store_compact(store, summary, &write, reader.first)
                                   : raft_store_apply(store, summary, &write);
         if (error == RAFT_OK) {
-            error = raft_frame_next(&reader, &write);
+            error = raft_log_frame_next(&reader, &write);
         }
     }
 
-    raft_frame_reader_finish(&reader);
+    raft_log_frame_reader_finish(&reader);
     return error == RAFT_NOT_FOUND ? RAFT_OK : error;
 }
 

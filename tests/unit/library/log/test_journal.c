@@ -154,7 +154,7 @@ static void an_empty_entry_is_read_from_the_journal(void **state)
 
 static void check_image_after_crash(struct fixture *fixture, size_t bytes)
 {
-    static char image[RAFT_FRAME_IMAGE_MAX + 1];
+    static char image[RAFT_LOG_FRAME_IMAGE_MAX + 1];
     static char read[sizeof image];
     const struct raft_snapshot snapshot = {.index = 3, .term = 4, .bytes = bytes};
     int status;
@@ -178,7 +178,7 @@ static void check_image_after_crash(struct fixture *fixture, size_t bytes)
         }
         const struct raft_log_journal *log = (const struct raft_log_journal *)fixture->log;
         bool is_in_journal = log->recent.image == 3;
-        _exit(is_in_journal == (bytes <= RAFT_FRAME_IMAGE_MAX) ? (int)error : 99);
+        _exit(is_in_journal == (bytes <= RAFT_LOG_FRAME_IMAGE_MAX) ? (int)error : 99);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
@@ -198,12 +198,12 @@ static void check_image_after_crash(struct fixture *fixture, size_t bytes)
 /* The journal has it until it is copied to the store. */
 static void the_largest_image_of_the_journal_survives_a_crash(void **state)
 {
-    check_image_after_crash(*state, RAFT_FRAME_IMAGE_MAX);
+    check_image_after_crash(*state, RAFT_LOG_FRAME_IMAGE_MAX);
 }
 
 static void a_larger_image_survives_a_crash(void **state)
 {
-    check_image_after_crash(*state, RAFT_FRAME_IMAGE_MAX + 1);
+    check_image_after_crash(*state, RAFT_LOG_FRAME_IMAGE_MAX + 1);
 }
 
 /* Returns the snapshot that the store has without the journal, after one more was written. */

@@ -114,7 +114,7 @@ static void positions_point_into_the_frame_until_the_store_has_it(void **state)
     char frame[512];
     struct raft_recent recent = {.ring = NULL};
     (void)state;
-    raft_frame_put(frame + BEGIN, writes, 3);
+    raft_log_frame_put(frame + BEGIN, writes, 3);
     raft_recent_clear(&recent, 6);
     raft_recent_add(&recent, writes, 2, BEGIN, BEGIN);
     assert_memory_equal(frame + raft_recent_find(&recent, 6)->position, "cde", 3);
@@ -124,7 +124,7 @@ static void positions_point_into_the_frame_until_the_store_has_it(void **state)
         raft_recent_trim(&recent, position + more);
         assert_int_equal(recent.first, 7 + more);
     }
-    raft_recent_add(&recent, &writes[2], 1, BEGIN + raft_frame_bytes(writes, 2), BEGIN);
+    raft_recent_add(&recent, &writes[2], 1, BEGIN + raft_log_frame_bytes(writes, 2), BEGIN);
     assert_true(recent.first == 10 && recent.last == 10);
     assert_memory_equal(frame + raft_recent_find(&recent, 10)->position, "ij", 2);
     assert_memory_equal(frame + recent.image_position, "WXYZ", 4);
@@ -225,31 +225,33 @@ static void a_frame_keeps_every_field_and_refuses_unknown_flags(void **state)
                                        .entries = &later,
                                        .count = 1};
     const struct raft_log_summary summary = {.term = 7, .vote = 4, .last = 11, .last_term = 6};
-    const size_t bytes = raft_frame_bytes(&put, 1) + sizeof(struct raft_frame_end);
+    const size_t bytes = raft_log_frame_bytes(&put, 1) + sizeof(struct raft_log_frame_end);
     uint8_t frame[256];
-    struct raft_frame_reader reader;
+    struct raft_log_frame_reader reader;
     struct raft_log_write got;
     (void)state;
-    raft_frame_put(frame, &put, 1);
-    raft_frame_put_end(frame, bytes, &summary);
-    raft_frame_reader_init(&reader, (struct raft_span){frame, bytes});
-    assert_int_equal(raft_frame_next(&reader, &got), RAFT_OK);
+    raft_log_frame_put(frame, &put, 1);
+    raft_log_frame_put_end(frame, bytes, &summary);
+    raft_log_frame_reader_init(&reader, (struct raft_span){frame, bytes});
+    assert_int_equal(raft_log_frame_next(&reader, &got), RAFT_OK);
     assert_true(got.term == 6 && got.vote == 3 && got.commit == 8 && got.truncate == 2);
     assert_true(got.edited && got.keep_suffix && got.count == 1 && reader.first == 0);
     assert_memory_equal(got.install, &installed, sizeof installed);
-    assert_int_equal(raft_frame_next(&reader, &got), RAFT_NOT_FOUND);
-    assert_memory_equal(&reader.end, (&(struct raft_frame_end){7, 11, 6, 4, 0}), sizeof reader.end);
-    raft_frame_reader_finish(&reader);
+    assert_int_equal(raft_log_frame_next(&reader, &got), RAFT_NOT_FOUND);
+    assert_memory_equal(&reader.end, (&(struct raft_log_frame_end){7, 11, 6, 4, 0}),
+                        sizeof reader.end);
+    raft_log_frame_reader_finish(&reader);
 
     for (uint32_t flags = 0; flags <= 16; flags += 4) {
-        const struct raft_frame_write head = {.flags = flags};
-        raft_frame_reader_init(&reader, (struct raft_span){&head, sizeof head});
-        assert_int_equal(raft_frame_next(&reader, &got), flags == 0 ? RAFT_OK : RAFT_CORRUPT);
-        raft_frame_reader_finish(&reader);
+        const struct raft_log_frame_write head = {.flags = flags};
+        raft_log_frame_reader_init(&reader, (struct raft_span){&head, sizeof head});
+        assert_int_equal(raft_log_frame_next(&reader, &got), flags == 0 ? RAFT_OK : RAFT_CORRUPT);
+        raft_log_frame_reader_finish(&reader);
     }
-    raft_frame_reader_init(&reader, (struct raft_span){frame, raft_frame_bytes(&put, 1) - 1});
-    assert_int_equal(raft_frame_next(&reader, &got), RAFT_CORRUPT);
-    raft_frame_reader_finish(&reader);
+    raft_log_frame_reader_init(&reader,
+                               (struct raft_span){frame, raft_log_frame_bytes(&put, 1) - 1});
+    assert_int_equal(raft_log_frame_next(&reader, &got), RAFT_CORRUPT);
+    raft_log_frame_reader_finish(&reader);
 }
 
 static void each_changed_byte_of_a_record_is_noticed(void **state)
@@ -463,15 +465,16 @@ static void a_frame_that_is_cut_within_a_write_is_damaged(void **state)
 {
     char frame[512];
     struct raft_log_write write;
-    const size_t whole = raft_frame_bytes(&writes[2], 1);
+    const size_t whole = raft_log_frame_bytes(&writes[2], 1);
     (void)state;
-    raft_frame_put(frame, &writes[2], 1);
+    raft_log_frame_put(frame, &writes[2], 1);
     for (size_t bytes = 1; bytes < whole; bytes++) {
-        struct raft_frame_reader reader;
-        raft_frame_reader_init(&reader, (struct raft_span){frame, bytes});
-        assert_int_equal(raft_frame_next(&reader, &write),
-                         bytes == sizeof(struct raft_frame_end) ? RAFT_NOT_FOUND : RAFT_CORRUPT);
-        raft_frame_reader_finish(&reader);
+        struct raft_log_frame_reader reader;
+        raft_log_frame_reader_init(&reader, (struct raft_span){frame, bytes});
+        assert_int_equal(raft_log_frame_next(&reader, &write),
+                         bytes == sizeof(struct raft_log_frame_end) ? RAFT_NOT_FOUND
+                                                                    : RAFT_CORRUPT);
+        raft_log_frame_reader_finish(&reader);
     }
 }
 

@@ -11,7 +11,7 @@
 
 enum { STEPS = 600, BATCH_MAX = 3, ENTRIES_MAX = 4, READ_MAX = 64 };
 
-static uint8_t payloads[RAFT_FRAME_IMAGE_MAX + 1000];
+static uint8_t payloads[RAFT_LOG_FRAME_IMAGE_MAX + 1000];
 static struct raft_random dice;
 
 static uint32_t draw(uint64_t below)
@@ -96,8 +96,8 @@ static struct raft_snapshot draw_snapshot(struct raft_log *twin, const struct ra
 {
     struct raft_snapshot snapshot = {.index = state->commit + draw(state->last + 3 - state->commit),
                                      .term = state->term,
-                                     .bytes =
-                                         8 + draw(100) + (draw(8) == 0 ? RAFT_FRAME_IMAGE_MAX : 0),
+                                     .bytes = 8 + draw(100) +
+                                              (draw(8) == 0 ? RAFT_LOG_FRAME_IMAGE_MAX : 0),
                                      .checksum = draw(1000)};
     struct raft_entry entry;
     uint8_t buffer[64];
