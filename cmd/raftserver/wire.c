@@ -277,6 +277,21 @@ static void *open_link(struct raft_relay_connection *connection, raft_id peer, u
     return link;
 }
 
+/* Later faults find the note. An impairment that is already active also gets an event. */
+static void note_undecoded(void)
+{
+    const char *text = "loss, dup, reorder and corrupt have no effect on traffic that is not read "
+                       "as etcd's messages; delays and cuts have";
+    server_note_missed(RAFT_MISSED_WIRE, text);
+
+    static struct raft_faults faults; /* too large for a stack */
+    static uint64_t epoch;
+    (void)raft_shm_faults_read(adapter.shm, &epoch, &faults); /* if they have changed */
+    if ((faults.used & faults.shaping) != 0) {
+        adapter_tell(&adapter.common, 0, text);
+    }
+}
+
 /* Decodes the bytes that our etcd sends. Stops the rules if they cannot be read as messages. */
 static void take_sent(void *state, struct raft_span bytes)
 {
@@ -285,10 +300,7 @@ static void take_sent(void *state, struct raft_span bytes)
     raft_etcd_flow_write(&link->flow, bytes);
 
     if (link->flow.problem != NULL && !wire.is_plain) {
-        const char *text = "loss, dup, reorder and corrupt have no effect on traffic that is not "
-                           "read as etcd's messages; delays and cuts have";
-        server_note_missed(RAFT_MISSED_WIRE, text);
-        adapter_tell(&adapter.common, 0, text);
+        note_undecoded();
     }
 
     if (link->flow.problem != NULL) {
