@@ -229,6 +229,10 @@ static int run_kv(struct call *call)
 
     ask_check_recipe(call, call->command->name);
     ask_open(call, command.op != RAFT_KV_GET, &asking);
+    if (command.op == RAFT_KV_GET && raft_view_kind(call->view) == RAFT_KIND_STDIO) {
+        call_warn_ignored(call, "stdio nodes, which implement their own reads", "stale");
+    }
+
     asking.is_never_false = command.op == RAFT_KV_PUT; /* It has no result such as "no key". */
 
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};

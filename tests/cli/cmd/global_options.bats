@@ -149,3 +149,10 @@ check_row() {
   for_each_row check_row
   is_json_lines < results
 }
+
+@test "options that only built-in nodes use are noted for stdio nodes" {
+  run -0 raftctl up 1 -d --paper -- python3 "$CHECKOUT/clusters/own/raft.py"
+  assert_output --partial -- '--paper has no effect'
+  run -1 raftctl get a --stale
+  assert_output --partial -- '--stale has no effect'
+}
