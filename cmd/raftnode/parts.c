@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "log/directory.h"
+#include "server/writes.h"
 #include "spec/founders.h"
 #include "spec/spec_file.h"
 
@@ -445,11 +446,18 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
 
     error =
         raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
-    if (error == RAFT_OK) { /* The server owns log, udp and app. */
-        parts->open.options = (struct raft_server_options){.log = NULL};
+    if (error != RAFT_OK) {
+        return error;
     }
 
-    return error;
+    /* Other kinds of nodes control child processes, which can depend on the calling thread. */
+    if (!raft_spec_is_foreign(&parts->spec)) {
+        raft_writes_allow_any_thread(parts->server);
+    }
+
+    /* The server owns log, udp and app. */
+    parts->open.options = (struct raft_server_options){.log = NULL};
+    return RAFT_OK;
 }
 
 enum raft_error make_node_folder(const struct node_options *options, struct parts *parts)

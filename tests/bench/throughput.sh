@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # Entries that a replicated log commits per second, with some of them outstanding: the physical limit (floor), libraft
-# (if libraft-dev and libuv1-dev are installed) and this library. They run in turn, and the ratio to the floor is taken
-# within each round. ROWS chooses what is measured, `ROWS=all` all of it:
+# (if libraft-dev and libuv1-dev are installed) and this library, by default (ours) and with any_thread. They run in
+# turn, and the ratio to the floor is taken within each round. ROWS chooses what is measured, `ROWS=all` all of it:
 #   base     3 nodes, 128 bytes, on disk (the default)
 #   nodes5   5 nodes
 #   memory   on tmpfs
@@ -12,8 +12,8 @@
 set -eu
 root=$(dirname "$(dirname "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")")")
 build=${RAFTCTL_BUILD:-$root/build}/throughput
-contestants=(floor ours)
-! pkg-config --exists raft libuv || contestants=(floor libraft ours)
+contestants=(floor ours any_thread)
+! pkg-config --exists raft libuv || contestants=(floor libraft ours any_thread)
 
 # choose ROW: sets nodes, bytes, windows and the folder for the data. /tmp may be in memory, so it is that of the build.
 choose() {

@@ -52,7 +52,8 @@ static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(TEXT, copies),
                                       FIELD(NUMBER, fast_failover),
                                       FIELD(POINTER, digest),
-                                      FIELD(POINTER, changed)};
+                                      FIELD(POINTER, changed),
+                                      FIELD(NUMBER, any_thread)};
 
 enum { FIELDS = sizeof fields / sizeof fields[0] };
 

@@ -141,6 +141,11 @@ struct raftctl_config {
      * functions that do not wait, such as raftctl_submit. Optional. */
     void (*changed)(void *context, struct raftctl_node *node, enum raftctl_change change,
                     uint32_t id);
+
+    /* 1: the callbacks may run on any thread, still one at a time. This makes writes faster. Leave
+     * it 0 if they use thread-local state, or a library that is bound to one thread. */
+    uint32_t any_thread;
+    uint32_t reserved2; /* must be 0 */
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at

@@ -291,6 +291,11 @@ static void execute_apply(struct raft_native *node, const struct raft_effect *ef
     }
 
     raft_node_fetch_drop_obsolete(node);
+
+    /* The host may want to begin writing the entries of the same message first. */
+    if (!node->leading && raft_node_must_yield(node)) {
+        node->apply_yielded = true;
+    }
     raft_node_apply(node);
 }
 

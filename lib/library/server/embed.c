@@ -406,6 +406,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
     if (error == RAFT_OK) {
         (*server)->table = parts->options.shm; /* The server owns it. */
         (*server)->publisher.has_no_readers = true;
+        (*server)->writes.allows_any_thread = config->any_thread;
         if (parts->awaits_recovery) {
             raft_errors_say((*server)->errors, RAFT_LINE_NOTICE, "%s", warning);
         }

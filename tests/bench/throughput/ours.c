@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Nodes of this library, with its defaults, and an app that does nothing.
+ * Nodes of this library, with its defaults, and an app that does nothing. contest_any_thread
+ * also sets any_thread.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -152,6 +153,9 @@ void contest_node(struct contest *contest, uint32_t id, const char *directory)
     config.others = others;
     config.app = &app;
     config.log = open_log(directory, id);
+#ifdef CONTEST_ANY_THREAD
+    config.any_thread = true;
+#endif
     if (raft_server_open(&config, &server, message, sizeof message) == RAFT_OK) {
         raft_server_add_monitor(server, &monitor);
         if (raft_server_start(server, message, sizeof message) == RAFT_OK) {

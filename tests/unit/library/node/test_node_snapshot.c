@@ -542,7 +542,7 @@ static void the_backlog_of_a_slow_follower_is_read_from_the_log(void **state)
     complete(f);
     raft_node_work(f->node);
     assert_int_equal(status_of(f).tail_bytes, 0);
-    for (raft_index applied = 2; applied < ENTRIES; applied++) {
+    for (raft_index applied = 1; applied < ENTRIES; applied++) {
         assert_int_equal(status_of(f).applied, applied);
         raft_node_work(f->node);
         complete_entries(f);
