@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # threads [FILE...]
 #     nodes, supervisors and programs that embed a node under ThreadSanitizer: the tests in C that have threads, and
-#     these of tests/cli (embed_node hosts key member raftnode snapshot tcp)
+#     these of tests/cli (embed_node hosts key member raftnode snapshot tcp); set RAFTCTL_FORCE_TAKEOVERS=1 for more
+#     changes of thread
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
