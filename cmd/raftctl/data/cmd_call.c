@@ -3,9 +3,10 @@
  * call, ask: one command or question for the app of an embedded node. raftctl does not know that
  * app, so it passes the bytes on as they are.
  */
+#include "base/quote.h"
+#include "base/text.h"
 #include "common/print.h"
 #include "data/ask.h"
-#include "data/workload.h"
 
 static int run_request(struct call *call);
 
@@ -26,7 +27,7 @@ const struct command command_call = {
                "  raftctl call 'move 7 n2' --via n2  # contact n2 first",
     .options = ask_call_options,
     .app = RAFT_SPEC_APP_EMBEDDED,
-    .args_max = 1,
+    .args_max = -1, /* for a better error */
     .run = run_request,
 };
 
@@ -45,7 +46,7 @@ const struct command command_ask = {
     .options = ask_value_options,
     .app = RAFT_SPEC_APP_EMBEDDED,
     .args_min = 1,
-    .args_max = 1,
+    .args_max = -1,
     .run = run_request,
 };
 
@@ -59,6 +60,28 @@ static void print_json(const struct call *call, const struct raft_client_answer 
     print_object(json);
 }
 
+static void refuse_words(const struct call *call)
+{
+    char words[200] = "";
+    for (int i = 0; i < call->argc; i++) {
+        raft_text_join(words, sizeof words, " ", "%s", call->argv[i]);
+    }
+
+    fatal(call, EXIT_USAGE, "unexpected argument \"%s\"; put the words in quotes: raftctl %s %s",
+          call->argv[1], call->command->name, raft_quote_word(words).text);
+}
+
+static struct raft_span find_default_command(const struct call *call)
+{
+    static struct raft_spec spec;
+    must(call_spec(call, &spec));
+    if (spec.write[0] == 0) {
+        fatal(call, EXIT_USAGE,
+              "missing command; use raftctl call COMMAND (up --write sets a default)");
+    }
+    return ask_span(spec.write);
+}
+
 static int run_request(struct call *call)
 {
     static char input[RAFT_COMMAND_BYTES_MAX + 1];
@@ -66,6 +89,10 @@ static int run_request(struct call *call)
     bool is_raw = options_given(&call->options, "raw");
     if (call->json && is_raw) {
         fatal(call, EXIT_USAGE, "--raw and --json cannot be used together");
+    }
+
+    if (call->argc > 1) {
+        refuse_words(call);
     }
 
     /* Stdin is read first, so that the cluster's state is fresh when the request leaves. */
@@ -79,7 +106,7 @@ static int run_request(struct call *call)
     ask_open(call, is_command, &asking);
     asking.is_never_false = is_command;
     if (call->argc == 0) {
-        request = workload_own_command(call);
+        request = find_default_command(call);
     }
 
     struct raft_client_answer answer;

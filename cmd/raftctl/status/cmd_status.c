@@ -49,7 +49,7 @@ const struct command command_status = {
                "\n"
                "The fields uptime, cpu (total CPU time) and memory (resident size) show what a\n"
                "node uses. For a stdio node or socket server, they cover the program and its\n"
-               "child processes, without the processes of raftctl.\n"
+               "child processes, without those of raftctl. program_pid is that program's pid.\n"
                "\n"
                "Examples:\n"
                "  raftctl status\n"

@@ -16,3 +16,16 @@ load ../embedded.bash
   run -2 raftctl call inc
   assert_output --partial embedded
 }
+
+@test "call: mistakes on the command line get a way out" {
+  run -1 raftctl up 1 -d -- ./counterd
+  refute_output --partial --folder
+  raftctl down --wipe --yes
+
+  run -0 raftctl up 1 -d --embedded -- ./shards '{dir}'
+  assert_output --partial '{folder}'
+  run -2 raftctl call
+  assert_output --partial 'call COMMAND'
+  run -2 raftctl call move 7 n2
+  assert_output --partial "'move 7 n2'"
+}
