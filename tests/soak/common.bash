@@ -42,3 +42,9 @@ remove_work_folder() {
   [[ ! -d $work/home ]] || RAFTCTL_HOME=$work/home "$raftctl" down --all --wipe --yes >/dev/null 2>&1 || true
   rm -rf "$work"
 }
+
+# Compiles tests/programs/embed/store.c to $work/store. LD_LIBRARY_PATH chooses its library.
+build_store() {
+  "$raftctl" version >/dev/null # bin/raftctl builds the library too.
+  cc -O2 "$root/tests/programs/embed/store.c" -o "$work/store" -pthread -I"$root/lib/library/embed" -L"$build" -lraftctl-node
+}

@@ -1,0 +1,94 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# digests LIBRARY_DIR
+#     upgrades a service from the libraftctl-node of 0.9 in that directory, and then changes its digest. Both
+#     versions send each other snapshots, and all nodes restart after each step
+
+# shellcheck source=tests/soak/common.bash
+source "$(dirname "$0")/common.bash"
+[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of 0.9"
+former=$(realpath "$1")
+make_work_folder
+build_store
+export RAFTCTL_HOME=$work/home
+cd "$work"
+
+ctl() { "$raftctl" "$@" >out 2>&1 || fail "digests: raftctl $*: $(<out)"; }
+
+# install_version NODE LIBRARY_DIR [TRAIT]: what the next start of the node runs.
+install_version() { echo "LD_LIBRARY_PATH='$2' exec '$work/store' \$1 ${3-}" >"$1.sh"; }
+
+# Adds a command, and checks that each node serves all of them.
+count=0
+verify() {
+  local node
+  ctl call "put key$((++count)) value"
+  ctl wait healthy converged
+  for node in n1 n2 n3; do
+    ctl ask count --at $node
+    [[ $(<out) == "$count" ]] || fail "digests: $node has $(<out) of $count commands"
+  done
+  ctl check
+}
+
+restart_all() {
+  ctl restart all
+  verify
+}
+
+snapshot_all() { for node in n1 n2 n3; do ctl snapshot $node; done; }
+count_installs() { "$raftctl" events | grep -cE 'snapshot.*installed|installed.*snapshot' || true; }
+
+# send_snapshot FROM TO
+send_snapshot() {
+  local before
+  before=$(count_installs)
+  ctl transfer "$1"
+  ctl stop "$2"
+  ctl call "put key$((++count)) value"
+  ctl snapshot "$1" --keep 0
+  ctl start "$2"
+  verify
+  (($(count_installs) > before)) || fail "digests: $2 has installed no snapshot"
+  echo "digests: $1 has sent $2 a snapshot"
+}
+
+for node in n1 n2 n3; do install_version $node "$former"; done
+ctl up 3 -d --timing wan --embedded -- sh "$work/n{id}.sh" '{port}'
+verify
+snapshot_all
+
+install_version n1 "$build"
+ctl restart n1
+restart_all
+
+# n2 copies the note with the digest into its own snapshots, which go to n1 and stay for its upgrade.
+send_snapshot n1 n2
+restart_all
+send_snapshot n2 n1
+restart_all
+
+for node in n2 n3; do
+  install_version $node "$build"
+  ctl restart $node
+  restart_all
+done
+echo "digests: all nodes run this version"
+
+# n3 keeps its snapshot of 0.9, and the others get one with a digest.
+ctl snapshot n1
+ctl snapshot n2
+for trait in zero other; do
+  for node in n1 n2 n3; do
+    install_version $node "$build" $trait
+    ctl restart $node
+    ctl wait healthy converged
+  done
+  restart_all
+  echo "digests: all nodes have the digest \"$trait\""
+done
+
+send_snapshot n1 n3
+snapshot_all
+restart_all
+echo "digests: passed"
