@@ -30,6 +30,7 @@
 #include "node/digest.h"
 #include "raft/config.h"
 #include "server/internal.h"
+#include "server/simulated.h"
 #include "shm/app_notes.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
@@ -147,6 +148,7 @@ static void report_other_state(struct raft_server *server, const char *text)
     char whole[RAFT_NODE_DIFFERENCE_TEXT + sizeof hint + 2];
     raft_text_format(whole, sizeof whole, "%s. %s", text, hint);
 
+    raft_simulated_report(server, RAFT_SIMULATED_DIFFERS, text);
     raft_errors_handled(server->errors, RAFT_TROUBLE_STATE_DIFFERS,
                         server->compares_results ? whole : text);
     publish(server, text);
@@ -229,6 +231,7 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
     (void)raft_shm_note_write_once(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
                                    RAFT_SHM_CONTRADICTED_STATE,
                                    note); /* A private table has none. */
+    raft_simulated_report(server, RAFT_SIMULATED_MISMATCH, "restore has not brought back the state that snapshot saved");
     return true;
 }
 

@@ -45,7 +45,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/tester/adapter"] = "base raft comms app node gate json live dialect rules"
     may["lib/tester/virtual"] = "base disk process spec dialect"
     may["lib/tester/carrier"] = "base raft virtual"
-    may["lib/tester/guest"] = "base disk raft app shm spec dialect rules virtual adapter check sim carrier probe etcd traffic grpc"
+    may["lib/tester/guest"] = "base disk raft app shm spec dialect rules virtual adapter check sim carrier probe etcd traffic grpc server"
     may["lib/tester/probe"] = "base raft app serializer node shm json process spec grpc"
     may["lib/tester/grpc"] = "base serializer json http spec traffic"
     may["lib/tester/relay"] = "base faults gate shm http process"

@@ -14,7 +14,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "grpc/steps.h"
-#include "guest/server/internal.h"
+#include "guest/server/embedded.h"
 #include "spec/program.h"
 
 /* The ports that no file gives. They have gaps, because a server may also use the next ones. */
@@ -113,7 +113,7 @@ static void add_default(struct node_command *made, const char *name, const char 
 
 static void make_environment(const struct raft_recipe_words *words, struct node_command *made)
 {
-    enum { OWN_VARIABLES = 2 };
+    enum { OWN_VARIABLES = 3 };
     const struct raft_recipe_pairs *env = &words->recipe->env;
     size_t count = 0;
     while (environ[count] != NULL) {
@@ -121,6 +121,10 @@ static void make_environment(const struct raft_recipe_words *words, struct node_
     }
     made->environment =
         (char **)raft_calloc(count + env->count + OWN_VARIABLES + 1, sizeof(char *));
+
+    if (words->spec->is_embedded) {
+made->environment[made->variables++] = raft_guest_make_settings(words);
+}
 
     add_default(made, "TERM", "dumb"); /* Its terminal is only a log. */
     for (size_t i = 0; i < count; i++) {
@@ -273,6 +277,10 @@ static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *e
         RAFT_OK) {
         return fail(end, RAFT_VIRTUAL_NO_PROGRAM, why);
     }
+
+    if (server->spec.is_embedded) {
+raft_guest_add_role_probe(&server->recipe);
+}
 
     raft_guest_find_abilities(&server->spec, &server->recipe, &server->abilities);
     if (server->abilities.no_start[0] != '\0') {

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "etcd/etcd.h"
-#include "guest/server/internal.h"
+#include "guest/server/embedded.h"
 #include "raft/known.h"
 
 static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
@@ -115,6 +115,10 @@ static void take_reading(struct raft_guest_node *node, bool is_prompt)
 
 void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line)
 {
+    if (node->guest->server->spec.is_embedded) {
+raft_guest_take_report(node, line);
+}
+
     struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
     for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
         if (reads_log(node->guest->server, i) && raft_probe_take_line(poller, i, line)) {
