@@ -231,7 +231,8 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
     (void)raft_shm_note_write_once(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
                                    RAFT_SHM_CONTRADICTED_STATE,
                                    note); /* A private table has none. */
-    raft_simulated_report(server, RAFT_SIMULATED_MISMATCH, "restore has not brought back the state that snapshot saved");
+    raft_simulated_report(server, RAFT_SIMULATED_MISMATCH,
+                          "restore has not brought back the state that snapshot saved");
     return true;
 }
 

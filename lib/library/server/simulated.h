@@ -2,8 +2,8 @@
  *
  * How a node inside a user's program becomes a node of `raftctl sim`.
  *
- * In virtual time there is neither a wrapper (wrapper.h) nor a status table. The node gets its settings
- * from an environment variable, and reports to the simulator with marked lines on stderr.
+ * In virtual time there is neither a wrapper (wrapper.h) nor a status table. The node gets its
+ * settings from an environment variable, and reports to the simulator with marked lines on stderr.
  */
 #ifndef RAFT_SERVER_SIMULATED_H
 #define RAFT_SERVER_SIMULATED_H
@@ -26,8 +26,8 @@ enum raft_simulated_setting {
 };
 
 /* The marks of its lines. The first precedes the role and the term, and the others a text. */
-#define RAFT_SIMULATED_ROLE "raftctl-role: "
-#define RAFT_SIMULATED_DIFFERS "raftctl-differs: "
+#define RAFT_SIMULATED_ROLE     "raftctl-role: "
+#define RAFT_SIMULATED_DIFFERS  "raftctl-differs: "
 #define RAFT_SIMULATED_MISMATCH "raftctl-mismatch: "
 
 /* For the first node of a simulated process, sets all of the configuration but `app` and `lines`.

@@ -15,8 +15,11 @@ enum { SNAPSHOT_EVERY = 8 };
 void raft_guest_add_role_probe(struct raft_recipe *recipe)
 {
     recipe->probes_count = 1;
-    recipe->probes[0] = (struct raft_recipe_step){.source = RAFT_RECIPE_FILE, .target = "log",
-        .rules = {[RAFT_RECIPE_ROLE] = RAFT_SIMULATED_ROLE "(\\S+)", [RAFT_RECIPE_TERM] = RAFT_SIMULATED_ROLE "\\S+ (\\d+)"}};
+    recipe->probes[0] = (struct raft_recipe_step){
+        .source = RAFT_RECIPE_FILE,
+        .target = "log",
+        .rules = {[RAFT_RECIPE_ROLE] = RAFT_SIMULATED_ROLE "(\\S+)",
+                  [RAFT_RECIPE_TERM] = RAFT_SIMULATED_ROLE "\\S+ (\\d+)"}};
 }
 
 char *raft_guest_make_settings(const struct raft_recipe_words *words)
@@ -31,7 +34,8 @@ char *raft_guest_make_settings(const struct raft_recipe_words *words)
         [RAFT_SIMULATED_CHECK_QUORUM] = spec->check_quorum,
         [RAFT_SIMULATED_FAST_FAILOVER] = spec->fast_failover,
         [RAFT_SIMULATED_TRANSPORT] = spec->transport,
-        [RAFT_SIMULATED_SNAPSHOT_EVERY] = spec->snapshot_every != 0 ? spec->snapshot_every : SNAPSHOT_EVERY};
+        [RAFT_SIMULATED_SNAPSHOT_EVERY] =
+            spec->snapshot_every != 0 ? spec->snapshot_every : SNAPSHOT_EVERY};
 
     char text[256] = RAFT_SIMULATED_VARIABLE "=";
     for (size_t i = 0; i < RAFT_SIMULATED_SETTINGS; i++) {
@@ -52,7 +56,8 @@ static void accuse_app(struct raft_guest_node *node, struct raft_span report, bo
     /* A second line would name a command for a running cluster. */
     const char *causes = raft_live_app_causes(is_after_restore);
     guest->report.verdict = raft_json_object();
-    raft_json_add_string(guest->report.verdict, "rule", "all nodes have the same state after the same commands");
+    raft_json_add_string(guest->report.verdict, "rule",
+                         "all nodes have the same state after the same commands");
     raft_json_add_bytes(guest->report.verdict, "causes", causes, strcspn(causes, "\n"));
     (void)raft_json_add_array(guest->report.verdict, "messages"); /* None is decoded. */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A program that embeds a node runs as a socket server. The library in it takes its settings from the
- * simulator, and prints its role and each wrong state of the app (server/simulated.h).
+ * A program that embeds a node runs as a socket server. The library in it takes its settings from
+ * the simulator, and prints its role and each wrong state of the app (server/simulated.h).
  */
 #ifndef RAFT_GUEST_SERVER_EMBEDDED_H
 #define RAFT_GUEST_SERVER_EMBEDDED_H

@@ -123,8 +123,8 @@ static void make_environment(const struct raft_recipe_words *words, struct node_
         (char **)raft_calloc(count + env->count + OWN_VARIABLES + 1, sizeof(char *));
 
     if (words->spec->is_embedded) {
-made->environment[made->variables++] = raft_guest_make_settings(words);
-}
+        made->environment[made->variables++] = raft_guest_make_settings(words);
+    }
 
     add_default(made, "TERM", "dumb"); /* Its terminal is only a log. */
     for (size_t i = 0; i < count; i++) {
@@ -279,8 +279,8 @@ static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *e
     }
 
     if (server->spec.is_embedded) {
-raft_guest_add_role_probe(&server->recipe);
-}
+        raft_guest_add_role_probe(&server->recipe);
+    }
 
     raft_guest_find_abilities(&server->spec, &server->recipe, &server->abilities);
     if (server->abilities.no_start[0] != '\0') {

@@ -116,8 +116,8 @@ static void take_reading(struct raft_guest_node *node, bool is_prompt)
 void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line)
 {
     if (node->guest->server->spec.is_embedded) {
-raft_guest_take_report(node, line);
-}
+        raft_guest_take_report(node, line);
+    }
 
     struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
     for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
