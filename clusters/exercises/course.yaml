@@ -84,7 +84,7 @@
     - "held  # the time that each timer has left"
     - "step  # the first timer ends"
     - "step  # the candidate has stored its own vote"
-    - "held  # RequestVote is called vote here"
+    - "held  # its RequestVote messages wait"
     - step --until leader
   show: [status]
   goals:

@@ -79,7 +79,7 @@ def record(raftctl, folder):
             time.sleep(1.5)
             frames.append((terminal.capture(), seconds))
         terminal.tmux('resize-window', '-x', '80', '-y', '24')
-        small = terminal.until('c/s(.*\n)+.*q detach')
+        small = terminal.until('commits/s (.*\n)+.*q detach')
         terminal.tmux('resize-window', '-x', str(COLUMNS), '-y', str(LINES))
         terminal.until('Failovers')
         terminal.keys('s')

@@ -28,12 +28,12 @@ run until converged
 [  104.000] n1 stale message dropped: vote_reply of term 5 from n5
 [  105.000] n2 follows n1 (term 5)
 [  105.000] n3 follows n1 (term 5)
-[  105.000] n4 append refused: entry 101 of n1 does not fit -> try 31
+[  105.000] n4 append refused: no entry matches entry 101 of n1; the logs may agree at entry 31
 [  105.000] n4 follows n1 (term 5)
-[  105.000] n5 append refused: entry 101 of n1 does not fit -> try 51
+[  105.000] n5 append refused: no entry matches entry 101 of n1; the logs may agree at entry 51
 [  105.000] n5 follows n1 (term 5)
-[  106.000] n1 append denied by follower n4 at entry 101 -> it may have 31
-[  106.000] n1 append denied by follower n5 at entry 101 -> it may have 51
+[  106.000] n1 append denied by follower n4 at entry 101; the logs may agree at entry 31
+[  106.000] n1 append denied by follower n5 at entry 101; the logs may agree at entry 51
 [  107.000] n1 peer is replicated to: n2 has up to entry 102
 [  107.000] n1 peer is replicated to: n3 has up to entry 102
 [  107.000] n1 commit index moved to 102

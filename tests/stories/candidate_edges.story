@@ -100,7 +100,7 @@ run until n1 leader=n2
 [  124.000] n2 candidate -> leader (term 4)
 [  124.000] n2 stale message dropped: vote_reply of term 4 from n4
 [  124.000] n2 stale message dropped: vote_reply of term 4 from n5
-[  125.000] n1 append refused: entry 2 of n2 does not fit -> try 1
+[  125.000] n1 append refused: no entry matches entry 2 of n2; the logs may agree at entry 1
 [  125.000] n1 follows n2 (term 4)
 expect n1 follower
 

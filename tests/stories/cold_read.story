@@ -55,9 +55,9 @@ start n3
 [  116.000] n3 starts
 run until converged within=5s
 [  127.000] n3 higher term seen from n1 -> term 4
-[  127.000] n3 append refused: entry 7 of n1 does not fit -> try 0
+[  127.000] n3 append refused: no entry matches entry 7 of n1; the logs may agree at entry 0
 [  127.000] n3 follows n1 (term 4)
-[  129.000] n1 append denied by follower n3 at entry 7 -> it may have 0
+[  129.000] n1 append denied by follower n3 at entry 7; the logs may agree at entry 0
 [  138.000] n1 peer is replicated to: n3 has up to entry 0
 [  177.000] n3 commit index moved to 11
 [  177.000] n3 appends 1 of term 1 (noop)

@@ -55,18 +55,18 @@ change n1 voters=n1,n2,n3 learners=n4
 [   13.000] n1 members changed: entry 3 -> 3 voters
 [   13.000] n1 appends 3 of term 1 (config)
 run until n3,n4 commit=3
-[   14.000] n3 append refused: entry 2 of n1 does not fit -> try 1
+[   14.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [   14.000] n4 higher term seen from n1 -> term 1
-[   14.000] n4 append refused: entry 3 of n1 does not fit -> try 0
+[   14.000] n4 append refused: no entry matches entry 3 of n1; the logs may agree at entry 0
 [   14.000] n4 follows n1 (term 1)
-[   15.000] n1 append denied by follower n3 at entry 2 -> it may have 1
+[   15.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
 [   15.000] n1 peer is probed: n3 from entry 2
 [   16.000] n3 members changed: entry 3 -> 3 voters
 [   16.000] n3 commit index moved to 2
 [   16.000] n3 appends 2 of term 1 (command)
 [   16.000] n3 appends 3 of term 1 (config)
 [   16.000] n3 commit 1 -> 2, applied 2
-[   16.000] n1 append denied by follower n4 at entry 3 -> it may have 0
+[   16.000] n1 append denied by follower n4 at entry 3; the logs may agree at entry 0
 [   17.000] n4 members changed: entry 3 -> 3 voters
 [   17.000] n4 commit index moved to 2
 [   17.000] n4 appends 1 of term 1 (noop)

@@ -79,8 +79,8 @@ run for 30ms
 [  118.000] n1 no space left
 [  118.000] n2 appends 3 of term 1 (command)
 [  122.000] n3 space is back
-[  127.000] n3 append refused: entry 3 of n1 does not fit -> try 2
-[  128.000] n1 append denied by follower n3 at entry 3 -> it may have 2
+[  127.000] n3 append refused: no entry matches entry 3 of n1; the logs may agree at entry 2
+[  128.000] n1 append denied by follower n3 at entry 3; the logs may agree at entry 2
 [  128.000] n1 peer is probed: n3 from entry 3
 [  129.000] n3 appends 3 of term 1 (command)
 [  131.000] n1 peer is replicated to: n3 has up to entry 3
@@ -148,8 +148,8 @@ run until n1,n2,n3 substate=disk_full
 [  166.000] n3 no space left
 trace +world
 run for 300ms
-[  172.000] n1 append refused: entry 6 of n2 does not fit -> try 5
-[  173.000] n2 append denied by follower n1 at entry 6 -> it may have 5
+[  172.000] n1 append refused: no entry matches entry 6 of n2; the logs may agree at entry 5
+[  173.000] n2 append denied by follower n1 at entry 6; the logs may agree at entry 5
 [  173.000] n2 peer is probed: n1 from entry 6
 [  265.000] n2 leadership transfer aborted to n3
 expect n2 leader substate=disk_full

@@ -50,15 +50,15 @@ run for 500ms
 [  114.000] n2 commit 1 -> 2, applied 2
 [  117.000] n3 commit index moved to 2
 [  117.000] n3 commit 1 -> 2, applied 2
-[  227.000] n1 snapshot taken of entry 2 -> the log begins at 1
+[  227.000] n1 snapshot taken up to entry 2; the log begins at entry 1
 [  236.000] n1 appends 3 of term 1 (noop)
 [  237.000] n2 appends 3 of term 1 (noop)
 [  239.000] n1 commit index moved to 3
 [  239.000] n1 commit 2 -> 3, applied 3
 [  240.000] n2 commit index moved to 3
 [  240.000] n2 commit 2 -> 3, applied 3
-[  437.000] n1 snapshot taken of entry 3 -> the log begins at 1
-[  438.000] n1 snapshot offered to n3: entry 3 is gone -> all up to 3
+[  437.000] n1 snapshot taken up to entry 3; the log begins at entry 1
+[  438.000] n1 sends n3 a snapshot, because it no longer has entry 3
 expect n3 follower leader=n1
 crash n1,n2
 [  612.000] n1 crashes

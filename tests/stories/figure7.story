@@ -45,9 +45,9 @@ run until n1 leader
 expect n1 term=8
 run until converged
 [  104.000] n1 stale message dropped: vote_reply of term 8 from n7
-[  105.000] n2 append refused: entry 10 of n1 does not fit -> try 9
+[  105.000] n2 append refused: no entry matches entry 10 of n1; the logs may agree at entry 9
 [  105.000] n2 follows n1 (term 8)
-[  105.000] n3 append refused: entry 10 of n1 does not fit -> try 4
+[  105.000] n3 append refused: no entry matches entry 10 of n1; the logs may agree at entry 4
 [  105.000] n3 follows n1 (term 8)
 [  105.000] n4 log truncated: entry 11 removed
 [  105.000] n4 removes 11..11
@@ -57,14 +57,14 @@ run until converged
 [  105.000] n5 removes 11..12
 [  105.000] n5 appends 11 of term 8 (noop)
 [  105.000] n5 follows n1 (term 8)
-[  105.000] n6 append refused: entry 10 of n1 does not fit -> try 7
+[  105.000] n6 append refused: no entry matches entry 10 of n1; the logs may agree at entry 7
 [  105.000] n6 follows n1 (term 8)
-[  105.000] n7 append refused: entry 10 of n1 does not fit -> try 10
+[  105.000] n7 append refused: no entry matches entry 10 of n1; the logs may agree at entry 10
 [  105.000] n7 follows n1 (term 8)
-[  106.000] n1 append denied by follower n2 at entry 10 -> it may have 9
-[  106.000] n1 append denied by follower n3 at entry 10 -> it may have 4
-[  106.000] n1 append denied by follower n6 at entry 10 -> it may have 7
-[  106.000] n1 append denied by follower n7 at entry 10 -> it may have 10
+[  106.000] n1 append denied by follower n2 at entry 10; the logs may agree at entry 9
+[  106.000] n1 append denied by follower n3 at entry 10; the logs may agree at entry 4
+[  106.000] n1 append denied by follower n6 at entry 10; the logs may agree at entry 7
+[  106.000] n1 append denied by follower n7 at entry 10; the logs may agree at entry 10
 [  107.000] n1 peer is replicated to: n4 has up to entry 11
 [  107.000] n1 peer is replicated to: n5 has up to entry 11
 [  108.000] n2 appends 10 of term 6 (noop)

@@ -97,10 +97,10 @@ run until n1 leader durable=3
 [  214.000] n1 stale message dropped: vote_reply of term 4 from n4
 expect n1 term=4 log=1,2,4
 deliver n1>n3
-[  215.000] n3 append refused: entry 2 of n1 does not fit -> try 1
+[  215.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  215.000] n3 follows n1 (term 4)
 run for 3ms
-[  216.000] n1 append denied by follower n3 at entry 2 -> it may have 1
+[  216.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
 deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
@@ -192,23 +192,23 @@ run until converged
 [  412.000] n1 follows n2 (term 6)
 [  412.000] n3 appends 4 of term 6 (noop)
 [  412.000] n3 follows n2 (term 6)
-[  412.000] n4 append refused: entry 3 of n2 does not fit -> try 1
+[  412.000] n4 append refused: no entry matches entry 3 of n2; the logs may agree at entry 1
 [  412.000] n4 follows n2 (term 6)
-[  412.000] n5 append refused: entry 3 of n2 does not fit -> try 2
+[  412.000] n5 append refused: no entry matches entry 3 of n2; the logs may agree at entry 2
 [  412.000] n5 follows n2 (term 6)
-[  413.000] n2 append denied by follower n4 at entry 3 -> it may have 1
-[  413.000] n2 append denied by follower n5 at entry 3 -> it may have 2
+[  413.000] n2 append denied by follower n4 at entry 3; the logs may agree at entry 1
+[  413.000] n2 append denied by follower n5 at entry 3; the logs may agree at entry 2
 [  414.000] n2 peer is replicated to: n1 has up to entry 4
 [  414.000] n2 peer is replicated to: n3 has up to entry 4
 [  414.000] n2 commit index moved to 4
 [  414.000] n2 commit 0 -> 4, applied 0
 [  414.000] n4 appends 2 of term 2 (noop)
-[  414.000] n5 append refused: entry 2 of n2 does not fit -> try 1
+[  414.000] n5 append refused: no entry matches entry 2 of n2; the logs may agree at entry 1
 [  415.000] n1 commit index moved to 4
 [  415.000] n1 commit 0 -> 4, applied 0
 [  415.000] n3 commit index moved to 4
 [  415.000] n3 commit 0 -> 4, applied 0
-[  415.000] n2 append denied by follower n5 at entry 2 -> it may have 1
+[  415.000] n2 append denied by follower n5 at entry 2; the logs may agree at entry 1
 [  416.000] n2 peer is replicated to: n4 has up to entry 2
 [  416.000] n5 log truncated: entry 2 removed
 [  416.000] n5 commit index moved to 2

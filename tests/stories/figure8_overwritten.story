@@ -97,10 +97,10 @@ run until n1 leader durable=3
 [  214.000] n1 stale message dropped: vote_reply of term 4 from n4
 expect n1 term=4 log=1,2,4
 deliver n1>n3
-[  215.000] n3 append refused: entry 2 of n1 does not fit -> try 1
+[  215.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  215.000] n3 follows n1 (term 4)
 run for 3ms
-[  216.000] n1 append denied by follower n3 at entry 2 -> it may have 1
+[  216.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
 deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
@@ -144,21 +144,21 @@ run until n5 leader within=1s
 release n5>*
 [  325.000] n5 stale message dropped: vote_reply of term 5 from n4
 [  325.000] n2 stale message dropped: append of term 3 from n5
-[  325.000] n2 append refused: entry 2 of n5 does not fit -> try 2
+[  325.000] n2 append refused: no entry matches entry 2 of n5; the logs may agree at entry 2
 [  325.000] n2 follows n5 (term 5)
 [  325.000] n3 stale message dropped: append of term 3 from n5
-[  325.000] n3 append refused: entry 2 of n5 does not fit -> try 2
+[  325.000] n3 append refused: no entry matches entry 2 of n5; the logs may agree at entry 2
 [  325.000] n3 follows n5 (term 5)
 [  325.000] n4 stale message dropped: append of term 3 from n5
-[  325.000] n4 append refused: entry 2 of n5 does not fit -> try 1
+[  325.000] n4 append refused: no entry matches entry 2 of n5; the logs may agree at entry 1
 [  325.000] n4 follows n5 (term 5)
 run until n2,n3,n4 log=1,3,5
 [  326.000] n5 impossible message dropped: append_reply from n2
-[  326.000] n5 append denied by follower n2 at entry 2 -> it may have 2
+[  326.000] n5 append denied by follower n2 at entry 2; the logs may agree at entry 2
 [  326.000] n5 impossible message dropped: append_reply from n3
-[  326.000] n5 append denied by follower n3 at entry 2 -> it may have 2
+[  326.000] n5 append denied by follower n3 at entry 2; the logs may agree at entry 2
 [  326.000] n5 impossible message dropped: append_reply from n4
-[  326.000] n5 append denied by follower n4 at entry 2 -> it may have 1
+[  326.000] n5 append denied by follower n4 at entry 2; the logs may agree at entry 1
 [  328.000] n2 log truncated: entry 2 removed
 [  328.000] n2 removes 2..2
 [  328.000] n2 appends 2 of term 3 (noop)
@@ -187,9 +187,9 @@ run until converged
 [  336.000] n4 commit index moved to 3
 [  336.000] n4 commit 2 -> 3, applied 0
 [  336.000] n1 higher term seen from n5 -> term 5
-[  336.000] n1 append refused: entry 2 of n5 does not fit -> try 2
+[  336.000] n1 append refused: no entry matches entry 2 of n5; the logs may agree at entry 2
 [  336.000] n1 follows n5 (term 5)
-[  338.000] n5 append denied by follower n1 at entry 2 -> it may have 2
+[  338.000] n5 append denied by follower n1 at entry 2; the logs may agree at entry 2
 [  340.000] n1 log truncated: entries 2..3 removed
 [  340.000] n1 commit index moved to 2
 [  340.000] n1 removes 2..3

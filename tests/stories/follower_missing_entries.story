@@ -11,9 +11,9 @@ start all
 expect n1 leader last=5
 run until n2 applied=5
 [    1.000] n2 higher term seen from n1 -> term 6
-[    1.000] n2 append refused: entry 5 of n1 does not fit -> try 0
+[    1.000] n2 append refused: no entry matches entry 5 of n1; the logs may agree at entry 0
 [    1.000] n2 follows n1 (term 6)
-[    3.000] n1 append denied by follower n2 at entry 5 -> it may have 0
+[    3.000] n1 append denied by follower n2 at entry 5; the logs may agree at entry 0
 [    5.000] n2 appends 1 of term 1 (noop)
 [    5.000] n2 appends 2 of term 1 (noop)
 [    5.000] n2 appends 3 of term 1 (noop)

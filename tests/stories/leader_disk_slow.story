@@ -85,11 +85,11 @@ run until converged
 [  253.333] n2 candidate -> leader (term 2)
 [  253.333] n2 appends 3 of term 2 (noop)
 [  253.333] n2 stale message dropped: vote_reply of term 2 from n3
-[  254.333] n1 append refused: entry 2 of n2 does not fit -> try 1
+[  254.333] n1 append refused: no entry matches entry 2 of n2; the logs may agree at entry 1
 [  254.333] n1 follows n2 (term 2)
 [  254.333] n3 appends 3 of term 2 (noop)
 [  254.333] n3 follows n2 (term 2)
-[  255.333] n2 append denied by follower n1 at entry 2 -> it may have 1
+[  255.333] n2 append denied by follower n1 at entry 2; the logs may agree at entry 1
 [  256.333] n1 commit index moved to 2
 [  256.333] n1 appends 2 of term 1 (command)
 [  256.333] n1 appends 3 of term 2 (noop)

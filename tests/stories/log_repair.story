@@ -41,10 +41,10 @@ run until converged
 [  107.000] n2 appends 7 of term 4 (noop)
 [  107.000] n2 follows n1 (term 4)
 [  107.000] n3 is joined
-[  107.000] n3 append refused: entry 6 of n1 does not fit -> try 4
+[  107.000] n3 append refused: no entry matches entry 6 of n1; the logs may agree at entry 4
 [  107.000] n3 is out_of_sync
 [  107.000] n3 follows n1 (term 4)
-[  108.000] n1 append denied by follower n3 at entry 6 -> it may have 4
+[  108.000] n1 append denied by follower n3 at entry 6; the logs may agree at entry 4
 [  109.000] n1 peer is replicated to: n2 has up to entry 7
 [  109.000] n1 commit index moved to 7
 [  109.000] n1 commit 0 -> 7, applied 0

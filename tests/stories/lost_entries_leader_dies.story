@@ -91,9 +91,9 @@ run until n2,n3 applied=5
 [  288.666] n3 election won with 2 of 3 votes
 [  288.666] n3 candidate -> leader (term 2)
 [  288.666] n3 appends 5 of term 2 (noop)
-[  289.666] n2 append refused: entry 4 of n3 does not fit -> try 3
+[  289.666] n2 append refused: no entry matches entry 4 of n3; the logs may agree at entry 3
 [  289.666] n2 follows n3 (term 2)
-[  290.666] n3 append denied by follower n2 at entry 4 -> it may have 3
+[  290.666] n3 append denied by follower n2 at entry 4; the logs may agree at entry 3
 [  291.666] n2 commit index moved to 4
 [  291.666] n2 appends 4 of term 1 (command)
 [  291.666] n2 appends 5 of term 2 (noop)

@@ -108,12 +108,12 @@ run until converged
 [  524.000] n1 candidate -> leader (term 2)
 [  524.000] n1 appends 4 of term 2 (noop)
 [  524.000] n1 stale message dropped: vote_reply of term 2 from n3
-[  525.000] n2 append refused: entry 3 of n1 does not fit -> try 2
+[  525.000] n2 append refused: no entry matches entry 3 of n1; the logs may agree at entry 2
 [  525.000] n2 follows n1 (term 2)
-[  525.000] n3 append refused: entry 3 of n1 does not fit -> try 2
+[  525.000] n3 append refused: no entry matches entry 3 of n1; the logs may agree at entry 2
 [  525.000] n3 follows n1 (term 2)
-[  526.000] n1 append denied by follower n2 at entry 3 -> it may have 2
-[  526.000] n1 append denied by follower n3 at entry 3 -> it may have 2
+[  526.000] n1 append denied by follower n2 at entry 3; the logs may agree at entry 2
+[  526.000] n1 append denied by follower n3 at entry 3; the logs may agree at entry 2
 [  528.000] n2 appends 3 of term 1 (command)
 [  528.000] n2 appends 4 of term 2 (noop)
 [  528.000] n2 lost entries received: up to 4 -> the node may campaign again

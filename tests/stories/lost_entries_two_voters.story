@@ -76,9 +76,9 @@ run until converged
 [  222.000] n1 election won with 2 of 2 votes
 [  222.000] n1 candidate -> leader (term 2)
 [  222.000] n1 appends 5 of term 2 (noop)
-[  223.000] n2 append refused: entry 4 of n1 does not fit -> try 3
+[  223.000] n2 append refused: no entry matches entry 4 of n1; the logs may agree at entry 3
 [  223.000] n2 follows n1 (term 2)
-[  224.000] n1 append denied by follower n2 at entry 4 -> it may have 3
+[  224.000] n1 append denied by follower n2 at entry 4; the logs may agree at entry 3
 [  226.000] n2 appends 4 of term 1 (command)
 [  226.000] n2 appends 5 of term 2 (noop)
 [  226.000] n2 lost entries received: up to 5 -> the node may campaign again

@@ -95,9 +95,9 @@ run until n1,n2 applied=7
 [  120.000] n1 commit index moved to 6
 [  120.000] n1 answers: ok, entry 6
 [  120.000] n1 commit 5 -> 6, applied 6
-[  120.000] n2 append refused: entry 5 of n1 does not fit -> try 4
-[  120.000] n2 append refused: entry 6 of n1 does not fit -> try 4
-[  121.000] n2 append refused: entry 6 of n1 does not fit -> try 4
+[  120.000] n2 append refused: no entry matches entry 5 of n1; the logs may agree at entry 4
+[  120.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 4
+[  121.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 4
 [  122.000] n1 peer has lost entries: n2 had up to entry 6 -> 4
 [  122.000] n1 peer is probed: n2 from entry 5
 [  123.000] n2 commit index moved to 6

@@ -11,9 +11,9 @@ start all
 [    0.000] n2 starts
 run until converged
 [    1.000] n2 higher term seen from n1 -> term 6
-[    1.000] n2 append refused: entry 6 of n1 does not fit -> try 6
+[    1.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 6
 [    1.000] n2 follows n1 (term 6)
-[    3.000] n1 append denied by follower n2 at entry 6 -> it may have 6
+[    3.000] n1 append denied by follower n2 at entry 6; the logs may agree at entry 6
 [    5.000] n2 log truncated: entries 4..7 removed
 [    5.000] n2 removes 4..7
 [    5.000] n2 appends 4 of term 4 (noop)

@@ -55,7 +55,7 @@ run until converged
 [  277.666] n2 pre-vote refused to n3: a leader is alive
 [  278.666] n3 stale message dropped: vote_reply of term 1 from n1
 [  278.666] n3 stale message dropped: vote_reply of term 1 from n2
-[  281.000] n3 snapshot installed of entry 10: the log ended at 1
+[  281.000] n3 snapshot installed up to entry 10; the log had ended at entry 1
 [  281.000] n3 is committed
 [  288.000] n1 peer is probed: n3 from entry 11
 [  288.000] n1 peer is replicated to: n3 has up to entry 10

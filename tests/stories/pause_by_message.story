@@ -42,20 +42,20 @@ run until frozen
 [  111.000] n1 gets append_reply from n3: term 1, has up to 1
 [  116.000] n1 sends append to n2: term 1, 0 after 1^1, commit 1
 [  116.000] n1 sends append to n3: term 1, 0 after 1^1, commit 1
-[  116.000] b1 freeze: n1 has sent heartbeat to n3: term 1, 0 after 1^1, commit 1
+[  116.000] b1 freeze: n1 has sent heartbeat to n3: after entry 1 of term 1; commit index 1; term 1
 [  116.000] time stops
 break add before-process type=heartbeat node=n2,n3 count=2
 thaw
 [  116.000] time goes on
 run until frozen
-[  117.000] b2 freeze: n2 processes heartbeat from n1: term 1, 0 after 1^1, commit 1
+[  117.000] b2 freeze: n2 processes heartbeat from n1: after entry 1 of term 1; commit index 1; term 1
 [  117.000] time stops
 run for 1s
 thaw
 [ 1117.000] time goes on
 [ 1117.000] n2 gets append from n1: term 1, 0 after 1^1, commit 1
 [ 1117.000] n2 sends append_reply to n1: term 1, has up to 1
-[ 1117.000] b2 freeze: n3 processes heartbeat from n1: term 1, 0 after 1^1, commit 1
+[ 1117.000] b2 freeze: n3 processes heartbeat from n1: after entry 1 of term 1; commit index 1; term 1
 [ 1117.000] time stops
 expect frozen
 run for 1s

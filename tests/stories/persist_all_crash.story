@@ -165,11 +165,11 @@ restart n2
 [  476.333] n2 commit 0 -> 5, applied 0
 run until converged
 [  477.333] n2 higher term seen from n1 -> term 4
-[  477.333] n2 append refused: entry 6 of n1 does not fit -> try 5
+[  477.333] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 5
 [  477.333] n2 follows n1 (term 4)
 [  477.333] n3 appends 7 of term 4 (noop)
 [  477.333] n3 follows n1 (term 4)
-[  479.333] n1 append denied by follower n2 at entry 6 -> it may have 5
+[  479.333] n1 append denied by follower n2 at entry 6; the logs may agree at entry 5
 [  479.333] n1 peer is replicated to: n3 has up to entry 7
 [  479.333] n1 commit index moved to 7
 [  479.333] n1 commit 5 -> 7, applied 7

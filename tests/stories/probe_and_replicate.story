@@ -33,17 +33,17 @@ run until converged
 [  104.000] n1 vote received from n6 -> 4 so far
 [  104.000] n1 election won with 4 of 7 votes
 [  104.000] n1 stale message dropped: vote_reply of term 8 from n7
-[  105.000] n2 append refused: entry 20 of n1 does not fit -> try 19
-[  105.000] n3 append refused: entry 20 of n1 does not fit -> try 14
+[  105.000] n2 append refused: no entry matches entry 20 of n1; the logs may agree at entry 19
+[  105.000] n3 append refused: no entry matches entry 20 of n1; the logs may agree at entry 14
 [  105.000] n4 log truncated: entry 21 removed
-[  105.000] n5 append refused: entry 20 of n1 does not fit -> try 18
-[  105.000] n6 append refused: entry 20 of n1 does not fit -> try 17
-[  105.000] n7 append refused: entry 20 of n1 does not fit -> try 20
-[  106.000] n1 append denied by follower n2 at entry 20 -> it may have 19
-[  106.000] n1 append denied by follower n3 at entry 20 -> it may have 14
-[  106.000] n1 append denied by follower n5 at entry 20 -> it may have 18
-[  106.000] n1 append denied by follower n6 at entry 20 -> it may have 17
-[  106.000] n1 append denied by follower n7 at entry 20 -> it may have 20
+[  105.000] n5 append refused: no entry matches entry 20 of n1; the logs may agree at entry 18
+[  105.000] n6 append refused: no entry matches entry 20 of n1; the logs may agree at entry 17
+[  105.000] n7 append refused: no entry matches entry 20 of n1; the logs may agree at entry 20
+[  106.000] n1 append denied by follower n2 at entry 20; the logs may agree at entry 19
+[  106.000] n1 append denied by follower n3 at entry 20; the logs may agree at entry 14
+[  106.000] n1 append denied by follower n5 at entry 20; the logs may agree at entry 18
+[  106.000] n1 append denied by follower n6 at entry 20; the logs may agree at entry 17
+[  106.000] n1 append denied by follower n7 at entry 20; the logs may agree at entry 20
 [  107.000] n1 peer is replicated to: n4 has up to entry 21
 [  110.000] n5 log truncated: entries 19..22 removed
 [  110.000] n1 peer is replicated to: n2 has up to entry 21

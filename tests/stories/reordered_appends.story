@@ -62,13 +62,13 @@ run for 4ms
 [  114.000] n2 commit 1 -> 2, applied 2
 deliver n1>n3 2
 [  114.000] n3 gets append from n1: term 1, 1 after 2^1, commit 1
-[  114.000] n3 append refused: entry 2 of n1 does not fit -> try 1
+[  114.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  114.000] n3 sends append_reply to n1: term 1, refuses 2, may agree at 1^1
 run for 3ms
 [  115.000] n2 commit index moved to 3
 [  115.000] n2 commit 2 -> 3, applied 3
 [  115.000] n1 gets append_reply from n3: term 1, refuses 2, may agree at 1^1
-[  115.000] n1 append denied by follower n3 at entry 2 -> it may have 1
+[  115.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
 [  115.000] n1 peer is probed: n3 from entry 2
 [  115.000] n1 sends append to n3: term 1, 2 after 1^1, commit 3
 [  115.000] n1 held append to n3: term 1, 2 after 1^1, commit 3

@@ -30,12 +30,12 @@ run for 2ms
 [  104.000] n1 stale message dropped: vote_reply of term 3 from n3
 [  105.000] n2 gets append from n1: term 3, 1 after 4^2, commit 0
 [  105.000] n3 gets append from n1: term 3, 1 after 4^2, commit 0
-[  105.000] n3 append refused: entry 4 of n1 does not fit -> try 3
+[  105.000] n3 append refused: no entry matches entry 4 of n1; the logs may agree at entry 3
 [  105.000] n3 sends append_reply to n1: term 3, refuses 4, may agree at 3^1
 [  105.000] n3 held append_reply to n1: term 3, refuses 4, may agree at 3^1
 copy n3>n1
 [  106.000] n1 gets append_reply from n3: term 3, refuses 4, may agree at 3^1
-[  106.000] n1 append denied by follower n3 at entry 4 -> it may have 3
+[  106.000] n1 append denied by follower n3 at entry 4; the logs may agree at entry 3
 run until n3 last=5
 [  107.000] n1 peer is replicated to: n2 has up to entry 5
 [  107.000] n1 commit index moved to 5

@@ -53,15 +53,15 @@ trace +logs +commits +world +why
 run until converged
 [   22.000] n2 commit index moved to 10
 [   22.000] n2 commit 9 -> 10, applied 10
-[   23.000] n1 snapshot taken of entry 9 -> the log begins at 9
+[   23.000] n1 snapshot taken up to entry 9; the log begins at entry 9
 [   23.000] n2 commit index moved to 11
 [   23.000] n2 commit 10 -> 11, applied 11
-[   24.000] n2 snapshot taken of entry 9 -> the log begins at 9
-[   27.000] n3 append refused: entry 11 of n1 does not fit -> try 2
-[   28.000] n1 append denied by follower n3 at entry 11 -> it may have 2
+[   24.000] n2 snapshot taken up to entry 9; the log begins at entry 9
+[   27.000] n3 append refused: no entry matches entry 11 of n1; the logs may agree at entry 2
+[   28.000] n1 append denied by follower n3 at entry 11; the logs may agree at entry 2
 [   28.000] n1 peer is probed: n3 from entry 3
-[   28.000] n1 snapshot offered to n3: entry 3 is gone -> all up to 9
-[   33.000] n3 snapshot installed of entry 9: the log ended at 2
+[   28.000] n1 sends n3 a snapshot, because it no longer has entry 3
+[   33.000] n3 snapshot installed up to entry 9; the log had ended at entry 2
 [   33.000] n3 installs a snapshot of 9^1
 [   38.000] n1 peer is probed: n3 from entry 10
 [   38.000] n1 peer is replicated to: n3 has up to entry 9

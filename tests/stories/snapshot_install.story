@@ -53,23 +53,23 @@ run until n1,n2 applied=7
 [  115.000] n2 commit index moved to 3
 [  116.000] n1 commit index moved to 5
 [  116.000] n2 commit index moved to 4
-[  117.000] n1 snapshot taken of entry 4 -> the log begins at 4
+[  117.000] n1 snapshot taken up to entry 4; the log begins at entry 4
 [  117.000] n1 commit index moved to 6
 [  117.000] n2 commit index moved to 5
-[  118.000] n2 snapshot taken of entry 4 -> the log begins at 4
+[  118.000] n2 snapshot taken up to entry 4; the log begins at entry 4
 [  118.000] n1 commit index moved to 7
 [  118.000] n2 commit index moved to 6
 [  119.000] n2 commit index moved to 7
 expect n1,n2 commit=7
 restart n3
 run until n3 seen=installing_snapshot
-[  127.000] n3 append refused: entry 7 of n1 does not fit -> try 1
+[  127.000] n3 append refused: no entry matches entry 7 of n1; the logs may agree at entry 1
 [  127.000] n3 follows n1 (term 1)
-[  128.000] n1 append denied by follower n3 at entry 7 -> it may have 1
+[  128.000] n1 append denied by follower n3 at entry 7; the logs may agree at entry 1
 [  128.000] n1 peer is probed: n3 from entry 2
-[  128.000] n1 snapshot offered to n3: entry 2 is gone -> all up to 4
+[  128.000] n1 sends n3 a snapshot, because it no longer has entry 2
 run until converged
-[  133.000] n3 snapshot installed of entry 4: the log ended at 1
+[  133.000] n3 snapshot installed up to entry 4; the log had ended at entry 1
 [  133.000] n3 installs a snapshot of 4^1
 [  138.000] n1 peer is probed: n3 from entry 5
 [  138.000] n1 peer is replicated to: n3 has up to entry 4
@@ -90,14 +90,14 @@ kill n3
 restart n3
 [  143.000] n3 commit index moved to 7
 run until converged
-[  144.000] n2 snapshot taken of entry 8 -> the log begins at 8
+[  144.000] n2 snapshot taken up to entry 8; the log begins at entry 8
 [  147.000] n3 commit index moved to 8
 [  147.000] n3 follows n1 (term 1)
 expect n3 applied=8
 transfer n1 n3
 [  148.000] n1 leadership transfer started to n3
 run until n3 leader
-[  149.000] n3 snapshot taken of entry 8 -> the log begins at 8
+[  149.000] n3 snapshot taken up to entry 8; the log begins at entry 8
 [  149.000] n3 asked to take over by n1
 [  149.000] n3 follower -> candidate (term 1)
 [  149.000] n3 election started for term 2

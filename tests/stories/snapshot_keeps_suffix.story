@@ -10,7 +10,7 @@ start all
 [    0.000] n1 commit index moved to 6
 [    0.000] n1 commit 0 -> 6, applied 0
 run until n1 leader
-[    2.000] n1 snapshot taken of entry 6 -> the log begins at 6
+[    2.000] n1 snapshot taken up to entry 6; the log begins at entry 6
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 1)
 [  100.000] n1 pre-vote started for term 2
@@ -47,7 +47,7 @@ run until converged
 [  109.000] n1 peer is replicated to: n2 has up to entry 7
 [  109.000] n1 commit index moved to 7
 [  109.000] n1 commit 6 -> 7, applied 7
-[  110.000] n2 snapshot taken of entry 6 -> the log begins at 6
+[  110.000] n2 snapshot taken up to entry 6; the log begins at entry 6
 [  110.000] n2 commit index moved to 7
 [  110.000] n2 commit 6 -> 7, applied 7
 expect n2 applied=7

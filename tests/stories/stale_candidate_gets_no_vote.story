@@ -34,9 +34,9 @@ run until n2 leader
 [  154.000] n2 appends 2 of term 1001 (noop)
 expect n2 term=1000+
 run until converged
-[  155.000] n1 append refused: entry 1 of n2 does not fit -> try 0
+[  155.000] n1 append refused: no entry matches entry 1 of n2; the logs may agree at entry 0
 [  155.000] n1 follows n2 (term 1001)
-[  156.000] n2 append denied by follower n1 at entry 1 -> it may have 0
+[  156.000] n2 append denied by follower n1 at entry 1; the logs may agree at entry 0
 [  158.000] n1 appends 1 of term 1 (noop)
 [  158.000] n1 appends 2 of term 1001 (noop)
 [  160.000] n2 peer is replicated to: n1 has up to entry 2

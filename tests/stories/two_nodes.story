@@ -57,9 +57,9 @@ run until converged
 [  722.000] n1 election won with 2 of 2 votes
 [  722.000] n1 candidate -> leader (term 2)
 [  722.000] n1 appends 3 of term 2 (noop)
-[  723.000] n2 append refused: entry 2 of n1 does not fit -> try 1
+[  723.000] n2 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  723.000] n2 follows n1 (term 2)
-[  724.000] n1 append denied by follower n2 at entry 2 -> it may have 1
+[  724.000] n1 append denied by follower n2 at entry 2; the logs may agree at entry 1
 [  725.000] n2 commit index moved to 1
 [  725.000] n2 appends 2 of term 1 (command)
 [  725.000] n2 appends 3 of term 2 (noop)

@@ -64,7 +64,7 @@ expect n3 term=0 log=
 run until converged
 [  139.000] n1 peer is replicated to: n3 has up to entry 2
 [  140.000] n3 higher term seen from n1 -> term 1
-[  140.000] n3 append refused: entry 2 of n1 does not fit -> try 0
+[  140.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 0
 [  140.000] n3 follows n1 (term 1)
 [  142.000] n1 peer has lost entries: n3 had up to entry 2 -> 0
 [  142.000] n1 peer is probed: n3 from entry 1

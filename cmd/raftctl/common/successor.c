@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "common/explain.h"
 #include "common/print.h"
 #include "common/run.h"
@@ -172,6 +173,12 @@ static struct raft_failover join_failovers(const struct watch *watch)
         whole = failovers->list[watch->earlier_count];
         whole.duration_us += failovers->succession.elected.cluster_us - whole.end.cluster_us;
     }
+
+    for (size_t i = watch->earlier_count + 1; i < failovers->count; i++) {
+        whole.split_votes += failovers->list[i].split_votes;
+        whole.failed_elections += failovers->list[i].failed_elections;
+    }
+
     whole.new_leader = failovers->succession.leader;
     return whole;
 }
@@ -193,11 +200,16 @@ static void print_successor(const struct watch *watch)
     bool is_timed = failover.timing != RAFT_FAILOVER_UNTIMED;
     bool is_approximate = failover.timing == RAFT_FAILOVER_APPROXIMATE || raft_view_is_polled(node);
 
-    char ending[48] = "";
+    char ending[192] = "";
     if (is_timed) {
         snprintf(ending, sizeof ending, " after %s%s", is_approximate ? "~" : "",
                  raft_duration_show(failover.duration_us, RAFT_DURATION_ROUNDED).text);
     }
+    if (failover.deposal.by.id != 0) {
+        raft_text_append(ending, sizeof ending, "; n%u deposed n%u", failover.deposal.by.id,
+                         failover.old_leader.id);
+    }
+    raft_failover_append_delays(&failover, "; ", ending, sizeof ending);
     print_leader(call, failover.new_leader, "leads", ending);
 
     struct raft_json *json = raft_json_add_object(call->answer, "successor");

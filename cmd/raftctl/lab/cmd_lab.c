@@ -225,10 +225,7 @@ static void print_exercise(const struct lab *lab)
     printf("Exercise %u: %s\n", number, get_text(exercise, "title"));
     print_paragraph("\n", get_text(exercise, "about"));
     print_paragraph("\nStart: ", get_text(exercise, "now"));
-    print_paragraph(
-        "       ", "Time is frozen: nothing happens until step or thaw. In the output "
-                   "of step and held, 3^2 is the entry at index 3 (term 2), and \"1 after 3^2\" is "
-                   "a message with one entry that follows it.");
+    print_paragraph("       ", "Time is frozen: nothing happens until step or thaw.");
     print_paragraph("Task:  ", get_text(exercise, "task"));
 
     printf("\nTry:\n");

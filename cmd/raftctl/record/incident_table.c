@@ -61,7 +61,7 @@ static struct cells make_cells(const struct raft_incident *incident)
     }
 
     raft_text_format(cells.old_leader, CELL_TEXT, "n%u %s", failover->old_leader.id,
-                     raft_failover_cause_words(failover->cause));
+                     raft_failover_words(failover));
     raft_text_format(cells.new_leader, CELL_TEXT, "n%u", failover->new_leader.id);
     if (failover->new_leader.term != 0) {
         raft_text_format(cells.term, CELL_TEXT, "%" PRIu64, failover->new_leader.term);

@@ -19,6 +19,7 @@
 #include "common/new_file.h"
 #include "common/options.h"
 #include "control/exits.h"
+#include "gate/wording.h"
 #include "spec/program.h"
 #include "top/actions.h"
 
@@ -417,8 +418,14 @@ static void print_messages_in_flight(struct sim_line *line)
                            (double)(flight->at - raft_sim_now(sim)) / 1000);
         }
 
+        char text[RAFT_GATE_TEXT];
+        (void)snprintf(text, sizeof text, "%s", flight->text);
+        if (flight->raft.type != 0) {
+            raft_wording_message(&flight->raft, true, flight->to, text, sizeof text);
+        }
+
         (void)fprintf(line->out, "n%u.%-6" PRIu64 " from n%-3u %-14s %s\n", flight->to,
-                      flight->number, flight->from, when, flight->text);
+                      flight->number, flight->from, when, text);
     }
 }
 

@@ -175,8 +175,17 @@ static void add_messages(struct table *table, raft_id id, const struct raft_json
         snprintf(name, sizeof name, "n%u.%" PRId64, id, raft_json_integer(message, "id", 0));
         raft_json_add_string(message, "name", name); /* for --json */
         table_add(table, PLAIN, "%s", name);
-        table_add(table, PLAIN, "%s", raft_json_bool(message, "out", false) ? "out" : "in");
-        table_add(table, PLAIN, "%s", raft_json_string(message, "text", "?"));
+
+        bool is_outgoing = raft_json_bool(message, "out", false);
+        const char *title = raft_json_string(message, "title", NULL);
+        table_add(table, PLAIN, "%s", is_outgoing ? "out" : "in");
+        if (title != NULL && !parked_is_scripted()) {
+            table_add(table, PLAIN, "%s %s %s: %s", title, is_outgoing ? "to" : "from",
+                      raft_json_string(message, "peer", "?"),
+                      raft_json_string(message, "summary", ""));
+        } else {
+            table_add(table, PLAIN, "%s", raft_json_string(message, "text", "?"));
+        }
     }
 }
 

@@ -6,6 +6,7 @@
 #include "time/parked.h"
 
 #include "common/waiting.h"
+#include <stdlib.h>
 
 /* Ends the command, because none of these nodes is both frozen and up. */
 static _Noreturn void refuse(const struct call *call, const struct raft_target *nodes)
@@ -81,22 +82,8 @@ static void print_json(const struct call *call, raft_id id, struct raft_json *an
     print_object(json);
 }
 
-void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
+static void print_changes(const struct raft_json *changes)
 {
-    const struct raft_json *input = raft_json_get(answer, "input");
-    const struct raft_json *changes = raft_json_get(answer, "changes");
-    const struct raft_json *notes = raft_json_get(answer, "notes");
-    const struct raft_json *sent = raft_json_get(answer, "sent");
-
-    if (call->json) {
-        print_json(call, id, answer);
-    }
-    if (call->json || call->quiet) {
-        print_seq(call, "", (uint64_t)raft_json_integer(answer, "seq", 0));
-        return;
-    }
-
-    printf("n%u %s\n", id, raft_json_string(input, "text", "processed an input"));
     for (size_t i = 0; i < raft_json_count(changes); i++) {
         const struct raft_json *change = raft_json_at(changes, i);
         printf("  %s ", raft_json_string(change, "field", "?"));
@@ -109,11 +96,51 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
         print_value_of(change, "to");
         printf("\n");
     }
+}
 
-    for (size_t i = 0; i < raft_json_count(notes); i++) {
-        printf("  %s\n", raft_json_string_at(notes, i));
+static void print_lines(const char *prefix, const struct raft_json *lines)
+{
+    for (size_t i = 0; i < raft_json_count(lines); i++) {
+        printf("  %s%s\n", prefix, raft_json_string_at(lines, i));
     }
-    for (size_t i = 0; i < raft_json_count(sent); i++) {
-        printf("  sent %s\n", raft_json_string_at(sent, i));
+}
+
+static void print_compact(raft_id id, const struct raft_json *answer)
+{
+    printf("n%u %s\n", id,
+           raft_json_string(raft_json_get(answer, "input"), "text", "processed an input"));
+    print_changes(raft_json_get(answer, "changes"));
+    print_lines("", raft_json_get(answer, "notes"));
+    print_lines("sent ", raft_json_get(answer, "sent"));
+}
+
+bool parked_is_scripted(void)
+{
+    return getenv("RAFTCTL_IN_RUN") != NULL;
+}
+
+void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
+{
+    if (call->json) {
+        print_json(call, id, answer);
     }
+    if (call->json || call->quiet) {
+        print_seq(call, "", (uint64_t)raft_json_integer(answer, "seq", 0));
+        return;
+    }
+
+    /* A node of an older version sends no sentences. */
+    const struct raft_json *words = raft_json_get(answer, "words");
+    if (words == NULL || parked_is_scripted()) {
+        print_compact(id, answer);
+        return;
+    }
+
+    const char *cause = raft_json_string(words, "cause", "");
+    printf("n%u %s\n", id, raft_json_string(words, "sentence", ""));
+    if (cause[0] != '\0') {
+        printf("  %s\n", cause);
+    }
+    print_changes(raft_json_get(answer, "changes"));
+    print_lines("", raft_json_get(words, "remarks"));
 }

@@ -21,4 +21,8 @@ struct raft_json *parked_ask(struct call *call, raft_id id, const char *verb);
 /* Prints a node's answer to `step` or `pass`: the input that it processed, and what changed. */
 void parked_print(const struct call *call, raft_id id, struct raft_json *answer);
 
+/* Does a script run this command? Its `expect` lines match the compact notation, which is stable.
+ */
+bool parked_is_scripted(void);
+
 #endif

@@ -22,7 +22,8 @@ struct top_log {
     enum {
         TOP_LOG_UNKNOWN,
         TOP_LOG_CURRENT,
-        TOP_LOG_OUTDATED /* it is drawn until the node has answered, but not compared */
+        TOP_LOG_PARTIAL /* a run of term 0 awaits the node's answer; it is drawn, but not compared
+                         */
     } state;
     struct raft_runs runs;
 };
@@ -30,6 +31,7 @@ struct top_log {
 struct top_held {
     raft_id node; /* at which it waits */
     struct raft_gate_message message;
+    char title[24]; /* its name, if the node has sent words in place of message.raft */
 };
 
 struct top_details {

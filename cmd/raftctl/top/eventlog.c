@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "shm/refusals.h"
 #include "top/frame.h"
 #include "view/view.h"
 
@@ -44,6 +45,7 @@ bool top_event_is_routine(const struct raft_shm_event *event)
         RAFT_TRACE_SNAPSHOT_TAKEN,   RAFT_TRACE_SNAPSHOT_INSTALLED,
         RAFT_TRACE_REPAIRING,        RAFT_TRACE_REPAIRED,
         RAFT_TRACE_DISK_HANGS,       RAFT_TRACE_EARLY_ELECTION,
+        RAFT_TRACE_SNAPSHOT_OFFERED,
     };
 
     for (size_t i = 0; i < sizeof notable / sizeof notable[0]; i++) {
@@ -201,6 +203,39 @@ static struct top_event *keep(struct top_eventlog *log, enum top_event_kind kind
 
 /* -- adding ------------------------------------------------------------------------------------ */
 
+static void name_node(struct top_event *line, raft_id id)
+{
+    if (id != 0) {
+        snprintf(line->who, sizeof line->who, "n%u", id % 1000000); /* so that it fits */
+    }
+}
+
+/* A step and its event may have the same sentence, and either can arrive first. */
+static bool is_echo(const struct top_eventlog *log, const struct top_event *line, const char *text)
+{
+    const struct top_event *last = find_back(log, TOP_EVENT_NOTABLE, 0);
+    return last != NULL && last->is_step != line->is_step && strcmp(last->who, line->who) == 0 &&
+           strcmp(last->text, text) == 0;
+}
+
+static void write_text(const struct raft_shm_event *event, bool has_times,
+                       char text[TOP_EVENT_TEXT])
+{
+    struct raft_refused_vote refusal;
+    if (raft_shm_read_refusal(event, &refusal) && refusal.facts.term != 0) {
+        if (!has_times) {
+            refusal.heard = MIN(refusal.heard, 1);
+        }
+        raft_refused_vote_sentence(&refusal, text, TOP_EVENT_TEXT);
+        return;
+    }
+
+    /* The text of a fault begins with its id, and the pane has no column for the type. */
+    bool has_id = event->type == RAFT_SHM_EVENT_FAULT && event->data.change != RAFT_SHM_CHANGE_NONE;
+    size_t used = (size_t)snprintf(text, TOP_EVENT_TEXT, "%s", has_id ? "fault " : "");
+    raft_shm_event_text(event, text + used, TOP_EVENT_TEXT - used);
+}
+
 /* Several nodes report these with the same words, and a failing candidate causes them for ever. */
 static bool is_collapsed(const struct raft_shm_event *event)
 {
@@ -228,15 +263,15 @@ static void count_repeat(struct top_repeats *repeats, raft_id id)
     repeats->nodes[place] = id;
 }
 
-/* Returns the line with this text, if only other collapsed lines have followed it; else NULL. */
-static struct top_event *find_first_occurrence(const struct top_eventlog *log, const char *text)
+/* Returns the line with this key, if only other collapsed lines have followed it; else NULL. */
+static struct top_event *find_first_occurrence(const struct top_eventlog *log, const char *key)
 {
     for (uint64_t back = 0; back < RAFT_NODES_MAX * (uint64_t)RAFT_NODES_MAX; back++) {
         struct top_event *line = find_back(log, TOP_EVENT_NOTABLE, back);
         if (line == NULL || line->repeats == NULL) {
             return NULL;
         }
-        if (strcmp(line->text, text) == 0) {
+        if (strcmp(line->repeats->key, key) == 0) {
             return line;
         }
     }
@@ -244,34 +279,42 @@ static struct top_event *find_first_occurrence(const struct top_eventlog *log, c
 }
 
 static void add_collapsed(struct top_eventlog *log, const struct top_event *line, const char *text,
-                          raft_id id)
+                          const struct raft_shm_event *event)
 {
-    struct top_event *first = find_first_occurrence(log, text);
+    char key[TOP_EVENT_TEXT];
+    write_text(event, false, key);
+
+    struct top_event *first = find_first_occurrence(log, key);
     if (first != NULL) {
         (void)keep(log, TOP_EVENT_ROUTINE, line, text); /* for the filter */
     } else {
         first = keep(log, TOP_EVENT_NOTABLE, line, text);
         first->repeats = raft_calloc(1, sizeof *first->repeats);
+        snprintf(first->repeats->key, sizeof first->repeats->key, "%s", key);
     }
-    count_repeat(first->repeats, id);
+    count_repeat(first->repeats, event->node);
 }
 
 void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *event)
 {
     struct top_event line = {.real = event->real, .style = choose_style(event)};
     char text[TOP_EVENT_TEXT];
-    raft_shm_event_text(event, text, sizeof text);
+    write_text(event, true, text);
 
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         snprintf(line.who, sizeof line.who, "you");
-    } else if (event->node) {
-        snprintf(line.who, sizeof line.who, "n%u", event->node % 1000000); /* so that it fits */
+    } else {
+        name_node(&line, event->node);
+    }
+
+    if (is_echo(log, &line, text)) {
+        return;
     }
 
     /* is_repetition() comes first, because it must see every event to keep its sets up to date. */
     bool is_routine = is_repetition(log, event) || top_event_is_routine(event);
     if (is_collapsed(event)) {
-        add_collapsed(log, &line, text, event->node);
+        add_collapsed(log, &line, text, event);
     } else if (event->type == RAFT_SHM_EVENT_SUBSTATE &&
                raft_shm_is_routine(event->substate.state)) {
         (void)keep(log, TOP_EVENT_PER_WRITE, &line, text);
@@ -285,6 +328,16 @@ void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, b
 {
     const struct top_event line = {.real = real, .style = style, .who = "you"};
     (void)keep(log, is_routine ? TOP_EVENT_ROUTINE : TOP_EVENT_NOTABLE, &line, text);
+}
+
+void top_eventlog_step(struct top_eventlog *log, uint64_t real, raft_id id, bool is_detail,
+                       const char *text)
+{
+    struct top_event line = {.real = real, .is_step = true};
+    name_node(&line, id);
+    if (!is_echo(log, &line, text)) {
+        (void)keep(log, is_detail ? TOP_EVENT_ROUTINE : TOP_EVENT_NOTABLE, &line, text);
+    }
 }
 
 /* -- listing ----------------------------------------------------------------------------------- */

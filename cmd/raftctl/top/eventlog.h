@@ -21,6 +21,7 @@ enum top_event_kind { TOP_EVENT_NOTABLE, TOP_EVENT_ROUTINE, TOP_EVENT_PER_WRITE,
 
 /* The occurrences of one refusal or truncation, including the first. */
 struct top_repeats {
+    char key[TOP_EVENT_TEXT]; /* the text without the times that differ between them */
     uint64_t count;
     uint32_t nodes_count;
     raft_id nodes[RAFT_NODES_MAX]; /* that have reported it: the first, then the others by id */
@@ -33,6 +34,7 @@ struct top_event {
     struct top_repeats *repeats; /* owned; NULL = events of this kind are not collapsed */
     uint8_t style;               /* of the text (frame.h) */
     bool is_match;               /* of the present filter */
+    bool is_step;                /* it comes from the output of a step */
     char who[8];                 /* "n3", "you"; "" = the whole cluster */
 };
 
@@ -59,6 +61,10 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
 
 /* Adds a line about a command of the user. */
 void top_eventlog_note(struct top_eventlog *log, uint64_t real, uint8_t style, bool is_routine,
+                       const char *text);
+
+/* Adds a line about a step of this node; 0 = of the cluster. Details count as routine. */
+void top_eventlog_step(struct top_eventlog *log, uint64_t real, raft_id id, bool is_detail,
                        const char *text);
 
 /* Sets the filter (filter.h); "" = none. One that begins with "!" only hides notable events. */

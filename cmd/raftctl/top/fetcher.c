@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -40,6 +41,8 @@ struct remote {
     uint64_t requested_seq[FETCH_COUNT]; /* last event of the cluster at that time */
     raft_term requested_term;            /* of the last entry, when the runs were requested */
     struct raft_runs runs;               /* newest answer */
+    struct raft_runs known;              /* the log when all of its terms were last known */
+    raft_index known_commit;             /* the node's commit index at that time */
     uint32_t held_count;
     uint32_t held_more;   /* messages that do not fit into `held` */
     uint64_t held_others; /* writes, and requests of clients */
@@ -97,6 +100,29 @@ static bool borrow_runs(const struct top_fetcher *fetcher, const struct raft_vie
     return has_borrowed;
 }
 
+/* Puts the entries that were committed before the log's new last term in front of that term. The
+ * entries between them may have been replaced, so their term is unknown. */
+static void add_committed_runs(const struct remote *remote, struct top_log *log)
+{
+    const struct raft_run newest = log->runs.list[0];
+    raft_index commit = MIN(remote->known_commit, newest.first - 1);
+    struct raft_runs *runs = &log->runs;
+    log->state = TOP_LOG_PARTIAL;
+    runs->count = 0;
+
+    /* Two places stay free for the runs below. */
+    uint32_t skipped = remote->known.count - MIN(remote->known.count, RAFT_RUNS_MAX - 2);
+    for (uint32_t i = skipped; i < remote->known.count && remote->known.list[i].first <= commit;
+         i++) {
+        runs->list[runs->count++] = remote->known.list[i];
+    }
+
+    if (commit + 1 < newest.first) {
+        runs->list[runs->count++] = (struct raft_run){.first = commit + 1};
+    }
+    runs->list[runs->count++] = newest;
+}
+
 /* Derives a log from its last entry and from earlier answers. Requests its runs if they do not
  * follow from these, or if the log was edited. */
 static void read_log(struct top_fetcher *fetcher, const struct raft_view *view,
@@ -123,11 +149,18 @@ static void read_log(struct top_fetcher *fetcher, const struct raft_view *view,
         is_known |= borrow_runs(fetcher, view, &log->runs);
     }
 
-    /* The answer usually takes less than a frame, so the former log is not blanked meanwhile. */
+    if (is_known) {
+        bool knows_commit = raft_view_knows(node, RAFT_KNOWN_COMMIT);
+        remote->known = log->runs;
+        remote->known_commit = knows_commit ? MIN(node->node.commit, log->runs.last) : 0;
+        return;
+    }
+
+    /* The answer usually takes less than a frame, so the log is not blanked meanwhile. */
     bool is_awaited =
         remote->fd >= 0 && raft_clock_ms() < remote->requested_ms[FETCH_LOG] + REPEAT_MS;
-    if (!is_known && is_awaited && remote->runs.count > 0) {
-        *log = (struct top_log){.state = TOP_LOG_OUTDATED, .runs = remote->runs};
+    if (is_awaited && remote->known.count > 0) {
+        add_committed_runs(remote, log);
     }
 }
 
@@ -205,32 +238,6 @@ static uint32_t find_type(const char *name)
     return 0;
 }
 
-/* Reads the fields that the dashboard shows of elections and of AppendEntries. */
-static struct raft_message read_fields(const struct raft_json *row, uint32_t type)
-{
-    struct raft_message raft = {.term = (raft_term)raft_json_integer(row, "term", 0)};
-    raft_index index = (raft_index)raft_json_integer(row, "index", 0);
-    bool is_pre = raft_json_bool(row, "pre", false);
-    bool is_ok = raft_json_bool(row, "ok", false);
-
-    if (type == RAFT_MESSAGE_APPEND || type == RAFT_BREAK_HEARTBEAT) {
-        raft.type = RAFT_MESSAGE_APPEND;
-        raft.append.prev_index = index;
-        raft.append.count = (uint32_t)raft_json_integer(row, "entries", 0);
-    } else if (type == RAFT_MESSAGE_VOTE) {
-        raft.type = RAFT_MESSAGE_VOTE;
-        raft.vote.pre = is_pre;
-    } else if (type == RAFT_MESSAGE_VOTE_REPLY && raft_json_get(row, "ok") != NULL) {
-        raft.type = RAFT_MESSAGE_VOTE_REPLY;
-        raft.vote_reply = (struct raft_vote_reply){.granted = is_ok, .pre = is_pre};
-    } else if (type == RAFT_MESSAGE_APPEND_REPLY && raft_json_get(row, "ok") != NULL) {
-        raft.type = RAFT_MESSAGE_APPEND_REPLY;
-        raft.append_reply = (struct raft_append_reply){.ok = is_ok, .index = index};
-    }
-
-    return raft;
-}
-
 static void store_message(struct remote *remote, const struct raft_json *row)
 {
     struct top_held *held = &remote->held[remote->held_count++];
@@ -242,8 +249,12 @@ static void store_message(struct remote *remote, const struct raft_json *row)
     held->message.peer = raft_text_node(raft_json_string(row, "peer", ""));
     held->message.type = find_type(raft_json_string(row, "type", ""));
 
-    if (raft_json_integer(row, "term", -1) >= 0) { /* Older nodes send only the text. */
-        held->message.raft = read_fields(row, held->message.type);
+    /* Only Raft's own messages have a summary, and older nodes send none. */
+    const char *summary = raft_json_string(row, "summary", NULL);
+    if (summary != NULL) {
+        snprintf(held->title, sizeof held->title, "%s", raft_json_string(row, "title", ""));
+        snprintf(held->message.text, sizeof held->message.text, "%s", summary);
+        return;
     }
 
     snprintf(held->message.text, sizeof held->message.text, "%s",

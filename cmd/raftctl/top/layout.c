@@ -20,9 +20,19 @@ static int at_most(int value, int max)
     return value < max ? value : max;
 }
 
-static bool shows_held_messages(const struct top_model *model)
+static bool is_stepped(const struct top_model *model)
 {
     return top_model_is_frozen(model) || model->simulated;
+}
+
+/* A simulation that plays would show and hide the pane with every heartbeat. */
+static bool shows_messages(const struct top_model *model)
+{
+    if (model->simulated || model->mode == TOP_MODE_HELD) {
+        return true;
+    }
+    return top_model_is_frozen(model) &&
+           (model->details.held_count > 0 || model->real < model->held_until);
 }
 
 /* Adds a pane below the others, as wide as the screen. */
@@ -95,6 +105,11 @@ static void add_shared_tier(const struct top_model *model, int width, struct top
     }
 }
 
+static bool shows_links(const struct raft_view *view)
+{
+    return view->faults.used != 0 && view->nodes_count <= LINKS_NODES_MAX;
+}
+
 /* Adds the logs in a tier of their own. The links join them while one of them has a fault. */
 static void add_logs_tier(const struct top_model *model, int width, struct top_layout *layout)
 {
@@ -104,23 +119,18 @@ static void add_logs_tier(const struct top_model *model, int width, struct top_l
     }
 
     add_pane(layout, TOP_PANE_LOGS, width, count_node_rows(model));
-    if (width >= WIDE && view->faults.used != 0 && view->nodes_count <= LINKS_NODES_MAX) {
+    if (width >= WIDE && shows_links(view)) {
         split_pane(layout, TOP_PANE_LOGS, TOP_PANE_LINKS, measure_links(model));
     }
 }
 
-/* Adds the roles and the commits, which share their time axis. Beside them are the votes, and below
- * these the failovers, in as many rows as there are failovers. */
-static void add_history(const struct top_model *model, int width, int graph_rows,
-                        struct top_layout *layout)
+/* Fills a column with the votes, and below these the failovers, of which it lists at most so many.
+ */
+static void add_elections(const struct top_model *model, struct top_box column, int listed_max,
+                          struct top_layout *layout)
 {
-    int side = measure_side(width);
-    struct top_box column = {width - side, layout->end, side, count_node_rows(model) + graph_rows};
-    add_pane(layout, TOP_PANE_ROLES, width - side, count_node_rows(model));
-    add_pane(layout, TOP_PANE_COMMITS, width - side, graph_rows);
-
     if (model->elections.count > 0) {
-        int listed = (int)MIN(model->timeline.failovers.count, (size_t)graph_rows - LIST_ROWS_MIN);
+        int listed = (int)MIN(model->timeline.failovers.count, (size_t)listed_max);
         int failover_rows = listed > 0 ? listed + TOP_BORDER_ROWS : 0;
         layout->boxes[TOP_PANE_VOTES] = column;
         layout->boxes[TOP_PANE_VOTES].rows -= failover_rows;
@@ -130,6 +140,59 @@ static void add_history(const struct top_model *model, int width, int graph_rows
     layout->boxes[TOP_PANE_FAILOVERS] = column;
 }
 
+/* Adds the roles and the commits, which share their time axis, and the elections beside them. */
+static void add_history(const struct top_model *model, int width, int graph_rows,
+                        struct top_layout *layout)
+{
+    int side = measure_side(width);
+    struct top_box column = {width - side, layout->end, side, count_node_rows(model) + graph_rows};
+    add_pane(layout, TOP_PANE_ROLES, width - side, count_node_rows(model));
+    add_pane(layout, TOP_PANE_COMMITS, width - side, graph_rows);
+    add_elections(model, column, graph_rows - LIST_ROWS_MIN, layout);
+}
+
+/* Adds the logs above the roles. In a wide screen, the elections are beside both. */
+static void add_logs_and_roles(const struct top_model *model, int width, struct top_layout *layout)
+{
+    int rows = count_node_rows(model);
+    if (width < WIDE || model->elections.count == 0) {
+        add_logs_tier(model, width, layout);
+        add_pane(layout, TOP_PANE_ROLES, width, rows);
+        return;
+    }
+
+    int side = measure_side(width);
+    struct top_box column = {.x = width - side, .y = layout->end, .width = side};
+    add_pane(layout, TOP_PANE_LOGS, width - side, has_logs(model) ? rows : 0);
+    add_pane(layout, TOP_PANE_ROLES, width - side, rows);
+    if (shows_links(&model->view) && 2 * measure_links(model) <= width - side) {
+        split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LINKS, measure_links(model));
+    }
+
+    column.rows = layout->end - column.y;
+    add_elections(model, column, column.rows / LIST_ROWS_GOOD, layout);
+}
+
+/* Adds the roles above the commits, and the logs above the failovers. Until there is a failover,
+ * the votes have its place. */
+static void add_quarters(const struct top_model *model, int width, int graph_rows,
+                         struct top_layout *layout)
+{
+    bool shows_votes = model->timeline.failovers.count == 0 && model->elections.count > 0;
+    add_pane(layout, TOP_PANE_ROLES, width, count_node_rows(model));
+    add_pane(layout, TOP_PANE_COMMITS, width, graph_rows);
+    split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
+    split_pane(layout, TOP_PANE_COMMITS, shows_votes ? TOP_PANE_VOTES : TOP_PANE_FAILOVERS,
+               width / 2 + 1);
+}
+
+/* Is there a load to draw, or a failover to list? Neither is forgotten, so the panes stay. */
+static bool has_history(const struct top_model *model)
+{
+    return model->has_load || top_rates_peak(&model->rates) >= TOP_LOAD_RATE_MIN ||
+           model->timeline.failovers.count > 0;
+}
+
 /* There is no row for another tier, so the roles or the logs go beside the nodes. */
 static void add_beside_nodes(const struct top_model *model, int width, struct top_layout *layout)
 {
@@ -137,7 +200,7 @@ static void add_beside_nodes(const struct top_model *model, int width, struct to
     if (width >= WIDE) {
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 4);
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 4);
-    } else if (width >= NORMAL_WIDTH && shows_held_messages(model)) {
+    } else if (width >= NORMAL_WIDTH && is_stepped(model)) {
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 2 + 6);
     } else if (width >= NORMAL_WIDTH) {
         bool has_conflict = top_details_has_conflict(&model->details, &model->view);
@@ -155,7 +218,7 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
     add_pane(layout, TOP_PANE_NODES, width, at_most(rows + client_rows, free_rows - LIST_ROWS_MIN));
     free_rows -= client_rows;
 
-    bool has_graph = !shows_held_messages(model) && width >= NORMAL_WIDTH;
+    bool has_graph = !is_stepped(model) && width >= NORMAL_WIDTH;
     int spare_of_two = at_most(free_rows - 2 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
     int spare_of_three = at_most(free_rows - 3 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
 
@@ -163,17 +226,10 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
     if (has_graph && width >= WIDE && spare_of_three >= GRAPH_ROWS_MIN) {
         add_logs_tier(model, width, layout);
         add_history(model, width, spare_of_three, layout);
-    } else if (has_graph && spare_of_two >= GRAPH_ROWS_MIN) {
-        add_pane(layout, TOP_PANE_ROLES, width, rows);
-        add_pane(layout, TOP_PANE_COMMITS, width, spare_of_two);
-        split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
-        split_pane(layout, TOP_PANE_COMMITS, TOP_PANE_FAILOVERS, width / 2 + 1);
+    } else if (has_graph && spare_of_two >= GRAPH_ROWS_MIN && has_history(model)) {
+        add_quarters(model, width, spare_of_two, layout);
     } else if (3 * rows + LIST_ROWS_GOOD <= free_rows) {
-        add_logs_tier(model, width, layout);
-        add_pane(layout, TOP_PANE_ROLES, width, rows);
-        if (width >= WIDE && model->elections.count > 0) {
-            split_pane(layout, TOP_PANE_ROLES, TOP_PANE_VOTES, measure_side(width));
-        }
+        add_logs_and_roles(model, width, layout);
     } else if (2 * rows + LIST_ROWS_MIN <= free_rows) {
         add_shared_tier(model, width, layout);
     } else {
@@ -185,7 +241,7 @@ static void add_nodes(const struct top_model *model, int width, int free_rows,
 static void add_lists(const struct top_model *model, int width, int free_rows,
                       struct top_layout *layout)
 {
-    if (!shows_held_messages(model)) {
+    if (!shows_messages(model)) {
         bool logs_fit = width >= NORMAL_WIDTH && free_rows >= layout->boxes[TOP_PANE_NODES].rows;
         bool votes_fit = width >= WIDE && free_rows >= EVENT_ROWS_MIN;
         add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
@@ -223,8 +279,8 @@ static void add_chosen_election(const struct top_model *model, int width, int bo
     if (width >= NORMAL_WIDTH && bottom - layout->end >= rows + LIST_ROWS_MIN) {
         add_shared_tier(model, width, layout);
     }
-    add_rest(layout, shows_held_messages(model) ? TOP_PANE_MESSAGES : TOP_PANE_EVENTS,
-             TOP_PANE_VOTES, bottom);
+    add_rest(layout, shows_messages(model) ? TOP_PANE_MESSAGES : TOP_PANE_EVENTS, TOP_PANE_VOTES,
+             bottom);
 }
 
 static void add_main(const struct top_model *model, int width, int bottom,

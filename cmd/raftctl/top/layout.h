@@ -5,8 +5,8 @@
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The nodes
  * and one list are always there. Roles and logs are below the nodes if there is room, else beside
  * them. More room goes to commits and failovers while time runs, and to the logs while it stands
- * still. Links, votes, failovers and logs yield their room while they have nothing to show. A
- * tiny screen has one line for each node and no panes.
+ * still. The other panes yield their room while they have nothing to show. A tiny
+ * screen has one line for each node and no panes.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H

@@ -21,7 +21,7 @@
 /* If the summary is too long for the screen, pieces get room in this order. */
 enum rank {
     RANK_ALARM,
-    RANK_MODE, /* frozen, slow motion or split: these explain everything else on the screen */
+    RANK_MODE, /* frozen, slow motion or partition: these explain everything else on the screen */
     RANK_HEALTH,
     RANK_NAME,
     RANK_COUNTS,
@@ -101,9 +101,9 @@ static void add_modes(const struct top_model *model, int sides_width, struct sum
     char sides[RAFT_SIDES_TEXT];
     raft_sides_text(&model->sides, true, sides, sizeof sides);
     if ((int)strlen(sides) > sides_width) {
-        add_piece(summary, RANK_MODE, TOP_RED, "split");
+        add_piece(summary, RANK_MODE, TOP_RED, "partition");
     } else {
-        add_piece(summary, RANK_MODE, TOP_RED, "split %s", sides);
+        add_piece(summary, RANK_MODE, TOP_RED, "partition %s", sides);
     }
 }
 
@@ -196,7 +196,7 @@ static void add_settings(const struct top_model *model, struct summary *summary)
 void top_line_summary(const struct top_model *model, struct top_frame *frame)
 {
     enum { STATE_WIDTH = 54, FAILOVER_WIDTH = 6, NAME_MIN = 8 }; /* The name gets what is left. */
-    enum { TIMED_WIDTH = 80 }; /* of a usual summary with "split" and a failover */
+    enum { TIMED_WIDTH = 84 }; /* of a usual summary with "partition" and a failover */
     char clock[32];
     char failover[48];
     char outage[48];
@@ -211,7 +211,9 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
         room -= FAILOVER_WIDTH;
     }
     if (room >= NAME_MIN) {
-        add_piece(&summary, RANK_NAME, TOP_BOLD, "raftctl:%.*s", room, model->name);
+        /* During a partition, the name gives way to the time of the failover. */
+        add_piece(&summary, model->sides.count > 0 ? RANK_DETAIL : RANK_NAME, TOP_BOLD,
+                  "raftctl:%.*s", room, model->name);
     }
 
     if (model->gone) {
@@ -222,7 +224,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     }
 
     /* The sides of a partition must leave room for the health, and for a measured time. */
-    int sides_width = has_time ? frame->width - TIMED_WIDTH : frame->width / 4;
+    int sides_width = has_time ? frame->width - TIMED_WIDTH : frame->width / 4 - 4;
     add_modes(model, sides_width, &summary);
     add_health(model, &summary);
     if (outage[0] != '\0') {
@@ -241,6 +243,29 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     }
 }
 
+/* Removes the sentences after the first one that would be cut off. */
+static void drop_cut_sentences(struct top_flow flow, char *text)
+{
+    /* A frame without cells takes no text, but the flow counts the rows all the same. */
+    struct top_frame nowhere = {.utf8 = flow.pen.frame->utf8};
+    int end = flow.end++;
+    flow.pen.frame = &nowhere;
+
+    for (char *sentence = text; *sentence != '\0';) {
+        const char *stop = strstr(sentence, ". ");
+        int length = stop != NULL ? (int)(stop - sentence) + 2 : (int)strlen(sentence);
+        char copy[TOP_FRAME_WIDTH_MAX];
+        snprintf(copy, sizeof copy, "%.*s", length, sentence);
+
+        top_flow_text(&flow, TOP_PLAIN, copy);
+        if (flow.pen.y >= end && sentence != text) {
+            *sentence = '\0';
+            return;
+        }
+        sentence += length;
+    }
+}
+
 void top_line_why(const struct top_model *model, struct top_frame *frame, int y, int rows)
 {
     struct top_why why;
@@ -251,6 +276,7 @@ void top_line_why(const struct top_model *model, struct top_frame *frame, int y,
     top_why_find(model, &why);
     top_flow_text(&flow, why.style, why.text);
     top_flow_text(&flow, TOP_CYAN, why.advice);
+    drop_cut_sentences(flow, why.more);
     top_flow_text(&flow, TOP_PLAIN, why.more);
 }
 

@@ -8,7 +8,6 @@
 #include <sys/param.h>
 
 enum { SEGMENT_COLUMNS = 2 }; /* at least, for a segment of several entries */
-enum { BUSY_LAG_MAX = 1000 }; /* entries that may merely be on their way to a follower */
 
 static void add_cut(struct top_log_scale *scale, raft_index first, bool begins_run)
 {
@@ -30,8 +29,13 @@ static void add_cut(struct top_log_scale *scale, raft_index first, bool begins_r
  * whole scale tremble. */
 static bool keeps_up(const struct raft_view *view, const struct raft_view_node *node, uint64_t lag)
 {
+    struct raft_link link;
+    if (raft_faults_link(&view->faults, view->now, view->leader, node->id, &link)) {
+        return false;
+    }
+
     bool is_in_contact = raft_view_is_up(node) && !node->overdue && !node->stale_leader;
-    return view->leader != 0 && is_in_contact && !node->frozen && lag <= BUSY_LAG_MAX;
+    return view->leader != 0 && is_in_contact && !node->frozen && lag <= TOP_BUSY_LAG_MAX;
 }
 
 static void add_cuts(const struct top_model *model, const struct raft_view_node *node,

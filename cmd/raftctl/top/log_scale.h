@@ -15,6 +15,8 @@
 /* A log adds its runs, its end, its commit index and the beginning of its conflict. */
 enum { TOP_SEGMENTS_MAX = RAFT_NODES_MAX * (RAFT_RUNS_MAX + 3) + 1 };
 
+enum { TOP_BUSY_LAG_MAX = 1000 }; /* entries that may merely be on their way to a follower */
+
 struct top_segment {
     raft_index first;
     uint64_t length;

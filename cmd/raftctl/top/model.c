@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -60,7 +61,6 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
 {
     struct raft_reading *reading = &model->timeline.reading;
     top_eventlog_add(&model->log, event);
-    model->has_steps |= event->type == RAFT_SHM_EVENT_BREAK;
 
     /* Only a freeze of the whole cluster stops its time. Such an event names no slots. */
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
@@ -142,6 +142,20 @@ static void track_progress(struct top_model *model)
     }
 }
 
+/* The list of messages is often empty between two steps. It keeps its pane for a moment, so that
+ * the layout stands still while the user steps on. */
+static void track_held(struct top_model *model, uint64_t real)
+{
+    const uint64_t linger_ns = 2000000000;
+    if (!top_model_is_frozen(model)) {
+        model->held_until = 0;
+    } else if (model->details.held_count > 0) {
+        model->held_until = UINT64_MAX;
+    } else {
+        model->held_until = MIN(model->held_until, real + linger_ns);
+    }
+}
+
 void top_model_update(struct top_model *model, uint64_t real)
 {
     if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
@@ -154,6 +168,7 @@ void top_model_update(struct top_model *model, uint64_t real)
     }
 
     select_held(model);
+    track_held(model, real);
     top_eventlog_filter(&model->log, model->filter);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
 
@@ -214,7 +229,7 @@ void top_model_begin_run(struct top_model *model)
     memset(model->tagged, 0, sizeof model->tagged);
     model->selected = 0;
     model->shown_term = 0;
-    model->has_steps = false;
+    model->held_until = 0;
 
     if (model->prompt.state != TOP_RUN_RUNNING) {
         model->prompt.state = TOP_RUN_NONE;
@@ -396,7 +411,6 @@ void top_model_undo(const struct top_model *model, char *command, size_t bytes)
 void top_model_ran(struct top_model *model, uint64_t real, const char *command)
 {
     struct top_prompt *prompt = &model->prompt;
-    model->has_steps |= top_model_is_step(command) || model->simulated;
     prompt->state = TOP_RUN_RUNNING;
     prompt->since = real;
     prompt->result[0] = '\0';
@@ -412,7 +426,8 @@ static void copy_first_line(const char *output, char *line, size_t bytes)
 
 bool top_model_is_step(const char *command)
 {
-    static const char *const verbs[] = {"step", "held deliver", "held drop", "held copy"};
+    static const char *const verbs[] = {"step",      "held deliver", "held drop",
+                                        "held copy", "campaign",     "poke"};
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         size_t length = strlen(verbs[i]);
         if (strncmp(command, verbs[i], length) == 0 &&
@@ -424,14 +439,26 @@ bool top_model_is_step(const char *command)
     return false;
 }
 
-/* Adds each line of the output to the events. Indented lines count as routine (eventlog.h). */
+/* Adds each line of the output to the events. A step begins with the name of its node,
+ * and the indented lines below it are its details. */
 static void log_step_output(struct top_model *model, uint64_t real, const char *output)
 {
+    raft_id id = 0;
     while (*output != '\0') {
         size_t length = strcspn(output, "\n");
         char text[TOP_EVENT_TEXT];
         snprintf(text, sizeof text, "%.*s", (int)length, output);
-        top_eventlog_note(&model->log, real, TOP_PLAIN, output[0] == ' ', text);
+
+        bool is_detail = text[0] == ' ';
+        int name_length = (int)strcspn(text, " ");
+        if (!is_detail) {
+            char name[16];
+            snprintf(name, sizeof name, "%.*s", name_length, text);
+            id = raft_text_node(name);
+        }
+
+        const char *rest = id != 0 ? text + name_length : text;
+        top_eventlog_step(&model->log, real, id, is_detail, rest + strspn(rest, " "));
         output += length + (output[length] == '\n' ? 1 : 0);
     }
 }

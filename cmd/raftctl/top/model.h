@@ -101,7 +101,7 @@ struct top_model {
     uint64_t healed_seq;     /* of that event */
     struct raft_sides sides; /* of the present partition */
     bool has_load;           /* the key W has started `raftctl load` */
-    bool has_steps;          /* a step was taken, or a breakpoint was set */
+    uint64_t held_until;     /* `real` until which the messages keep their pane */
     bool has_checks;         /* the source fills `checks` */
     struct raft_live_result checks[RAFT_LIVE_COUNT];
     char caption[TOP_CAPTION_BYTES]; /* a comment on the present state; "" = none */

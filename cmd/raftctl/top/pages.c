@@ -62,9 +62,8 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         {"commit", "the highest index that the node knows to be committed"},
         {"match", "the highest index that the leader knows to be replicated on the node"},
         {"timeout", "the time until the node starts an election, unless it hears a leader"},
-        {"substate", "what the node did last; a busy node shows committed or sent_entries"},
+        {"substate", "what the node did last; Enter explains it"},
         {"failover", "the time from the loss of a leader to the election of the next one"},
-        {"c/s", "commits per second, on the same time axis as the roles"},
         {"conflict", "entries (*) that differ from the leader's, which will replace them"},
         {"-", "not known, or none"},
     };
@@ -127,7 +126,7 @@ static void add_traffic(const struct raft_shm_node *record, struct top_pen *pen)
 int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
 {
     static const char *const lines[][2] = {
-        {"", "term {term}, voted for {voted_for}, leader {leader}, substate {substate}"},
+        {"election", "term {term}, voted for {voted_for}, leader {leader}"},
         {"", "time since the last heartbeat: {heartbeat_age_ms}"},
         {"log", "indexes {log}, last entry in term {last_term}, on disk up to {durable}"},
         {"", "commit index {commit}, applied {applied}, digest {digest}"},
@@ -145,6 +144,11 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
 
     (void)top_words_note(model, node, text, sizeof text); /* Its style is not used. */
     add_line(&pen, "role", "%s%s%s", top_words_role(node), text[0] != '\0' ? ": " : "", text);
+    if (raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_SUBSTATE)) {
+        add_line(&pen, "substate", "%s: %s",
+                 raft_substate_name((enum raft_substate)node->node.substate),
+                 top_words_explain_substate(node->node.substate));
+    }
 
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         add_line(&pen, lines[i][0], "%s",

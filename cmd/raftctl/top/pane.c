@@ -44,18 +44,21 @@ bool top_pane_is_free(const struct top_pen *pen, int columns)
     return true;
 }
 
-void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
+bool top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
                    const char *text)
 {
     int lower_border = box->rows - TOP_BORDER_ROWS;
     struct top_pen pen = top_pane_row(frame, box, is_below ? lower_border : UPPER_BORDER);
-    pen.end++;                               /* for the blank after the text */
-    pen.x = pen.end - (int)strlen(text) - 2; /* with a blank on each side */
+    pen.end++; /* for the blank after the text */
+    pen.x =
+        pen.end - top_frame_measure(frame, text, strlen(text)) - 2; /* with a blank on each side */
 
     /* The note may cover only the line of the border, not a title or another note. */
     if (text[0] != '\0' && pen.x > box->x && top_pane_is_free(&pen, pen.end - pen.x)) {
         top_pen_format(&pen, TOP_DIM, " %s ", text);
+        return true;
     }
+    return false;
 }
 
 struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, int row)

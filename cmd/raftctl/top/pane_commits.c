@@ -10,7 +10,6 @@
 #include "top/panes.h"
 
 enum { LOWEST_BLOCK = 0x2581, LEVELS = 8 }; /* of one row */
-enum { LOAD_RATE_MIN = 6 };                 /* Elections and single writes stay below it. */
 
 static bool knows_rate(const struct top_model *model)
 {
@@ -44,7 +43,7 @@ static void draw_row(const struct top_model *model, const struct top_box *box, i
                      struct top_pen *pen)
 {
     uint64_t top = find_highest(model, box);
-    top = MAX(top, LOAD_RATE_MIN);
+    top = MAX(top, TOP_LOAD_RATE_MIN);
     static const char ascii[] = "_.:-=+*#";
 
     while (pen->x < pen->end) {
@@ -80,8 +79,8 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
         return;
     }
 
-    if (top < LOAD_RATE_MIN) {
-        top = LOAD_RATE_MIN;
+    if (top < TOP_LOAD_RATE_MIN) {
+        top = TOP_LOAD_RATE_MIN;
         top_pane_note(frame, box, true,
                       model->readonly || model->has_load ? "" : "W starts a load");
     }
@@ -101,10 +100,13 @@ void top_pane_commits_line(const struct top_model *model, struct top_frame *fram
                            const struct top_box *box)
 {
     uint64_t top = find_highest(model, box);
-    if (knows_rate(model) && top >= LOAD_RATE_MIN) {
+    if (knows_rate(model) && top >= TOP_LOAD_RATE_MIN) {
         struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
-        pen.x--; /* The label begins in the margin, so that a blank follows it. */
-        top_pen_field(&pen, TOP_DIM, "c/s", top_pane_name_width(model) + 1);
+        struct top_pen label = pen;
+        pen.x += top_pane_name_width(model);
         draw_row(model, box, 0, 1, &pen);
+
+        label.x--; /* It begins in the margin, and covers the oldest columns. */
+        top_pen_text(&label, TOP_DIM, " commits/s ");
     }
 }

@@ -11,6 +11,26 @@
 
 enum { TIME_WIDTH = 8, NOTE_MARGIN = 4 };
 
+/* The other panes name the winner too, so it gives way to the reason if both do not fit. */
+static void draw_reason(const struct raft_failover *failover, struct top_pen *pen)
+{
+    top_pen_format(pen, TOP_PLAIN, "  n%u %s", failover->old_leader.id,
+                   raft_failover_words(failover));
+    if (failover->deposal.by.id != 0) {
+        top_pen_format(pen, TOP_PLAIN, " by n%u", failover->deposal.by.id);
+    }
+
+    char text[128];
+    snprintf(text, sizeof text, "%s", failover->no_majority_us > 0 ? ", no majority" : "");
+    raft_failover_append_delays(failover, ", ", text, sizeof text);
+    top_pen_text(pen, TOP_YELLOW, text);
+
+    int length = snprintf(text, sizeof text, ", n%u elected", failover->new_leader.id);
+    if (pen->x + length <= pen->end) {
+        top_pen_text(pen, TOP_PLAIN, text);
+    }
+}
+
 void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
                         const struct top_box *box)
 {
@@ -36,12 +56,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
                       is_timed ? top_words_failover(model, one->duration_us, is_approximate, time)
                                : "-",
                       -TIME_WIDTH);
-        top_pen_format(&pen, TOP_PLAIN, "  n%u %s, ", one->old_leader.id,
-                       raft_failover_cause_words(one->cause));
-        if (one->no_majority_us > 0) {
-            top_pen_text(&pen, TOP_YELLOW, "no majority, ");
-        }
-        top_pen_format(&pen, TOP_PLAIN, "n%u elected", one->new_leader.id);
+        draw_reason(one, &pen);
     }
 
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);

@@ -5,6 +5,8 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "top/panes.h"
@@ -35,31 +37,88 @@ static void draw_events_border(const struct top_model *model, struct top_frame *
     }
 }
 
+/* Writes the text of an event from the pen on, and returns the rows that it takes. */
+static int write_event(const struct top_model *model, const struct top_event *event,
+                       struct top_pen pen, int rows)
+{
+    char repeats[TOP_EVENT_TEXT];
+    top_eventlog_repeats(&model->log, event, repeats, sizeof repeats);
+
+    /* Most events fit into one row, and need not be split into words. */
+    if (repeats[0] == '\0' && pen.x + (int)strlen(event->text) <= pen.end) {
+        top_pen_text(&pen, event->style, pen.frame->cells != NULL ? event->text : "");
+        return 1;
+    }
+
+    struct top_flow flow = top_flow_at(pen, rows);
+    top_flow_text(&flow, event->style, event->text);
+    top_flow_text(&flow, TOP_DIM, repeats);
+    return flow.pen.y - pen.y + 1;
+}
+
+/* The events that fit into the pane, the newest first. */
+struct event_page {
+    int count;
+    int clock_width;
+    int indent; /* of the texts, after the clock and the node */
+    const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
+};
+
+static void fill_page(const struct top_model *model, const struct top_box *box,
+                      struct event_page *page)
+{
+    enum { WHO_WIDTH = 7 }; /* with its gaps */
+    int rows = MAX(box->rows - TOP_BORDER_ROWS, 0);
+    int listed = (int)top_eventlog_list(&model->log, page->events, (uint32_t)rows);
+
+    char clock[32];
+    top_words_clock(model, model->real, box->width >= MILLISECONDS_WIDTH_MIN, clock, sizeof clock);
+    page->clock_width = (int)strlen(clock);
+    page->indent = page->clock_width + WHO_WIDTH;
+
+    /* A frame without cells takes no text, but the rows are counted all the same. */
+    struct top_frame nowhere = {.utf8 = true};
+    struct top_pen pen = top_pane_row(&nowhere, box, 0);
+    pen.x += page->indent;
+
+    int used = 0;
+    for (page->count = 0; page->count < listed; page->count++) {
+        used += write_event(model, page->events[page->count], pen, rows);
+        if (used > rows) {
+            break;
+        }
+    }
+}
+
+int top_pane_events_count(const struct top_model *model, const struct top_box *box)
+{
+    struct event_page page;
+    fill_page(model, box, &page);
+    return page.count;
+}
+
 void top_pane_events(const struct top_model *model, struct top_frame *frame,
                      const struct top_box *box)
 {
-    const struct top_event *events[TOP_FRAME_HEIGHT_MAX];
+    struct event_page page;
     int rows = box->rows - TOP_BORDER_ROWS;
-    uint32_t count = rows > 0 ? top_eventlog_list(&model->log, events, (uint32_t)rows) : 0;
+    fill_page(model, box, &page);
     draw_events_border(model, frame, box);
 
-    if (count == 0 && rows > 0 && model->filter[0] != '\0') {
+    if (page.count == 0 && rows > 0 && model->filter[0] != '\0') {
         struct top_pen pen = top_pane_row(frame, box, 0);
         top_pen_text(&pen, TOP_YELLOW, "No event matches this filter.");
     }
 
-    for (uint32_t i = 0; i < count; i++) {
-        const struct top_event *event = events[count - 1 - i];
-        struct top_pen pen = top_pane_row(frame, box, (int)i);
-        char text[TOP_EVENT_TEXT];
-        top_words_clock(model, event->real, box->width >= MILLISECONDS_WIDTH_MIN, text,
-                        sizeof text);
-        top_pen_format(&pen, TOP_DIM, "%s  ", text);
-        top_pen_format(&pen, TOP_PLAIN, "%-3s  ", event->who);
-        top_pen_text(&pen, event->style, event->text);
-
-        top_eventlog_repeats(&model->log, event, text, sizeof text);
-        top_pen_format(&pen, TOP_DIM, "%s%s", text[0] != '\0' ? " " : "", text);
+    for (int i = page.count - 1, row = 0; i >= 0 && row < rows; i--) {
+        const struct top_event *event = page.events[i];
+        struct top_pen pen = top_pane_row(frame, box, row);
+        char clock[32];
+        top_words_clock(model, event->real, box->width >= MILLISECONDS_WIDTH_MIN, clock,
+                        sizeof clock);
+        top_pen_format(&pen, TOP_DIM, "%*s  ", page.clock_width, clock);
+        top_pen_format(&pen, TOP_PLAIN, "%-4s ", event->who);
+        row += write_event(model, event, pen, rows - row);
     }
 }
 
@@ -78,12 +137,17 @@ static void draw_message(const struct top_model *model, const struct top_held *h
         return;
     }
 
-    const char *name = top_words_message(message, content, sizeof content);
+    const char *name = top_words_message(held, content, sizeof content);
     int digits = top_pane_name_width(model) - 2; /* without the "n" and the blank */
     top_pen_format(pen, TOP_PLAIN, "n%-*u to n%-*u  ", digits,
                    message->is_outgoing ? held->node : message->peer, digits,
                    message->is_outgoing ? message->peer : held->node);
-    top_pen_format(pen, TOP_BOLD, "%-19s  ", name);
+    top_pen_format(pen, TOP_BOLD, "%s  ", name);
+
+    /* The most important clause comes first, and those that do not fit are left out whole. */
+    for (char *last; pen->x + (int)strlen(content) > pen->end && (last = strrchr(content, ';'));) {
+        *last = '\0';
+    }
     top_pen_text(pen, TOP_PLAIN, content);
 }
 
@@ -149,6 +213,18 @@ static void draw_messages_border(const struct top_model *model, struct top_frame
     if (top_model_can_choose(model) && model->mode != TOP_MODE_MORE) {
         top_pane_note(frame, box, false, has_focus ? "Esc: back" : "Tab: choose");
     }
+}
+
+void top_pane_waiting_line(const struct top_model *model, struct top_frame *frame,
+                           const struct top_box *box)
+{
+    char text[96] = "";
+    if (model->details.held_others > 0) {
+        write_held_title(&model->details, text, sizeof text);
+    } else {
+        write_timer(&model->view, text, sizeof text);
+    }
+    top_pane_note(frame, box, true, text);
 }
 
 void top_pane_messages(const struct top_model *model, struct top_frame *frame,

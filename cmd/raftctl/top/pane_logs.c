@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Draws the dashboard's pane of logs, one row for each node. A term has the same colour in all
- * rows, and a star marks what conflicts with the log of the leader.
+ * rows, and a mark tells whether an entry is committed, conflicts, or is in a snapshot.
  *
- * Short logs are drawn entry by entry, such as "t4 t4 t5". So are the ends of long ones while time
+ * Short logs are drawn entry by entry, such as "t4# t5o". So are the ends of long ones while time
  * stands still, if all their differences fit. Otherwise the logs are bars of their runs of equal
  * terms (log_scale.h). The indexes are in the lower border.
  */
@@ -15,11 +15,10 @@
 #include "base/text.h"
 #include "top/log_scale.h"
 #include "top/panes.h"
-#include "top/words.h"
 
 enum { LABEL_WIDTH = 6 }; /* before the entries: a node's name, or "index" */
 
-/* What a column of a bar shows. */
+/* What an entry or a column of a bar shows. */
 enum mark {
     MARK_UNKNOWN,
     MARK_LEFT_OUT,
@@ -27,6 +26,16 @@ enum mark {
     MARK_COMMITTED,
     MARK_UNCOMMITTED,
     MARK_CONFLICT
+};
+
+static const struct {
+    const char *ascii;
+    const char *utf8;
+    const char *meaning;
+} marks[] = {
+    [MARK_UNKNOWN] = {"-", "-", "unknown"},         [MARK_LEFT_OUT] = {":", "…", "not shown"},
+    [MARK_SNAPSHOT] = {"=", "═", "in snapshot"},    [MARK_COMMITTED] = {"#", "■", "committed"},
+    [MARK_UNCOMMITTED] = {"o", "□", "uncommitted"}, [MARK_CONFLICT] = {"*", "*", "conflicting"},
 };
 
 struct log_column {
@@ -68,14 +77,55 @@ static bool is_in_conflict(const struct log_row *row, raft_index index)
     return row->conflict.first != 0 && index >= row->conflict.first;
 }
 
+/* Describes the entries from `first` to `last`, which belong to one run. */
+static struct log_column describe_column(const struct log_row *row, raft_index first,
+                                         raft_index last)
+{
+    raft_term term = raft_runs_term(row->runs, first);
+    if (is_in_conflict(row, first)) {
+        return (struct log_column){MARK_CONFLICT, term};
+    }
+    if (is_in_snapshot(row->node, last)) {
+        return (struct log_column){MARK_SNAPSHOT, term};
+    }
+    if (term == 0) {
+        return (struct log_column){MARK_UNKNOWN, 0};
+    }
+    return (struct log_column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED,
+                               term};
+}
+
+static const char *choose_sign(const struct top_frame *frame, enum mark mark)
+{
+    return frame->utf8 ? marks[mark].utf8 : marks[mark].ascii;
+}
+
+/* Returns the bit of the mark, for the legend. */
+static uint32_t draw_column(const struct log_column *column, struct top_pen *pen)
+{
+    uint8_t style = column->term != 0 ? colour_of(column->term) : TOP_DIM;
+    if (column->mark == MARK_CONFLICT) {
+        style = TOP_YELLOW | TOP_BOLD;
+    }
+
+    top_pen_text(pen, style, choose_sign(pen->frame, column->mark));
+    return 1U << column->mark;
+}
+
 /* -- entries ----------------------------------------------------------------------------------- */
+
+/* An entry has its label, its mark and a blank. */
+static int measure_entry(const struct raft_view *view)
+{
+    return measure_label(view) + 2;
+}
 
 /* Returns the first index that is drawn as an entry; 0 if the logs are drawn as bars. */
 static raft_index choose_first_entry(const struct top_model *model, int room)
 {
     const struct raft_view *view = &model->view;
     raft_index end = top_details_end(&model->details, view);
-    raft_index fits = (raft_index)MAX(0, room / (measure_label(view) + 1));
+    raft_index fits = (raft_index)MAX(0, room / measure_entry(view));
     if (end <= fits) {
         return 1;
     }
@@ -94,24 +144,25 @@ static raft_index choose_first_entry(const struct top_model *model, int room)
     return first;
 }
 
-static void draw_entries(const struct raft_view *view, const struct log_row *row, raft_index first,
-                         struct top_pen *pen)
+/* Returns the mask of the marks that it has drawn, like draw_bar() and draw_row(). */
+static uint32_t draw_entries(const struct raft_view *view, const struct log_row *row,
+                             raft_index first, struct top_pen *pen)
 {
     int width = measure_label(view);
-    for (raft_index index = first; index - 1 < row->runs->last; index++) {
-        raft_term term = is_in_snapshot(row->node, index) ? 0 : raft_runs_term(row->runs, index);
-        uint8_t fill = is_committed(row->node, index) ? TOP_REVERSE : 0;
-        bool has_star = is_in_conflict(row, index);
+    uint32_t drawn = 0;
 
-        char text[24];
-        snprintf(text, sizeof text, "t%" PRIu64, term);
-        if (term != 0) {
-            top_pen_field(pen, colour_of(term) | fill, text, width);
-        } else {
-            top_pen_field(pen, TOP_DIM, "-", width);
+    for (raft_index index = first; index - 1 < row->runs->last; index++) {
+        const struct log_column entry = describe_column(row, index, index);
+        char label[24] = "";
+        if (entry.term != 0) {
+            snprintf(label, sizeof label, "t%" PRIu64, entry.term);
         }
-        top_pen_rune(pen, has_star ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN, has_star ? '*' : ' ');
+
+        top_pen_field(pen, colour_of(entry.term), label, -width);
+        drawn |= draw_column(&entry, pen);
+        pen->x++;
     }
+    return drawn;
 }
 
 static uint32_t choose_arrow(const struct top_frame *frame)
@@ -123,7 +174,7 @@ static uint32_t choose_arrow(const struct top_frame *frame)
 static void draw_entry_indexes(const struct top_model *model, raft_index first, struct top_pen *pen)
 {
     raft_index last = top_details_end(&model->details, &model->view);
-    int width = measure_label(&model->view) + 1;
+    int width = measure_entry(&model->view);
     int digits = snprintf(NULL, 0, "%" PRIu64, last);
     int left = pen->x + LABEL_WIDTH;
 
@@ -144,24 +195,6 @@ static void draw_entry_indexes(const struct top_model *model, raft_index first, 
 }
 
 /* -- bars -------------------------------------------------------------------------------------- */
-
-/* Describes the entries from `first` to `last`, which belong to one run. */
-static struct log_column describe_column(const struct log_row *row, raft_index first,
-                                         raft_index last)
-{
-    raft_term term = raft_runs_term(row->runs, first);
-    if (is_in_conflict(row, first)) {
-        return (struct log_column){MARK_CONFLICT, term};
-    }
-    if (is_in_snapshot(row->node, last)) {
-        return (struct log_column){MARK_SNAPSHOT, term};
-    }
-    if (term == 0) {
-        return (struct log_column){MARK_UNKNOWN, 0};
-    }
-    return (struct log_column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED,
-                               term};
-}
 
 /* A short segment is widened for the label of a run that begins there. In a log whose conflict
  * merely ends there, the spare columns would show more stars than there are entries. */
@@ -195,23 +228,10 @@ static int list_columns(const struct top_log_scale *scale, const struct log_row 
     return count;
 }
 
-static void draw_column(const struct log_column *column, struct top_pen *pen)
-{
-    static const uint32_t runes[][2] = {
-        [MARK_UNKNOWN] = {'-', '-'},      [MARK_LEFT_OUT] = {':', U'…'},
-        [MARK_SNAPSHOT] = {'=', U'═'},    [MARK_COMMITTED] = {'#', U'■'},
-        [MARK_UNCOMMITTED] = {'o', U'□'}, [MARK_CONFLICT] = {'*', '*'}};
-
-    uint8_t style = column->term != 0 ? colour_of(column->term) : TOP_DIM;
-    if (column->mark == MARK_CONFLICT) {
-        style |= TOP_BOLD | TOP_REVERSE;
-    }
-    top_pen_rune(pen, style, runes[column->mark][pen->frame->utf8 ? 1 : 0]);
-}
-
 /* A label covers the first columns of its run, but never the last one. */
-static void draw_bar(const struct log_column *columns, int count, struct top_pen *pen)
+static uint32_t draw_bar(const struct log_column *columns, int count, struct top_pen *pen)
 {
+    uint32_t drawn = 0;
     for (int x = 0; x < count;) {
         int end = x + 1;
         while (end < count && columns[end].term == columns[x].term) {
@@ -225,16 +245,17 @@ static void draw_bar(const struct log_column *columns, int count, struct top_pen
             x += length;
         }
         for (; x < end; x++) {
-            draw_column(&columns[x], pen);
+            drawn |= draw_column(&columns[x], pen);
         }
     }
+    return drawn;
 }
 
 /* Writes an index into the border, unless another one is in the way. The arrow is at pen.x. */
 static void draw_index(struct top_pen pen, raft_index index, bool is_left_of_arrow)
 {
-    char text[24];
-    int length = snprintf(text, sizeof text, "%" PRIu64, index);
+    char text[32];
+    int length = snprintf(text, sizeof text, "entry %" PRIu64, index);
     pen.x -= is_left_of_arrow ? length + 1 : 1;
     pen.end++; /* The blank after it may be in the margin. */
     if (!top_pane_is_free(&pen, length + 3)) {
@@ -277,12 +298,12 @@ static int measure_notes(int room, bool has_conflict)
 {
     enum { WIDE = 90, MEDIUM = 60, NARROW = 30 };
     if (has_conflict && room >= WIDE) {
-        return (int)sizeof "123 conflict from 123456, 1234 missing";
+        return (int)sizeof "entries 12345-12346 conflict, 1234 missing";
     }
     if (room >= MEDIUM) {
         return (int)sizeof " 12345 missing";
     }
-    return has_conflict && room >= NARROW ? (int)sizeof "12 conflict" : (int)sizeof "-1234";
+    return room >= NARROW ? (int)sizeof "12 missing" : 0;
 }
 
 /* Writes how a log differs from the leader's, in the longest form that fits after the pen. */
@@ -296,12 +317,8 @@ static void draw_note(const struct raft_conflict *conflict, int x, struct top_pe
         const char *more = conflict->is_exact ? "" : "+";
         alone.missing = 0;
         raft_conflict_text(&alone, forms[1]);
-        snprintf(forms[2], sizeof forms[2], "%" PRIu64 "%s conflict", conflict->count, more);
-        snprintf(forms[3], sizeof forms[3], "%" PRIu64 "%s*", conflict->count, more);
-    } else if (conflict->missing > 0) {
-        snprintf(forms[1], sizeof forms[1], "-%" PRIu64, conflict->missing);
-        forms[2][0] = '-';
-        top_words_number(conflict->missing, 4, forms[2] + 1, sizeof forms[2] - 1);
+        snprintf(forms[2], sizeof forms[2], "%" PRIu64 "%s conflicting", conflict->count, more);
+        snprintf(forms[3], sizeof forms[3], "conflict");
     }
 
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
@@ -322,8 +339,8 @@ struct plan {
     struct top_log_scale scale;
 };
 
-static void draw_row(const struct top_model *model, const struct plan *plan,
-                     const struct raft_view_node *node, struct top_pen *pen)
+static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
+                         const struct raft_view_node *node, struct top_pen *pen)
 {
     const struct top_log *log = &model->details.logs[node->slot];
     const struct log_row row = {node, &log->runs,
@@ -331,6 +348,7 @@ static void draw_row(const struct top_model *model, const struct plan *plan,
     top_pane_name(model, node->id, pen);
     pen->x = plan->left;
 
+    uint32_t drawn = 0;
     if (log->state == TOP_LOG_UNKNOWN) {
         top_pen_text(pen, TOP_DIM, "-");
     } else if (log->runs.last == 0) {
@@ -338,10 +356,10 @@ static void draw_row(const struct top_model *model, const struct plan *plan,
     } else if (log->runs.count == 0) {
         top_pen_format(pen, TOP_DIM, "ends at index %" PRIu64, log->runs.last);
     } else if (plan->first_entry != 0) {
-        draw_entries(&model->view, &row, plan->first_entry, pen);
+        drawn = draw_entries(&model->view, &row, plan->first_entry, pen);
     } else {
         struct log_column columns[TOP_FRAME_WIDTH_MAX];
-        draw_bar(columns, list_columns(&plan->scale, &row, columns), pen);
+        drawn = draw_bar(columns, list_columns(&plan->scale, &row, columns), pen);
     }
 
     /* Entries that are merely on their way leave a bar as long as the others, and get no note. */
@@ -349,29 +367,36 @@ static void draw_row(const struct top_model *model, const struct plan *plan,
     if (row.conflict.first != 0 || looks_shorter) {
         draw_note(&row.conflict, plan->right + 2, pen);
     }
+    return drawn;
 }
 
-static void draw_legend(const struct top_model *model, struct top_frame *frame,
-                        const struct top_box *box, bool has_bars)
+/* Explains as many of the drawn marks as fit, the unusual ones first. */
+static void draw_legend(struct top_frame *frame, const struct top_box *box, uint32_t drawn)
 {
-    bool has_snapshot = false;
-    for (uint32_t i = 0; i < model->view.nodes_count && has_bars; i++) {
-        has_snapshot |= is_in_snapshot(&model->view.nodes[i], 1);
+    static const enum mark order[] = {MARK_CONFLICT,    MARK_SNAPSHOT, MARK_COMMITTED,
+                                      MARK_UNCOMMITTED, MARK_UNKNOWN,  MARK_LEFT_OUT};
+
+    char text[160] = "";
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
+        if ((drawn >> order[i] & 1) != 0) {
+            raft_text_append(text, sizeof text, "%s %s, ", choose_sign(frame, order[i]),
+                             marks[order[i]].meaning);
+        }
+    }
+    raft_text_append(text, sizeof text, "t = term");
+
+    /* What does not fit into the upper border moves to the lower one. */
+    char upper[sizeof text];
+    memcpy(upper, text, sizeof text);
+    for (char *last; !top_pane_note(frame, box, false, upper) && (last = strrchr(upper, ','));) {
+        *last = '\0';
     }
 
-    const char *terms = "t = term, filled = committed";
-    const char *star = "* conflicts with the leader";
-    bool has_conflict = top_details_has_conflict(&model->details, &model->view);
-    char all[128];
-    snprintf(all, sizeof all, "%s%s", terms, has_snapshot ? ", double line = in a snapshot" : "");
-    if (has_conflict) {
-        raft_text_append(all, sizeof all, ", %s", star);
+    char *lower = text + strlen(upper);
+    lower += strspn(lower, ", ");
+    for (char *last; !top_pane_note(frame, box, true, lower) && (last = strrchr(lower, ','));) {
+        *last = '\0';
     }
-
-    /* Only the first note that fits is written. */
-    top_pane_note(frame, box, false, all);
-    top_pane_note(frame, box, false, has_conflict ? star : terms);
-    top_pane_note(frame, box, false, has_conflict ? "* conflict" : "t = term");
 }
 
 void top_pane_logs(const struct top_model *model, struct top_frame *frame,
@@ -391,14 +416,14 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     int room = border.end - border.x;
     bool has_conflict = top_details_has_conflict(&model->details, view);
     int notes_width = measure_notes(room, has_conflict);
-    bool notes_entries = has_conflict && notes_width > (int)sizeof "12 conflict";
+    bool notes_entries = has_conflict && notes_width > (int)sizeof "12 missing";
 
     plan.first_entry =
         choose_first_entry(model, room - LABEL_WIDTH - (notes_entries ? notes_width : 0));
     if (plan.first_entry != 0) {
         raft_index count = top_details_end(&model->details, view) - plan.first_entry + 1;
         plan.left = border.x + LABEL_WIDTH;
-        plan.right = plan.left + (int)count * (measure_label(view) + 1);
+        plan.right = plan.left + (int)count * measure_entry(view);
         draw_entry_indexes(model, plan.first_entry, &border);
     } else {
         plan.left = border.x + top_pane_name_width(model);
@@ -410,10 +435,15 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     }
 
     int row = 0;
+    uint32_t drawn = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
-        draw_row(model, &plan, node, &pen);
+        drawn |= draw_row(model, &plan, node, &pen);
     }
 
-    draw_legend(model, frame, box, plan.first_entry == 0);
+    /* Under load this mark comes and goes, which would make the legend flicker. */
+    if (plan.first_entry == 0) {
+        drawn |= 1U << MARK_UNCOMMITTED;
+    }
+    draw_legend(frame, box, drawn);
 }

@@ -74,7 +74,7 @@ static bool shows_column(const struct top_model *model, const struct top_box *bo
 }
 
 /* Returns the width of the timers if so many columns are left; 0 = they are not shown. */
-static int measure_timers(const struct raft_view *view, int room)
+static int measure_timers(const struct raft_view *view, int room, int note_width)
 {
     bool is_known = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -84,29 +84,23 @@ static int measure_timers(const struct raft_view *view, int room)
     if (!is_known || room < GAP + SHORT_TIMER) {
         return 0;
     }
-    return room >= GAP + LONG_TIMER + GAP + NOTE_WIDTH ? LONG_TIMER : SHORT_TIMER;
+    return room >= GAP + LONG_TIMER + GAP + MAX(NOTE_WIDTH, note_width) ? LONG_TIMER : SHORT_TIMER;
 }
 
 /* Which of the optional parts the rows have. */
 struct row_parts {
-    int timer_width; /* 0 = none */
+    int substates_width; /* with its gap; 0 = none */
+    int timer_width;     /* 0 = none */
     raft_id first_timer;
     bool has_usage;
 };
 
-/* A short timer has its time in the place of the note, if there is none. A note that does not fit
- * beside a timer replaces it, except in slow motion. */
+/* A short timer has its time in the place of the note, if there is none. */
 static void draw_timer(const struct raft_view *view, const struct raft_view_node *node,
                        const struct row_parts *parts, const char *note, struct top_pen *pen)
 {
     bool is_long = parts->timer_width == LONG_TIMER;
     bool has_note = note[0] != '\0';
-    bool is_crowded =
-        pen->x + GAP + (is_long ? LONG_TIMER + GAP : SHORT_TIMER + 1) + (int)strlen(note) >
-        pen->end;
-    if (has_note && is_crowded && !top_timers_are_slow(view)) {
-        return;
-    }
 
     raft_time left = 0;
     if (!top_timer_left(view, node, &left)) {
@@ -225,6 +219,21 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
     }
 }
 
+/* Returns the width of the longest note that shares its row with a timer. */
+static int measure_timed_notes(const struct top_model *model)
+{
+    int width = 0;
+    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
+        char note[TOP_FRAME_WIDTH_MAX];
+        raft_time left = 0;
+        if (top_timer_left(&model->view, &model->view.nodes[i], &left)) {
+            (void)top_words_note(model, &model->view.nodes[i], note, sizeof note);
+            width = MAX(width, (int)strlen(note));
+        }
+    }
+    return width;
+}
+
 /* Returns the width of the column of substates with its gap; 0 = there is no room. It grows only
  * for the rare long names, so that the other columns stand still. */
 static int measure_substates(const struct top_model *model, const struct top_box *box)
@@ -244,7 +253,7 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
                          struct top_pen *pen)
 {
     char note[TOP_FRAME_WIDTH_MAX];
-    int width = measure_substates(model, box);
+    int width = parts->substates_width;
     uint8_t style = top_words_note(model, node, note, sizeof note);
     bool is_replaced = width > 0 && note[0] != '\0' && box->width < NOTES_PANE_WIDTH_MIN;
 
@@ -261,7 +270,10 @@ static void draw_details(const struct top_model *model, const struct raft_view_n
     }
 
     draw_values(model, node, box, pen);
-    if (parts->timer_width > 0) {
+
+    /* A pane that is too narrow for substates has room for a note or a timer, but not for both. */
+    bool is_crowded = box->width < TOP_NODES_WIDTH && note[0] != '\0';
+    if (parts->timer_width > 0 && (!is_crowded || top_timers_are_slow(&model->view))) {
         draw_timer(&model->view, node, parts, is_replaced ? "" : note, pen);
     }
     if (parts->has_usage) {
@@ -317,17 +329,37 @@ static void note_longest_outage(const struct top_model *model, struct top_frame 
     top_pane_note(frame, box, true, note);
 }
 
-/* Writes the titles from the columns on, and decides which parts fit after the columns. */
+/* Writes the titles from the substate on, and decides which parts fit. */
 static struct row_parts draw_titles(const struct top_model *model, const struct top_box *box,
                                     struct top_pen *pen)
 {
+    int note_width = box->width >= NOTES_PANE_WIDTH_MIN ? measure_timed_notes(model) : 0;
+    int substates_width = measure_substates(model, box);
+    int needed = substates_width + GAP + SHORT_TIMER + 1 + note_width;
+    for (size_t i = 0; i < COLUMNS_COUNT; i++) {
+        if (shows_column(model, box, &columns[i])) {
+            needed += GAP + (int)strlen(columns[i].title);
+        }
+    }
+
+    /* A timer and what is wrong with its node both matter more than the substates. */
+    if (note_width > 0 && pen->x + needed > pen->end) {
+        substates_width = 0;
+    }
+
+    struct top_pen substates = *pen;
+    top_pen_text(&substates, TOP_DIM, substates_width > 0 ? " substate " : "");
+    pen->x += substates_width;
+
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
         if (shows_column(model, box, &columns[i])) {
             top_pen_format(pen, TOP_DIM, " %s ", columns[i].title);
         }
     }
 
-    struct row_parts parts = {.timer_width = measure_timers(&model->view, pen->end - pen->x),
+    struct row_parts parts = {.substates_width = substates_width,
+                              .timer_width =
+                                  measure_timers(&model->view, pen->end - pen->x, note_width),
                               .first_timer = top_timer_first(&model->view)};
     if (parts.timer_width > 0) {
         char title[48];
@@ -358,9 +390,6 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     pen.x = role_x - 1;                                /* Each title begins with a blank. */
     top_pen_text(&pen, TOP_DIM, " state ");
     pen.x = role_x + ROLE_WIDTH + GAP - 1;
-    int substates_width = measure_substates(model, box);
-    top_pen_text(&pen, TOP_DIM, substates_width > 0 ? " substate " : "");
-    pen.x = role_x + ROLE_WIDTH + substates_width + GAP - 1;
     pen.end++; /* for the blank after the last title */
     const struct row_parts parts = draw_titles(model, box, &pen);
     top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: details" : "");

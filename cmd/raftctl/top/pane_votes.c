@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws the dashboard's pane that explains the election of one term: why each candidate stood, what
+ * Draws the dashboard's pane that explains the election of one term: why each candidate ran, what
  * each voter answered, and how it ended. The facts and reasons are those of the report
  * (timeline/elections.h, timeline/reasons.h).
  */
@@ -29,6 +29,19 @@ static void write_sentence(struct top_flow *flow, uint8_t style, const char *tex
     }
 }
 
+/* Describes a vote that the candidate was not seen to count. */
+static const char *describe_grant(const struct raft_candidacy *candidacy,
+                                  const struct raft_answered *seen, bool has_unread)
+{
+    if (seen != NULL && seen->is_full) {
+        return "yes, but its disk was full";
+    }
+    if (candidacy->is_elected) {
+        return has_unread ? "yes" : "yes (not needed to win)";
+    }
+    return candidacy->end == 0 ? "yes, but not received yet" : "yes, but not seen to arrive";
+}
+
 /* Writes the answer of a node. Its record may show a vote that no event has shown. Returns false if
  * nothing is known. */
 static bool describe_answer(const struct top_model *model, const struct raft_candidacy *candidacy,
@@ -48,9 +61,8 @@ static bool describe_answer(const struct top_model *model, const struct raft_can
     if (answer == RAFT_ANSWER_COUNTED) {
         snprintf(ballot->text, sizeof ballot->text, "yes");
     } else if (answer == RAFT_ANSWER_GRANTED) {
-        bool is_full = seen != NULL && seen->is_full;
-        snprintf(ballot->text, sizeof ballot->text, "yes, but %s",
-                 is_full ? "its disk was full" : "possibly not counted");
+        snprintf(ballot->text, sizeof ballot->text, "%s",
+                 describe_grant(candidacy, seen, model->elections.has_unread));
     } else if (seen != NULL && seen->answer == RAFT_ANSWER_REFUSED) {
         raft_reasons_refusal(&model->elections, candidacy, seen, why, sizeof why);
         snprintf(ballot->text, sizeof ballot->text, "no%s%s", why[0] != '\0' ? ": " : "", why);
@@ -172,7 +184,7 @@ static void write_candidacy(const struct top_model *model, const struct raft_rou
     char why[RAFT_REASONS_TEXT];
     char text[2 * RAFT_REASONS_TEXT];
     raft_reasons_start(candidacy, why, sizeof why);
-    snprintf(text, sizeof text, "It stood because %s.", why);
+    snprintf(text, sizeof text, "It campaigned because %s.", why);
 
     write_outcome(model, round, candidacy, flow);
     top_flow_text(flow, TOP_PLAIN, why[0] != '\0' ? text : "");
@@ -288,7 +300,7 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     }
     if (flow.pen.y > flow.end) {
         top_pane_note(frame, box, true,
-                      is_chosen || model->simulated ? "m: the rest" : "e: the rest");
+                      is_chosen || model->simulated ? "press m for more" : "press e for more");
     }
     top_pane_note(frame, box, true, round.count > 0 && is_pre ? "pre-votes are not votes" : "");
 }

@@ -12,7 +12,8 @@
 #include "top/frame.h"
 #include "top/layout.h"
 
-enum { TOP_PANE_MARGIN = 2 }; /* left and right of each row: the border and a blank */
+enum { TOP_PANE_MARGIN = 2 };   /* left and right of each row: the border and a blank */
+enum { TOP_LOAD_RATE_MIN = 6 }; /* commits/s; elections and single writes stay below it */
 
 typedef void top_pane_function(const struct top_model *model, struct top_frame *frame,
                                const struct top_box *box);
@@ -22,8 +23,9 @@ typedef void top_pane_function(const struct top_model *model, struct top_frame *
 void top_pane_border(struct top_frame *frame, const struct top_box *box, const char *title,
                      bool has_focus);
 
-/* Writes at the right end of the upper or lower border, if the text fits beside what is there. */
-void top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
+/* Writes at the right end of the upper or lower border, if the text fits beside what is there.
+ * Returns whether it does. */
+bool top_pane_note(struct top_frame *frame, const struct top_box *box, bool is_below,
                    const char *text);
 
 /* Are so many columns at the pen still the plain line of a border? */
@@ -65,6 +67,12 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
 
 /* Returns the rows that the whole explanation of the election needs, with the border. */
 int top_pane_votes_rows(const struct top_model *model, int width);
+
+/* Returns how many events the pane shows. A long one takes several rows. */
+int top_pane_events_count(const struct top_model *model, const struct top_box *box);
+
+/* Says what waits, in the border of another pane, while the messages have no pane. */
+top_pane_function top_pane_waiting_line;
 
 /* Returns the place of the first message that is shown. */
 uint32_t top_pane_messages_first(const struct top_model *model, const struct top_box *box);

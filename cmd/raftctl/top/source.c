@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "control/exits.h"
+#include "top/keys.h"
 
 enum { NEWER_EVENTS = 20000 }; /* One read goes at most this far past the view's last event. */
 enum { PROMPT_COLUMNS = 76 };  /* The room for a command and its output on 80 columns. */
@@ -73,6 +74,25 @@ static void join_lines(const char *output, struct top_prompt *prompt)
     }
 }
 
+/* Does a key run this command to act on the cluster? Keys that only open the prompt do not count.
+ */
+static bool is_action_of_key(const char *command)
+{
+    size_t count = 0;
+    const struct top_key *keys = top_keys(&count);
+    size_t length = strcspn(command, " ");
+
+    for (const struct top_key *key = keys; key < keys + count; key++) {
+        bool acts = key->changes && key->command != NULL && key->act != TOP_ACT_EDIT &&
+                    key->act != TOP_ACT_LOAD && !key->simulated;
+        if (acts && strcspn(key->command, " ") == length &&
+            strncmp(key->command, command, length) == 0) {
+            return strstr(command, " --help") == NULL && strstr(command, " -h") == NULL;
+        }
+    }
+    return false;
+}
+
 /* Shows an output of several lines on the prompt line, or as a page that covers the nodes. A page
  * would hide the effect of a command that changes the cluster, so only a long output of another
  * command gets one. */
@@ -81,7 +101,7 @@ static void show_lines(struct top_model *model, const struct top_outcome *outcom
     struct top_prompt joined = model->prompt;
     join_lines(outcome->output, &joined);
     bool fits = strlen(outcome->command) + strlen(joined.result) <= PROMPT_COLUMNS;
-    if (outcome->result.has_seq || fits) {
+    if (outcome->result.has_seq || fits || is_action_of_key(outcome->command)) {
         model->prompt = joined;
     } else if (model->mode == TOP_MODE_NODES) {
         top_model_show(model, outcome->command, outcome->output, strlen(outcome->output));

@@ -26,6 +26,7 @@
 #include "top/input.h"
 #include "top/keyboard.h"
 #include "top/live.h"
+#include "top/panes.h"
 #include "top/plain.h"
 #include "top/screen.h"
 #include "top/session.h"
@@ -205,9 +206,9 @@ static void scroll_events(struct top *top, int pages)
 {
     struct top_layout layout;
     top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
-    int rows = layout.boxes[TOP_PANE_EVENTS].rows - TOP_BORDER_ROWS;
-    if (rows > 0) {
-        top_eventlog_scroll(&top->model.log, rows, pages);
+    int count = top_pane_events_count(&top->model, &layout.boxes[TOP_PANE_EVENTS]);
+    if (count > 0) {
+        top_eventlog_scroll(&top->model.log, count, pages);
     }
 }
 

@@ -11,8 +11,6 @@
 #include "base/text.h"
 #include "top/panes.h"
 
-enum { NOTATION_WIDTH_MIN = 80 }; /* A narrower screen does not explain the notation. */
-
 /* Draws the panes, moved down by some rows. */
 static void draw_panes(const struct top_model *model, struct top_frame *frame,
                        const struct top_layout *layout, int rows)
@@ -59,19 +57,6 @@ static void draw_tiny(const struct top_model *model, struct top_frame *frame)
     }
 }
 
-/* Explains the notation that steps and breakpoints print, in the lower border of a pane. */
-static void draw_notation(struct top_frame *frame, const struct top_layout *layout)
-{
-    static const char text[] = " N after I^T: N entries after index I, term T ";
-    const struct top_box *box = &layout->boxes[TOP_PANE_EVENTS];
-    if (box->rows <= 0) {
-        box = &layout->boxes[TOP_PANE_MESSAGES];
-    }
-
-    struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
-    top_pen_text(&pen, TOP_DIM, box->rows > 0 && frame->width >= NOTATION_WIDTH_MIN ? text : "");
-}
-
 static void draw_main(const struct top_model *model, struct top_frame *frame)
 {
     struct top_layout layout;
@@ -89,8 +74,9 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
 
     draw_panes(model, frame, &layout, 0);
 
-    if (model->has_steps && top_model_is_frozen(model)) {
-        draw_notation(frame, &layout);
+    if (top_model_is_frozen(model) && layout.boxes[TOP_PANE_MESSAGES].rows == 0 &&
+        layout.boxes[TOP_PANE_EVENTS].rows > 0) {
+        top_pane_waiting_line(model, frame, &layout.boxes[TOP_PANE_EVENTS]);
     }
 
     if (model->mode == TOP_MODE_DIALOG) {
@@ -195,8 +181,8 @@ void top_view_copy(const struct top_model *model, struct top_frame *frame, char 
     snprintf(text, bytes, "%s", model->mode == TOP_MODE_TEXT ? model->text.bytes : "");
 
     if (model->mode == TOP_MODE_HELD && held != NULL) {
-        snprintf(text, bytes, "n%u.%llu %s", held->node, (unsigned long long)held->message.id,
-                 held->message.text);
+        snprintf(text, bytes, "n%u.%llu %s%s%s", held->node, (unsigned long long)held->message.id,
+                 held->title, held->title[0] != '\0' ? ": " : "", held->message.text);
     }
 
     /* Finds the row of the selected node on the screen: it begins with ">". */

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "timeline/reasons.h"
 #include "top/frame.h"
+#include "top/log_scale.h"
 #include "view/fields.h"
 
 static void set_text(struct top_why *why, uint8_t colour, const char *text, const char *more)
@@ -46,7 +47,8 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
         scene_node->role = RAFT_SCENE_FOLLOWER;
     }
 
-    for (uint32_t i = 0; i < runs->count && model->view.frozen; i++) {
+    for (uint32_t i = 0; i < runs->count && model->view.frozen && log->state == TOP_LOG_CURRENT;
+         i++) {
         const struct raft_run *run = &runs->list[i];
         raft_scene_append(scene_node, run->first, run->term,
                           raft_runs_end(runs, i) - run->first + 1);
@@ -109,10 +111,102 @@ static void name_stale(const struct raft_view *view, struct top_why *why)
 {
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (view->nodes[i].stale_leader) {
-            raft_text_append(why->more, sizeof why->more, "n%u is a stale leader. ",
+            raft_text_append(why->more, sizeof why->more, "n%u still believes that it leads. ",
                              view->nodes[i].id);
         }
     }
+}
+
+/* A leader that is cut off soon steps down, and then looks like any other node. */
+static void name_former_leader(const struct top_model *model, struct top_why *why)
+{
+    const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
+    if (last == NULL || last->cause != RAFT_FAILOVER_CUT_OFF) {
+        return;
+    }
+
+    const struct raft_view *view = &model->view;
+    const struct raft_view_node *node = raft_view_find(view, last->old_leader.id);
+    if (node != NULL && !node->stale_leader &&
+        raft_faults_is_cut(&view->faults, view->now, view->leader, node->id)) {
+        raft_text_append(why->more, sizeof why->more, "n%u led until it was cut off. ", node->id);
+    }
+}
+
+/* Returns the entry that the leader would have to send to a node, if it sends a snapshot instead;
+ * else 0. */
+static raft_index find_compacted(const struct raft_view_node *leader,
+                                 const struct raft_view_node *node)
+{
+    for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
+        if (leader->node.peers[i].id == node->id &&
+            leader->node.peers[i].state == RAFT_PROGRESS_SNAPSHOT) {
+            return leader->node.peers[i].next;
+        }
+    }
+    return 0;
+}
+
+/* Returns what keeps the leader's entries from a node; NULL = nothing is known to. */
+static const char *find_obstacle(const struct raft_view *view, const struct raft_view_node *node)
+{
+    if (node->process == RAFT_SHM_PROCESS_PAUSED) {
+        return "it is paused";
+    }
+    if (node->frozen && !view->frozen) {
+        return "it is frozen";
+    }
+    if (raft_faults_is_cut(&view->faults, view->now, view->leader, node->id) ||
+        raft_faults_is_cut(&view->faults, view->now, node->id, view->leader)) {
+        return "it is cut off from the leader";
+    }
+
+    struct raft_link link;
+    if (!raft_faults_link(&view->faults, view->now, view->leader, node->id, &link) &&
+        !raft_faults_link(&view->faults, view->now, node->id, view->leader, &link)) {
+        return NULL;
+    }
+    if (link.quality[RAFT_LINK_LOSS] != 0 || link.quality[RAFT_LINK_CORRUPT] != 0) {
+        return "its link to the leader loses messages";
+    }
+    return link.quality[RAFT_LINK_DELAY] != 0 ? "its link to the leader is slow"
+                                              : "its link to the leader has a fault";
+}
+
+/* Says how far a node lags and why. Returns false if it keeps up, or if another sentence is about
+ * it. */
+static bool name_lag(const struct top_model *model, const struct raft_view_node *leader,
+                     const struct raft_view_node *node, struct top_why *why)
+{
+    const struct raft_view *view = &model->view;
+    if (raft_view_is_down(node) || node->stale_leader || node->member == 0 ||
+        node->node.last >= leader->node.commit) {
+        return false;
+    }
+
+    const struct raft_conflict difference = top_details_conflict(&model->details, view, node);
+    if (difference.first != 0 || difference.missing == 0) {
+        return false;
+    }
+
+    /* Under load, some entries are always on their way. */
+    const char *obstacle = find_obstacle(view, node);
+    raft_index compacted = find_compacted(leader, node);
+    if (obstacle == NULL && compacted == 0 && difference.missing <= TOP_BUSY_LAG_MAX) {
+        return false;
+    }
+
+    raft_text_append(why->more, sizeof why->more, "n%u is %" PRIu64 " entr%s behind%s%s. ",
+                     node->id, difference.missing, difference.missing == 1 ? "y" : "ies",
+                     obstacle != NULL ? ", because " : "", obstacle != NULL ? obstacle : "");
+
+    if (compacted != 0) {
+        char text[RAFT_SHM_TEXT];
+        raft_node_trace_text(RAFT_TRACE_SNAPSHOT_OFFERED, node->id, 0, compacted, text,
+                             sizeof text);
+        raft_text_append(why->more, sizeof why->more, "n%u %s. ", leader->id, text);
+    }
+    return true;
 }
 
 /* There is a leader that can commit. Explains the logs, or else which nodes are its majority. */
@@ -150,8 +244,27 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
                        headline);
     set_text(why, TOP_PLAIN, headline, has_cut_links ? "Some links are cut. " : "");
     name_stale(view, why);
+    name_former_leader(model, why);
     if (!explains_logs) {
         name_conflicts(model, why);
+    }
+
+    bool has_lag = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        has_lag |= name_lag(model, leader, &view->nodes[i], why);
+    }
+
+    /* A lag says more than the number of voters, but less than a sentence about an entry or about
+     * the sides of a partition. */
+    bool is_specific = explains_logs
+                           ? sentence.focus.index != 0 || sentence.claim == RAFT_CLAIM_CONFLICT
+                           : model->sides.count > 0;
+    if (has_lag && !is_specific) {
+        return;
+    }
+
+    if (!has_lag && (view->faults.shaping & raft_faults_of_nodes(&view->faults)) != 0) {
+        raft_text_append(why->more, sizeof why->more, "Some links are slow or unreliable. ");
     }
     raft_text_append(why->more, sizeof why->more, "%s", sentence.text);
 }
@@ -243,6 +356,17 @@ static void explain_reason(const struct top_model *model, const struct raft_reas
     }
 }
 
+/* A freeze, and a replaced leader that cannot commit, are added to what is said about the leader.
+ */
+static bool is_side_note(const struct raft_view *view, const struct raft_reason *reason)
+{
+    const struct raft_view_node *node = raft_view_find(view, reason->node);
+    if (reason->kind == RAFT_REASON_NODE && node != NULL) {
+        return node->stale_leader && node->cause.kind == RAFT_SHM_CAUSE_WAITS;
+    }
+    return reason->kind == RAFT_REASON_FROZEN;
+}
+
 void top_why_find(const struct top_model *model, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
@@ -271,9 +395,8 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         return;
     }
 
-    /* A freeze is not explained here. It is added below, to what is said about the leader. */
     struct raft_reason reason;
-    if (raft_reasons_find(view, &model->elections, &reason) && reason.kind != RAFT_REASON_FROZEN) {
+    if (raft_reasons_find(view, &model->elections, &reason) && !is_side_note(view, &reason)) {
         explain_reason(model, &reason, why);
         return;
     }

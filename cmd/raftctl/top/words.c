@@ -13,6 +13,8 @@
 #include "base/text.h"
 #include "common/print.h"
 #include "faults/kinds.h"
+#include "gate/wording.h"
+#include "shm/event_text.h"
 #include "timeline/reasons.h"
 #include "top/frame.h"
 
@@ -68,6 +70,31 @@ const char *top_words_substate(const struct top_model *model, const struct raft_
     }
 
     return raft_substate_name(substate);
+}
+
+const char *top_words_explain_substate(uint32_t substate)
+{
+    static const char *const sentences[RAFT_SUBSTATE_COUNT] = {
+        [RAFT_SUBSTATE_STARTING] = "It has not heard from a leader since it started.",
+        [RAFT_SUBSTATE_LEADER_LOST] = "It knows no leader.",
+        [RAFT_SUBSTATE_JOINED] = "It has received the first message from its leader.",
+        [RAFT_SUBSTATE_SYNCED] = "Its log matched the leader's last message.",
+        [RAFT_SUBSTATE_OUT_OF_SYNC] = "Its log does not match, so it rejected AppendEntries.",
+        [RAFT_SUBSTATE_PREPARED] = "It has appended new entries, and waits for their commit.",
+        [RAFT_SUBSTATE_COMMITTED] = "It has learned that more of its entries are committed.",
+        [RAFT_SUBSTATE_INSTALLING_SNAPSHOT] = "It is receiving the leader's snapshot.",
+        [RAFT_SUBSTATE_STARTING_ELECTION] = "It is about to ask for votes.",
+        [RAFT_SUBSTATE_PRE_VOTE] = "It asks who would vote for it, before it begins a term.",
+        [RAFT_SUBSTATE_VOTING] = "It has begun a term, and waits for a majority of votes.",
+        [RAFT_SUBSTATE_BECAME_LEADER] = "It has just won the election.",
+        [RAFT_SUBSTATE_SENT_HEARTBEAT] = "It has sent AppendEntries without new entries.",
+        [RAFT_SUBSTATE_SENT_ENTRIES] = "It has sent new entries to its followers.",
+        [RAFT_SUBSTATE_SENT_COMMIT] = "It has committed entries, and tells its followers.",
+        [RAFT_SUBSTATE_TRANSFERRING] = "It is handing the leadership over to another node.",
+        [RAFT_SUBSTATE_DISK_FULL] = "Its disk has no room for more entries.",
+        [RAFT_SUBSTATE_REPAIRING] = "It waits for the entries that its disk has lost.",
+    };
+    return substate < RAFT_SUBSTATE_COUNT && sentences[substate] != NULL ? sentences[substate] : "";
 }
 
 /* -- notes ------------------------------------------------------------------------------------- */
@@ -159,6 +186,7 @@ static void add_bad_links(const struct raft_view *view, uint32_t slot, char *tex
         if (has_most) {
             char line[RAFT_FAULT_LINE];
             raft_fault_text(fault, line, sizeof line);
+            raft_shm_simplify_links(line);
             raft_text_append(text, bytes, COMMA "%s %s",
                              raft_fault_row(raft_fault_kind_of(fault))->stored, line);
         }
@@ -178,7 +206,9 @@ static void add_cause(const struct top_model *model, const struct raft_view_node
         return;
     }
 
-    if (node->cause.kind != RAFT_SHM_CAUSE_NONE) {
+    /* The role of a stale leader says already that it cannot commit. */
+    bool is_implied = node->stale_leader && node->cause.kind == RAFT_SHM_CAUSE_WAITS;
+    if (node->cause.kind != RAFT_SHM_CAUSE_NONE && !is_implied) {
         raft_text_append(note, bytes, COMMA "%s", node->cause.text);
     }
 }
@@ -209,79 +239,16 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
 
 /* -- messages ---------------------------------------------------------------------------------- */
 
-static void add_append(const struct raft_append *append, char *text, size_t bytes)
+const char *top_words_message(const struct top_held *held, char *text, size_t bytes)
 {
-    raft_text_append(text, bytes, ", %u entr%s", append->count, append->count == 1 ? "y" : "ies");
-    if (append->prev_index > 0) { /* For a user's program, 0 may mean unknown. */
-        raft_text_append(text, bytes, " after index %" PRIu64, append->prev_index);
-    }
-}
-
-/* Could the result of a reply be read from the message? This field tells, also for a vote. */
-static bool has_result(const struct raft_message *reply)
-{
-    return reply->append_reply.hint_term != RAFT_UNREAD;
-}
-
-/* Returns the name of the reply. `text` has its term already. */
-static const char *describe_vote_reply(const struct raft_message *reply, char *text, size_t bytes)
-{
-    if (!has_result(reply)) {
-        raft_text_append(text, bytes, ", vote -");
-        return "RequestVote reply";
-    }
-
-    if (reply->vote_reply.pre) {
-        snprintf(text, bytes, "would %svote for it", reply->vote_reply.granted ? "" : "not ");
-        return "PreVote reply";
-    }
-
-    raft_text_append(text, bytes, ", vote %s", reply->vote_reply.granted ? "granted" : "refused");
-    return "RequestVote reply";
-}
-
-static void add_append_result(const struct raft_message *reply, char *text, size_t bytes)
-{
-    if (!has_result(reply)) {
-        raft_text_append(text, bytes, ", result -");
-    } else if (!reply->append_reply.ok) {
-        raft_text_append(text, bytes, ", rejected");
-    } else if (reply->append_reply.index == 0) {
-        raft_text_append(text, bytes, ", accepted");
-    } else {
-        raft_text_append(text, bytes, ", accepted up to index %" PRIu64, reply->append_reply.index);
-    }
-}
-
-const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes)
-{
-    const struct raft_message *raft = &message->raft;
-    snprintf(text, bytes, raft->term > 0 ? "term %" PRIu64 : "term -", raft->term);
-
-    switch (raft->type) {
-    case RAFT_MESSAGE_VOTE:
-        snprintf(text, bytes, "for term %" PRIu64, raft->term);
-        return raft->vote.pre ? "PreVote" : "RequestVote";
-    case RAFT_MESSAGE_VOTE_REPLY:
-        return describe_vote_reply(raft, text, bytes);
-    case RAFT_MESSAGE_APPEND:
-        if (raft->append.count == 0) {
-            return "heartbeat";
-        }
-        add_append(&raft->append, text, bytes);
-        return "AppendEntries";
-    case RAFT_MESSAGE_APPEND_REPLY:
-        add_append_result(raft, text, bytes);
-        return "AppendEntries reply";
-    case RAFT_MESSAGE_SNAPSHOT:
-    case RAFT_MESSAGE_TIMEOUT_NOW:
-    case RAFT_MESSAGE_READ:
-    case RAFT_MESSAGE_READ_REPLY:
-        break;
+    const struct raft_gate_message *message = &held->message;
+    if (message->raft.type != 0) {
+        raft_wording_content(&message->raft, text, bytes);
+        return raft_wording_name(&message->raft);
     }
 
     snprintf(text, bytes, "%s", message->text + message->content_at);
-    return raft_break_type_name(message->type);
+    return held->title[0] != '\0' ? held->title : raft_break_type_name(message->type);
 }
 
 /* -- numbers and times ------------------------------------------------------------------------- */

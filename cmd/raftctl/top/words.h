@@ -24,13 +24,16 @@ const char *top_words_role(const struct raft_view_node *node);
  * While its commit index rises, one of them stands for all, so that it can be read. */
 const char *top_words_substate(const struct top_model *model, const struct raft_view_node *node);
 
+/* Returns the sentence that explains a substate. */
+const char *top_words_explain_substate(uint32_t substate);
+
 /* Writes what is unusual about a node: "killed", "cut from n3 n5"; "" = nothing. Returns the style
  * for that text. */
 uint8_t top_words_note(const struct top_model *model, const struct raft_view_node *node, char *text,
                        size_t bytes);
 
 /* Returns the name of a message as in the Raft paper, and writes what it says. */
-const char *top_words_message(const struct raft_gate_message *message, char *text, size_t bytes);
+const char *top_words_message(const struct top_held *held, char *text, size_t bytes);
 
 /* Writes a number in at most `width` characters, if necessary with a unit: "48213k". */
 void top_words_number(uint64_t value, int width, char *text, size_t bytes);

@@ -20,10 +20,8 @@
 
 #include "base/array.h"
 #include "raft/config.h"
-#include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
-#include "shm/timers.h"
 
 void raft_elections_free(struct raft_elections *elections)
 {
@@ -204,6 +202,10 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
                                              .begin = time,
                                              .former = elections->leader,
                                              .trigger = node->trigger};
+    } else if (has_new_trigger && !candidacy->has_requested_votes) {
+        /* Each round of pre-votes has its own reason, and may follow the end of the leader. */
+        candidacy->trigger = node->trigger;
+        candidacy->former = elections->leader;
     }
 
     node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_UNSEEN};
@@ -343,20 +345,23 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
         return;
     }
 
+    struct raft_refused_vote refusal;
     answer.answer = RAFT_ANSWER_REFUSED;
-    if (!raft_refusal_has_reason(event->trace.refusal)) {
+    if (!raft_shm_read_refusal(event, &refusal)) {
         uint32_t request_term = (uint32_t)(event->trace.refusal >> 32); /* in place of the reason */
         store_answer_in_term(elections, (raft_id)event->trace.peer, request_term, &answer);
         return;
     }
 
     answer.has_reason = true;
-    answer.reason = (enum raft_vote_reason)raft_shm_vote_reason(event);
+    answer.reason = refusal.reason;
     answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
                    (elections->leader.id == event->node && is_open(&elections->leader.ending));
-    answer.heard = raft_shm_leader_heard(event);
+    answer.heard = refusal.heard;
+    answer.voter_log = refusal.facts.voter_log;
 
     if (candidate != NULL && can_answer(candidate, &answer, find_term(elections, event->node))) {
+        candidate->log = refusal.facts.candidate_log;
         store_answer(candidate, &answer);
     }
 }

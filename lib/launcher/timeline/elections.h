@@ -11,6 +11,7 @@
 #ifndef RAFT_TIMELINE_ELECTIONS_H
 #define RAFT_TIMELINE_ELECTIONS_H
 
+#include "shm/refusals.h"
 #include "view/reading.h"
 
 /* A timeout within this time after the command `campaign` counts as caused by the command. */
@@ -34,6 +35,7 @@ struct raft_answered {
     enum raft_vote_reason reason; /* refused */
     bool leads;                   /* refused because it led itself */
     uint32_t heard;               /* 1 + the ms since it had heard its leader; 0 = unknown */
+    struct raft_last voter_log;   /* its end; index 0 = unknown */
 };
 
 /* Why a node became a candidate. */
@@ -91,6 +93,7 @@ struct raft_candidacy {
     bool is_elected;
     bool is_after_change;       /* the members had changed, so its voters are not known */
     uint32_t changes;           /* that of raft_elections, when it last asked */
+    struct raft_last log;       /* its end, as the last voter that refused has reported it */
     struct raft_elected former; /* the last leader before it began */
     struct raft_trigger trigger;
     struct raft_ending ending;

@@ -4,6 +4,7 @@
  */
 #include "timeline/failovers.h"
 
+#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/text.h"
 
 enum { FAILOVERS_MAX = 16384 };
 
@@ -28,9 +30,27 @@ const char *raft_failover_cause_name(enum raft_failover_cause cause)
     return causes[cause].name;
 }
 
-const char *raft_failover_cause_words(enum raft_failover_cause cause)
+const char *raft_failover_words(const struct raft_failover *failover)
 {
-    return causes[cause].words;
+    return failover->deposal.by.id != 0 ? "deposed" : causes[failover->cause].words;
+}
+
+void raft_failover_append_delays(const struct raft_failover *failover, const char *separator,
+                                 char *text, size_t bytes)
+{
+    uint64_t splits = failover->split_votes;
+    uint64_t others = failover->failed_elections;
+
+    if (splits > 0) {
+        raft_text_append(text, bytes, "%s%" PRIu64 " split vote%s", separator, splits,
+                         raft_plural(splits));
+        separator = " and ";
+    }
+
+    if (others > 0) {
+        raft_text_append(text, bytes, "%s%" PRIu64 " %sfailed election%s", separator, others,
+                         splits > 0 ? "other " : "", raft_plural(others));
+    }
 }
 
 const char *raft_failover_mark(const struct raft_failover *failover)

@@ -16,8 +16,14 @@ struct raft_failovers {
     struct raft_succession succession;
 };
 
-const char *raft_failover_cause_name(enum raft_failover_cause cause);  /* "cut_off" */
-const char *raft_failover_cause_words(enum raft_failover_cause cause); /* "cut off" */
+const char *raft_failover_cause_name(enum raft_failover_cause cause); /* "cut_off" */
+
+/* Returns what happened to the old leader: "cut off", "deposed". */
+const char *raft_failover_words(const struct raft_failover *failover);
+
+/* Appends the separator and "2 split votes", "1 failed election" or both, if there were any. */
+void raft_failover_append_delays(const struct raft_failover *failover, const char *separator,
+                                 char *text, size_t bytes);
 
 /* Returns "~" for an approximate time, else "". */
 const char *raft_failover_mark(const struct raft_failover *failover);

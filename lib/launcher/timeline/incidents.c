@@ -134,6 +134,7 @@ static void describe_failover(const struct raft_failover *failover, char text[RA
 
     const struct raft_outage equivalent = {.cause = {.leader = failover->old_leader.id,
                                                      .loss = failover->cause,
+                                                     .deposal = failover->deposal,
                                                      .no_majority_us = failover->no_majority_us,
                                                      .absence = failover->absence},
                                            .begin = failover->begin,
@@ -145,15 +146,18 @@ void raft_incident_describe(const struct raft_incident *incident, char text[RAFT
 {
     if (incident->is_continuation) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "during the outage above");
-        return;
-    }
-    if (incident->outage == NULL) {
+    } else if (incident->outage == NULL) {
         describe_failover(incident->failover, text);
-        return;
+    } else {
+        raft_outage_describe_cause(incident->outage, text);
     }
 
-    raft_outage_describe_cause(incident->outage, text);
-    if (incident->outage->new_leader == 0) {
-        raft_outage_append_ending(incident->outage, text);
+    if (incident->failover != NULL) {
+        raft_failover_append_delays(incident->failover, "; ", text, RAFT_OUTAGE_TEXT);
+    }
+
+    const struct raft_outage *outage = raft_incident_own_outage(incident);
+    if (outage != NULL && outage->new_leader == 0) {
+        raft_outage_append_ending(outage, text);
     }
 }

@@ -2,10 +2,12 @@
 /* Sums up outages, and describes them for people and for programs. */
 #include "timeline/outage_text.h"
 
+#include <inttypes.h>
 #include <math.h>
 
 #include "base/text.h"
 #include "timeline/failovers.h"
+#include "timeline/reasons.h"
 
 enum { NAMES_TEXT = 80 };
 
@@ -131,6 +133,15 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
                          (unsigned long long)cause->callback.took_us / 1000);
     } else if (cause->is_stall) {
         describe_stall(cause, text);
+    } else if (cause->deposal.by.id != 0) {
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u deposed n%u with term %" PRIu64,
+                         cause->deposal.by.id, cause->leader, cause->deposal.by.term);
+    } else if (cause->deposal.step_down != 0) {
+        const struct raft_ending ending = {
+            .kind = RAFT_ENDING_STEPPED_DOWN,
+            .reason = (enum raft_step_down_reason)(cause->deposal.step_down - 1)};
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u stepped down: %s", cause->leader,
+                         raft_reasons_end(&ending));
     } else {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u %s", cause->leader, describe_loss(cause));
     }

@@ -286,6 +286,22 @@ static uint32_t count_in_flight(const struct raft_view *view,
     return count;
 }
 
+/* Names a voter whose log is more up-to-date, because no retry changes its answer. */
+static bool explain_old_log(const struct present *present, const struct raft_candidacy *candidacy,
+                            struct raft_reason *reason)
+{
+    for (uint32_t i = 0; i < candidacy->answers_count; i++) {
+        const struct raft_answered *answer = &candidacy->answers[i];
+        if (answer->has_reason && answer->reason == RAFT_VOTE_REASON_LOG) {
+            char why[RAFT_REASONS_TEXT];
+            raft_reasons_refusal(present->elections, candidacy, answer, why, sizeof why);
+            MORE("n%u refuses: %s.", answer->voter, why);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void write_candidate(const struct present *present, const struct raft_candidacy *candidacy,
                             struct raft_reason *reason)
 {
@@ -303,6 +319,10 @@ static void write_candidate(const struct present *present, const struct raft_can
         SAY("n%u asks for %s term %" PRIu64 ": it has %u, %u needed.", candidacy->id,
             candidacy->has_requested_votes ? "votes in" : "pre-votes for", candidacy->term, counted,
             view->quorum);
+    }
+
+    if (explain_old_log(present, candidacy, reason)) {
+        return;
     }
 
     if (!candidacy->has_requested_votes) {

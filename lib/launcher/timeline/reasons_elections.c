@@ -65,43 +65,21 @@ void raft_reasons_refusal(const struct raft_elections *elections,
                           const struct raft_candidacy *candidacy,
                           const struct raft_answered *answer, char *text, size_t bytes)
 {
-    raft_id chosen = find_chosen(elections, candidacy->term, answer->voter);
     text[0] = '\0';
-
     if (answer->answer != RAFT_ANSWER_REFUSED || !answer->has_reason) {
         return;
     }
 
-    switch (answer->reason) {
-    case RAFT_VOTE_REASON_TERM:
-        (void)snprintf(text, bytes, "it had seen a higher term");
-        break;
-    case RAFT_VOTE_REASON_VOTED:
-        if (chosen == 0) {
-            (void)snprintf(text, bytes, "it had voted for another node");
-        } else if (chosen == answer->voter) {
-            (void)snprintf(text, bytes, "it had voted for itself");
-        } else {
-            (void)snprintf(text, bytes, "it had voted for n%u", chosen);
-        }
-        break;
-    case RAFT_VOTE_REASON_LOG:
-        (void)snprintf(text, bytes, "its log was newer than that of n%u", candidacy->id);
-        break;
-    case RAFT_VOTE_REASON_LEADER:
-        if (answer->leads) {
-            (void)snprintf(text, bytes, "it was a leader itself");
-        } else if (answer->heard != 0) { /* It is 1 + the milliseconds. */
-            (void)snprintf(text, bytes, "it heard from its leader %u ms ago", answer->heard - 1);
-        } else {
-            (void)snprintf(text, bytes, "it may have promised a leader not to vote");
-        }
-        break;
-    case RAFT_VOTE_REASON_REPAIRING:
-        (void)snprintf(text, bytes, "its disk had lost entries that n%u does not have",
-                       candidacy->id);
-        break;
-    }
+    const struct raft_refused_vote refusal = {
+        .candidate = candidacy->id,
+        .voter = answer->voter,
+        .reason = answer->reason,
+        .heard = answer->heard,
+        .facts = {.candidate_log = candidacy->log,
+                  .voter_log = answer->voter_log,
+                  .voted_for = find_chosen(elections, candidacy->term, answer->voter),
+                  .leads = answer->leads}};
+    raft_refused_vote_reason(&refusal, text, bytes);
 }
 
 void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_t votes[],
@@ -123,7 +101,7 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
     raft_text_append(text, RAFT_REASONS_TEXT, quorum != 0 ? "; a leader needs %u." : ".", quorum);
 }
 
-/* Adds "n3 refused: it had voted for n2." for each refusal, and names the votes of full disks.
+/* Adds "n3 refused: it has voted for n2." for each refusal, and names the votes of full disks.
  * Refused pre-votes are named only if the candidate never asked for real votes. */
 static void add_refusals(const struct raft_elections *elections,
                          const struct raft_candidacy *candidacy, char *text, size_t bytes)
@@ -193,6 +171,7 @@ static const char *name_step_down(enum raft_step_down_reason reason)
         [RAFT_STEP_DOWN_DISK] = "its disk was full",
         [RAFT_STEP_DOWN_DISK_HANGS] = "its disk did not respond",
         [RAFT_STEP_DOWN_REMOVED] = "it was no longer a voter",
+        [RAFT_STEP_DOWN_ABSTAINS] = "it was not allowed to lead",
     };
     if ((int)reason == RAFT_REASONS_OWN_TIME) {
         return "by its own clock, it had not heard from a majority in time";

@@ -195,6 +195,7 @@ static bool make_part(const struct raft_outages *outages, const struct raft_fail
     *part = (struct raft_outage){
         .cause = {.leader = outages->leader.id,
                   .loss = interruption->cause,
+                  .deposal = interruption->deposal,
                   .was_killed = outages->was_killed,
                   .no_majority_us = interruption->no_majority_us,
                   .absence = interruption->absence},

@@ -48,6 +48,7 @@ struct raft_outage_cause {
     raft_id leader;                    /* at the beginning */
     bool is_stall;                     /* the leader worked, but writes waited */
     enum raft_failover_cause loss;     /* else: what happened to it */
+    struct raft_deposal deposal;       /* if that is UNKNOWN */
     bool was_killed;                   /* it went down by SIGKILL */
     enum raft_shm_stall_reason reason; /* of a stall */
     uint32_t nodes_count;              /* to which that reason applies; 0 = not known */

@@ -156,14 +156,16 @@ void raft_conflict_text(const struct raft_conflict *conflict, char text[RAFT_CON
     text[0] = '\0';
 
     if (conflict->first != 0 && !conflict->is_exact) {
-        raft_text_format(text, RAFT_CONFLICT_TEXT, "at least %" PRIu64 " conflict",
-                         conflict->count);
+        raft_text_format(text, RAFT_CONFLICT_TEXT, "at least %" PRIu64 " %s", conflict->count,
+                         conflict->count == 1 ? "entry conflicts" : "entries conflict");
         return;
     }
 
-    if (conflict->first != 0) {
-        raft_text_format(text, RAFT_CONFLICT_TEXT, "%" PRIu64 " conflict %s %" PRIu64,
-                         conflict->count, conflict->count == 1 ? "at" : "from", conflict->first);
+    if (conflict->first != 0 && conflict->count == 1) {
+        raft_text_format(text, RAFT_CONFLICT_TEXT, "entry %" PRIu64 " conflicts", conflict->first);
+    } else if (conflict->first != 0) {
+        raft_text_format(text, RAFT_CONFLICT_TEXT, "entries %" PRIu64 "-%" PRIu64 " conflict",
+                         conflict->first, conflict->first + conflict->count - 1);
     }
     if (conflict->missing > 0) {
         raft_text_join(text, RAFT_CONFLICT_TEXT, ", ", "%" PRIu64 " missing", conflict->missing);

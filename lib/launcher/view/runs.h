@@ -54,7 +54,7 @@ struct raft_conflict raft_runs_compare(const struct raft_view *view, const struc
 
 enum { RAFT_CONFLICT_TEXT = 96 };
 
-/* Writes "4 conflict from 2496, 401 missing", or the part of it that applies. */
+/* Writes "entries 2496-2499 conflict, 401 missing", or the part of it that applies. */
 void raft_conflict_text(const struct raft_conflict *conflict, char text[RAFT_CONFLICT_TEXT]);
 
 #endif

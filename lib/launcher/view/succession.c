@@ -283,6 +283,10 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
     if (whole.cause == RAFT_FAILOVER_UNKNOWN && contact.cluster_us < whole.begin.cluster_us) {
         whole.begin = keep_in_term(succession, contact);
     }
+
+    if (whole.cause == RAFT_FAILOVER_UNKNOWN) {
+        whole.deposal = succession->deposal;
+    }
     return whole;
 }
 
@@ -409,12 +413,105 @@ static void update_majority(struct raft_succession *succession, const struct ste
     }
 }
 
+/* Notes why the leader gives up its role. Call it for its events until it has left. */
+static void note_deposal(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    struct raft_deposal *deposal = &succession->deposal;
+    bool sees_term = is_trace(event, RAFT_TRACE_TERM_SEEN);
+    raft_term term = sees_term ? event->trace.term : step->leader->state.term;
+
+    /* The node that tells the leader of a term need not be the one that has begun it. */
+    if (succession->challenger.id != 0 && succession->challenger.term == term) {
+        deposal->by = succession->challenger;
+    } else if (sees_term) {
+        deposal->by = (struct raft_leadership){(raft_id)event->trace.peer, term};
+    } else if (is_trace(event, RAFT_TRACE_STEPPED_DOWN) && !step->reading->is_inferred) {
+        deposal->step_down = 1 + (uint32_t)event->trace.step_down;
+    }
+}
+
+/* Counts the votes of a term as they were before this event. */
+static struct raft_reading_tally tally_votes(const struct step *step, raft_term term)
+{
+    const struct raft_reading *reading = step->reading;
+    struct raft_reading_tally tally = {.candidates = 0};
+    struct raft_reach reach;
+    if (!raft_reading_reach(reading, step->leader, &reach)) {
+        return tally;
+    }
+
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < reach.members.count; i++) {
+        const struct raft_member *member = &reach.members.members[i];
+        if ((member->flags & RAFT_MEMBER_VOTER) != 0) {
+            voters++;
+        }
+
+        uint32_t votes = 0;
+        for (uint32_t k = 0; k < reading->nodes_count; k++) {
+            const struct raft_reading_state *voter = &reading->nodes[k].before;
+            if (voter->vote_term == term && voter->vote == member->id) {
+                votes++;
+            }
+        }
+
+        if (votes > 0) {
+            tally.candidates++;
+        }
+        tally.given += votes;
+        tally.most = MAX(tally.most, votes);
+    }
+
+    tally.quorum = voters / 2 + 1;
+    return tally;
+}
+
+/* Follows the terms that the node of this event begins or leaves. */
+static void note_election(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_reading_node *node = raft_reading_find(step->reading, step->event->node);
+    if (node == NULL || succession->leader.term == 0) {
+        return;
+    }
+
+    bool is_highest = node->state.term > MAX(succession->leader.term, succession->challenger.term);
+    if (is_highest && node != step->leader && node->state.role == RAFT_READING_CANDIDATE) {
+        succession->challenger = (struct raft_leadership){node->id, node->state.term};
+    }
+
+    /* The elections of a node that is cut off delay nothing while the leader works. */
+    if (!succession->is_out) {
+        succession->working_term = MAX(succession->working_term, node->state.term);
+        succession->split_votes = 0;
+        return;
+    }
+
+    /* An election is over when the first of its voters votes in a later term. */
+    raft_term term = node->before.vote_term;
+    if (node->state.vote_term <= term ||
+        term <= MAX(succession->leader.term, succession->tallied_term)) {
+        return;
+    }
+
+    const struct raft_reading_tally tally = tally_votes(step, term);
+    if (tally.candidates > 1) {
+        succession->tallied_term = term;
+    }
+    if (raft_reading_is_split(&tally)) {
+        succession->split_votes++;
+    }
+}
+
 static void watch_leader(struct raft_succession *succession, const struct step *step)
 {
     count_no_majority(succession, step->now.cluster_us);
 
     const struct raft_succession before = *succession;
     if (step->event->node == succession->leader.id) {
+        if (!succession->has_left) {
+            note_deposal(succession, step);
+        }
         note_leader_event(succession, step);
     } else if (is_trace(step->event, RAFT_TRACE_TRANSFER_ASKED)) {
         succession->transferee = step->event->node;
@@ -434,6 +531,7 @@ static void watch_leader(struct raft_succession *succession, const struct step *
     succession->is_out = !works;
 
     update_majority(succession, step);
+    note_election(succession, step);
 }
 
 /* -- elections ----------------------------------------------------------------------------------*/
@@ -449,6 +547,28 @@ static void find_first_candidate(const struct raft_succession *succession,
             failover->has_candidate = true;
             failover->candidate_us = us;
         }
+    }
+}
+
+static void explain_election(const struct raft_succession *succession,
+                             struct raft_failover *failover)
+{
+    /* A leader may be replaced before it learns of the higher term. */
+    if (failover->cause == RAFT_FAILOVER_UNKNOWN && !succession->has_left &&
+        succession->challenger.id == failover->new_leader.id) {
+        failover->deposal.by = succession->challenger;
+    }
+
+    if (succession->leader.term == 0) {
+        return;
+    }
+
+    /* Without a majority, elections fail as a matter of course. */
+    uint64_t lost = raft_reading_count_lost_terms(
+        MAX(succession->leader.term, succession->working_term), failover->new_leader.term, true);
+    failover->split_votes = succession->split_votes;
+    if (failover->no_majority_us == 0 && lost > failover->split_votes) {
+        failover->failed_elections = lost - failover->split_votes;
     }
 }
 
@@ -484,6 +604,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     } else {
         failover.duration_us = measure_us(failover.begin.cluster_us, end.cluster_us);
         find_first_candidate(succession, &failover);
+        explain_election(succession, &failover);
     }
     return failover;
 }

@@ -56,6 +56,12 @@ struct raft_leadership {
     raft_term term; /* 0 = not known */
 };
 
+/* Why a leader has lost its role although no act has stopped it. All 0 = it is not known. */
+struct raft_deposal {
+    struct raft_leadership by; /* the node whose higher term has deposed it, and that term */
+    uint32_t step_down;        /* else 1 + the enum raft_step_down_reason that it has reported */
+};
+
 struct raft_failover {
     enum raft_failover_cause cause;
     enum raft_failover_timing timing;
@@ -68,6 +74,9 @@ struct raft_failover {
     uint64_t candidate_us;       /* until the first node became a candidate */
     uint64_t no_majority_us;     /* of the duration: too few nodes ran or reached each other */
     struct raft_absence absence; /* the longest one within that time */
+    struct raft_deposal deposal; /* if the cause is UNKNOWN */
+    uint64_t split_votes;        /* terms in which the votes were seen to be split */
+    uint64_t failed_elections;   /* other terms that began meanwhile and got no leader */
 };
 
 enum { RAFT_REPAIRS_MAX = 8 };
@@ -84,6 +93,11 @@ struct raft_succession {
     bool is_stalled;           /* it has reported that it commits nothing */
     struct raft_instant stall; /* since then */
     struct raft_failover interruption; /* while is_out */
+    struct raft_leadership challenger; /* the first candidate of the highest term */
+    struct raft_deposal deposal;
+    raft_term working_term; /* the highest one of any node while the leader still worked */
+    raft_term tallied_term; /* the last one whose votes were examined for a split */
+    uint64_t split_votes;   /* since the leader last worked */
     uint32_t repairs_count;
     struct raft_repair { /* an interruption that an act has ended; the leader may not be heard since
                           */

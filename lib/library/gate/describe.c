@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Describes messages as text, for traces, lists of held messages and breakpoints.
+ * Describes messages in a compact notation, and the other inputs and the hits of breakpoints.
  *
  * A message of a user's own program is a line of text (RAFT_PACKET_LINE) with a "meaning": the Raft
  * message that raftctl has read from it. Fields that it could not read are RAFT_UNREAD.
@@ -12,6 +12,7 @@
 #include "app/words.h"
 #include "base/text.h"
 #include "gate/internal.h"
+#include "gate/wording.h"
 #include "raft/known.h"
 
 typedef unsigned long long ull;
@@ -219,6 +220,22 @@ void raft_gate_call_text(const struct raft_gate_input *input, struct raft_gate_m
     }
 }
 
+/* Begins with the type as breakpoints name it, which scripts match: "append from n1". */
+static void describe_hit_packet(const struct raft_packet *packet, bool is_outgoing, char *text,
+                                size_t bytes)
+{
+    uint32_t content_at = raft_gate_describe(packet, is_outgoing, text, bytes);
+    const struct raft_message *message = raft_gate_meaning(packet);
+    if (message == NULL) {
+        return;
+    }
+
+    raft_wording_content(message, text + content_at, bytes - content_at);
+    if (raft_gate_type(packet) != RAFT_BREAK_HEARTBEAT) {
+        raft_text_append(text, bytes, " (%s)", raft_wording_name(message));
+    }
+}
+
 void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_packet *packet,
                         char *text, size_t bytes)
 {
@@ -243,7 +260,7 @@ void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_pack
     bool is_outgoing =
         moment->point == RAFT_POINT_BEFORE_SEND || moment->point == RAFT_POINT_AFTER_SEND;
     if (packet != NULL) {
-        raft_gate_describe(packet, is_outgoing, what, sizeof what);
+        describe_hit_packet(packet, is_outgoing, what, sizeof what);
     } else if (moment->type == RAFT_BREAK_REQUEST) {
         (void)snprintf(what, sizeof what, "a request of a client");
     } else if (moment->type == RAFT_BREAK_OTHER) {

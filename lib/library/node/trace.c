@@ -27,8 +27,9 @@ static const char *const endings[] = {
     [RAFT_TRACE_STEPPED_DOWN] = ": $d",
     [RAFT_TRACE_STALE_DROPPED] = ": $m of term $b from $n",
     [RAFT_TRACE_MALFORMED_DROPPED] = ": $m from $n",
-    [RAFT_TRACE_APPEND_REFUSED] = ": entry $a of $n does not fit -> try $b",
-    [RAFT_TRACE_APPEND_DENIED] = " $n at entry $a -> it may have $b",
+    [RAFT_TRACE_APPEND_REFUSED] =
+        ": no entry matches entry $a of $n; the logs may agree at entry $b",
+    [RAFT_TRACE_APPEND_DENIED] = " $n at entry $a; the logs may agree at entry $b",
     [RAFT_TRACE_TRUNCATED] = ": entries $a..$b removed",
     [RAFT_TRACE_COMMITTED] = " to $a",
     [RAFT_TRACE_PROBING] = ": $n from entry $a",
@@ -42,9 +43,8 @@ static const char *const endings[] = {
     [RAFT_TRACE_CAUGHT_UP] = ": $n in $a ms",
     [RAFT_TRACE_SPACE_GONE] = "",
     [RAFT_TRACE_SPACE_BACK] = "",
-    [RAFT_TRACE_SNAPSHOT_TAKEN] = " of entry $a -> the log begins at $b",
-    [RAFT_TRACE_SNAPSHOT_INSTALLED] = " of entry $a: the log ended at $b",
-    [RAFT_TRACE_SNAPSHOT_OFFERED] = " to $n: entry $b is gone -> all up to $a",
+    [RAFT_TRACE_SNAPSHOT_TAKEN] = " up to entry $a; the log begins at entry $b",
+    [RAFT_TRACE_SNAPSHOT_INSTALLED] = " up to entry $a; the log had ended at entry $b",
     [RAFT_TRACE_FORCED] = ": $r of term $b",
     [RAFT_TRACE_FORGOTTEN] = ": $n had up to entry $b -> $a",
     [RAFT_TRACE_EDITED] = " -> term $a, last entry $b",
@@ -126,6 +126,12 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     if (code == RAFT_TRACE_WON && a == 0 && peer != 0) {
         (void)snprintf(text, bytes,
                        "acts as leader, but was not seen to ask for votes in this term");
+        return;
+    }
+
+    if (code == RAFT_TRACE_SNAPSHOT_OFFERED) {
+        (void)snprintf(text, bytes, "sends n%u a snapshot, because it no longer has entry %" PRIu64,
+                       peer, b);
         return;
     }
 

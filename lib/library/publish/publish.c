@@ -5,7 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/kind.h"
+#include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
+#include "shm/refusals.h"
 #include "shm/timers.h"
 
 static void copy_peers(struct raft_shm_node *record, const struct raft_node_status *status)
@@ -103,6 +106,26 @@ static void describe_withdrawal(enum raft_step_down_reason reason, struct raft_s
     (void)snprintf(event->text, sizeof event->text, "stopped campaigning: %s", why);
 }
 
+static void explain_refusal(const struct raft_node *node, raft_time now,
+                            struct raft_shm_event *event)
+{
+    struct raft_node_status status;
+    raft_node_status(node, &status);
+    if (event->trace.refusal == RAFT_VOTE_REASON_LEADER) {
+        raft_shm_add_heard(event, now, status.core.heard);
+    }
+
+    const struct raft_message *request = &node->vote_request;
+    const struct raft_vote_facts facts = {
+        .term = request->term,
+        .candidate_log = {request->vote.last_index, request->vote.last_term},
+        .voter_log = {status.core.last, status.core.last_term},
+        .voted_for = status.core.vote,
+        .leads = status.core.role == RAFT_ROLE_LEADER};
+    event->node = status.core.id;
+    raft_shm_set_vote_facts(event, &facts);
+}
+
 struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
                                          const struct raft_node *node)
 {
@@ -121,9 +144,6 @@ struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
 
     if (code == RAFT_TRACE_TIMEOUT) {
         second = trace->is_commanded; /* only for the sentence */
-    } else if (code == RAFT_TRACE_VOTE_REFUSED && first == RAFT_VOTE_REASON_LEADER) {
-        raft_node_status(node, &status);
-        raft_shm_add_heard(&event, trace->now, status.core.heard);
     } else if (code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED) {
         raft_node_status(node, &status);
         if (status.core.config_index == event.trace.index) { /* It may have changed again. */
@@ -136,6 +156,8 @@ struct raft_shm_event raft_publish_trace(const struct raft_publish_trace *trace,
 
     if (code == RAFT_TRACE_STEPPED_DOWN && trace->is_candidate) {
         describe_withdrawal((enum raft_step_down_reason)first, &event);
+    } else if (code == RAFT_TRACE_VOTE_REFUSED && raft_refusal_has_reason(first)) {
+        explain_refusal(node, trace->now, &event);
     } else {
         raft_node_trace_text(code, trace->peer, first, second, event.text, sizeof event.text);
     }

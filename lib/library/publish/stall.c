@@ -127,8 +127,7 @@ static void begin_stall(struct raft_stall *stall, const struct raft_stall_sample
         .stall = {.kind = RAFT_SHM_CAUSE_WAITS, .waited_us = waited_us, .term = stall->term},
         .data.change = RAFT_SHM_CHANGE_STALLED};
     raft_text_format(event->text, sizeof event->text,
-                     "as a leader it has committed nothing for %" PRIu64 " s",
-                     waited_us / US_PER_S);
+                     "unable to commit new entries for %" PRIu64 " s", waited_us / US_PER_S);
     add_reason(sample, event);
 
     stall->is_stalled = true;

@@ -3,6 +3,7 @@
  * dropping the messages that a link delays is a step too. */
 #include "server/step.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +11,31 @@
 #include "base/text.h"
 #include "comms/delayed.h"
 #include "control/control.h"
+#include "gate/wording.h"
+#include "publish/publish.h"
 #include "raft/known.h"
+
+#define OUTCOME(...) raft_text_format(step->outcome, sizeof step->outcome, __VA_ARGS__)
+
+static void add_compact(struct raft_json *list, const char *prefix,
+                        const struct raft_message *message)
+{
+    const struct raft_packet packet = {
+        .kind = RAFT_PACKET_MESSAGE, .to = message->to, .message = *message};
+    char text[2 * RAFT_GATE_TEXT];
+    raft_text_format(text, RAFT_GATE_TEXT, "%s", prefix);
+    raft_gate_describe(&packet, true, text + strlen(text), RAFT_GATE_TEXT);
+    raft_json_add_string(list, NULL, text);
+}
+
+static void add_remark(struct raft_step *step, const char *prefix,
+                       const struct raft_message *message)
+{
+    char text[2 * RAFT_GATE_TEXT];
+    raft_text_format(text, RAFT_GATE_TEXT, "%s", prefix);
+    raft_wording_message(message, true, message->to, text + strlen(text), RAFT_GATE_TEXT);
+    raft_json_add_string(step->remarks, NULL, text);
+}
 
 /* Adds an outgoing message to `sent`. last_to and last_type let note_stopped() recognize it. */
 static void note_message(void *context, bool outgoing, const struct raft_message *message)
@@ -20,7 +45,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     if (outgoing && step->sent_count < RAFT_STEP_SENT_MAX) {
         const struct raft_packet packet = {
             .kind = RAFT_PACKET_MESSAGE, .to = message->to, .message = *message};
-        raft_gate_describe(&packet, true, step->sent[step->sent_count++], RAFT_GATE_TEXT);
+        step->sent[step->sent_count++] = *message;
         step->last_to = message->to;
         step->last_type = raft_gate_type(&packet);
     }
@@ -36,10 +61,77 @@ static void note_stopped(void *context, const struct raft_packet *packet, bool h
         step->fate = verb;
     } else if (step->last_to != 0 && step->last_to == packet->to &&
                step->last_type == raft_gate_type(packet)) {
-        char text[sizeof step->text];
-        (void)snprintf(text, sizeof text, "%s %s", verb, step->sent[--step->sent_count]);
-        raft_json_add_string(step->notes, NULL, text);
+        char prefix[16];
+        raft_text_format(prefix, sizeof prefix, "%s ", verb);
+        step->sent_count--;
+        add_compact(step->notes, prefix, &step->sent[step->sent_count]);
+        add_remark(step, prefix, &step->sent[step->sent_count]);
         step->last_to = 0;
+    }
+}
+
+static void note_refusal(struct raft_step *step, const struct raft_publish_trace *trace)
+{
+    const struct raft_shm_event event = raft_publish_trace(trace, step->server->node);
+    struct raft_refused_vote refusal;
+
+    if (raft_shm_read_refusal(&event, &refusal)) {
+        raft_refused_vote_sentence(&refusal, step->outcome, sizeof step->outcome);
+    } else {
+        OUTCOME("refuses to vote for n%u", trace->peer);
+    }
+}
+
+/* A later decision follows from the earlier ones, so it replaces them as the outcome. */
+static void note_outcome(struct raft_step *step, const struct raft_publish_trace *trace)
+{
+    const char *timeout = step->has_timed_out ? "times out and " : "";
+    const char *pre = trace->second != 0 ? "pre-" : "";
+
+    switch ((int)trace->code) {
+    case RAFT_TRACE_TIMEOUT:
+        step->has_timed_out = !step->is_commanded;
+        break;
+    case RAFT_TRACE_PRE_VOTE_STARTED:
+        OUTCOME("%sasks for pre-votes for term %" PRIu64, timeout, trace->first);
+        break;
+    case RAFT_TRACE_ELECTION_STARTED:
+        OUTCOME("%sbegins an election for term %" PRIu64, timeout, trace->first);
+        break;
+    case RAFT_TRACE_VOTE_GRANTED:
+        OUTCOME("%s for n%u in term %" PRIu64, trace->second != 0 ? "would vote" : "votes",
+                trace->peer, trace->first);
+        break;
+    case RAFT_TRACE_VOTE_REFUSED:
+        note_refusal(step, trace);
+        break;
+    case RAFT_TRACE_VOTE_RECEIVED:
+        OUTCOME("receives n%u's %svote, and has %" PRIu64 " so far", trace->peer, pre,
+                trace->first);
+        break;
+    case RAFT_TRACE_VOTE_DENIED:
+        OUTCOME("learns that n%u has refused its %svote", trace->peer, pre);
+        break;
+    case RAFT_TRACE_WON:
+        OUTCOME("becomes the leader");
+        break;
+    case RAFT_TRACE_STEPPED_DOWN:
+        OUTCOME("becomes a follower");
+        break;
+    case RAFT_TRACE_APPEND_REFUSED:
+        OUTCOME("rejects AppendEntries from n%u", trace->peer);
+        break;
+    case RAFT_TRACE_COMMITTED:
+        if (step->before.core.role == RAFT_ROLE_LEADER) {
+            OUTCOME("commits its log up to entry %" PRIu64, trace->first);
+        }
+        break;
+    case RAFT_TRACE_SNAPSHOT_OFFERED:
+        raft_node_trace_text(trace->code, trace->peer, trace->first, trace->second, step->outcome,
+                             sizeof step->outcome);
+        break;
+    default:
+        break;
     }
 }
 
@@ -52,7 +144,17 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
         char text[RAFT_GATE_TEXT];
         raft_node_trace_text(code, peer, a, b, text, sizeof text);
         raft_json_add_string(step->notes, NULL, text);
+        if (code == RAFT_TRACE_TRUNCATED) {
+            raft_json_add_string(step->remarks, NULL, text);
+        }
     }
+
+    const struct raft_publish_trace trace = {.code = code,
+                                             .peer = peer,
+                                             .first = a,
+                                             .second = b,
+                                             .now = raft_shm_now(step->server->options.shm)};
+    note_outcome(step, &trace);
 }
 
 struct raft_step *raft_step_begin(struct raft_server *server)
@@ -60,6 +162,7 @@ struct raft_step *raft_step_begin(struct raft_server *server)
     struct raft_step *step = raft_calloc(1, sizeof *step);
     step->server = server;
     step->notes = raft_json_array();
+    step->remarks = raft_json_array();
     step->observer =
         (struct raft_node_observer){.context = step, .trace = note_trace, .message = note_message};
 
@@ -124,6 +227,43 @@ static struct raft_json *render_changes(const struct raft_step *step)
     return changes;
 }
 
+/* The outcome of a timer without a decision is what the node sends. */
+static void summarize_sent(struct raft_step *step)
+{
+    const char *name = raft_wording_name(&step->sent[0]);
+    raft_id ids[RAFT_NODES_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < step->sent_count && count < RAFT_NODES_MAX; i++) {
+        if (strcmp(raft_wording_name(&step->sent[i]), name) == 0) {
+            ids[count++] = step->sent[i].to;
+        }
+    }
+
+    OUTCOME("sends its %s to %s", name,
+            raft_text_nodes(ids, count, UINT64_MAX, RAFT_NODES_SENTENCE).text);
+}
+
+static void add_words(struct raft_step *step, struct raft_json *words)
+{
+    if (step->outcome[0] == '\0' && step->sent_count > 0 && strcmp(step->kind, "timer") == 0) {
+        summarize_sent(step);
+    }
+
+    if (step->outcome[0] != '\0') {
+        raft_json_add_string(words, "sentence", step->outcome);
+        raft_json_add_string(words, "cause", step->cause);
+    } else {
+        raft_json_add_string(words, "sentence", step->cause[0] != '\0' ? step->cause : step->text);
+    }
+
+    for (uint32_t i = 0; i < step->sent_count; i++) {
+        add_remark(step, "sends ", &step->sent[i]);
+    }
+    raft_json_add(words, "remarks", step->remarks);
+    step->remarks = NULL;
+}
+
 struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
 {
     struct raft_server *server = step->server;
@@ -138,9 +278,13 @@ struct raft_json *raft_step_end(struct raft_step *step, uint64_t seq)
     step->notes = NULL;
 
     struct raft_json *sent = raft_json_add_array(answer, "sent");
+    struct raft_json *receivers = raft_json_add_array(answer, "receivers");
     for (uint32_t i = 0; i < step->sent_count; i++) {
-        raft_json_add_string(sent, NULL, step->sent[i]);
+        add_compact(sent, "", &step->sent[i]);
+        raft_json_add_count(receivers, NULL, step->sent[i].to);
     }
+
+    add_words(step, raft_json_add_object(answer, "words"));
 
     server->publisher.is_dirty = true;
     raft_step_cancel(step);
@@ -152,6 +296,7 @@ void raft_step_cancel(struct raft_step *step)
     raft_node_unobserve(step->server->node, &step->observer);
     raft_gate_listen(step->server->gate, NULL, NULL);
     raft_json_free(&step->notes);
+    raft_json_free(&step->remarks);
     free(step);
 }
 
@@ -193,7 +338,9 @@ struct raft_json *raft_step_send_delayed(struct raft_server *server)
     char note[RAFT_GATE_TEXT];
 
     raft_comms_fault_run(server->comms);
-    describe_delayed(note, sizeof note, "sent", before - raft_step_count_delayed(server));
+    uint32_t count = before - raft_step_count_delayed(server);
+    describe_delayed(step->outcome, sizeof step->outcome, "sends", count);
+    describe_delayed(note, sizeof note, "sent", count);
     raft_json_add_string(step->notes, NULL, note);
 
     step->kind = "timer";

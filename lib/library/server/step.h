@@ -1,20 +1,27 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records the effects of one input of a frozen node, for `raftctl step`: the changes of its state
- * and the messages that it sends.
+ * and the messages that it sends. The answer describes them twice: in compact notation for
+ * scripts, and under "words" in sentences for people.
  */
 #ifndef RAFT_SERVER_STEP_H
 #define RAFT_SERVER_STEP_H
 
 #include "server/internal.h"
+#include "shm/refusals.h"
 
 enum { RAFT_STEP_SENT_MAX = 2 * RAFT_NODES_MAX };
 
 struct raft_step {
     struct raft_server *server;
-    const char *kind;               /* "message", "write", "request", "timer", "command" */
-    char text[RAFT_GATE_TEXT + 32]; /* "processed append from n1: .." */
-    char content[RAFT_GATE_TEXT];   /* of the input: "put a b" */
+    const char *kind;                     /* "message", "write", "request", "timer", "command" */
+    char text[RAFT_GATE_TEXT + 32];       /* "processed append from n1: .." */
+    char content[RAFT_GATE_TEXT];         /* of the input: "put a b" */
+    char cause[RAFT_GATE_TEXT + 32];      /* the input in words: "receives PreVote from n1: .." */
+    char outcome[RAFT_REFUSED_VOTE_TEXT]; /* what the node has decided: "votes for n1 in term 2" */
+    struct raft_json *remarks;      /* in words: removed entries, and messages that were stopped */
+    bool has_timed_out;             /* its election timer has expired */
+    bool is_commanded;              /* by `campaign` */
     struct raft_node_status before; /* the node's state before the input */
     struct raft_node_observer observer;
     bool has_campaigned;     /* an election began */
@@ -23,7 +30,7 @@ struct raft_step {
     raft_id last_to;  /* the receiver of the last message in `sent`; 0 = it cannot be taken back */
     uint32_t last_type; /* its raft_gate_type() */
     uint32_t sent_count;
-    char sent[RAFT_STEP_SENT_MAX][RAFT_GATE_TEXT];
+    struct raft_message sent[RAFT_STEP_SENT_MAX]; /* their entries must not be read */
 };
 
 struct raft_step *raft_step_begin(struct raft_server *server);

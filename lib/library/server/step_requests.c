@@ -16,7 +16,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "control/control.h"
+#include "gate/wording.h"
 #include "raft/known.h"
 #include "server/mailbox.h"
 #include "server/step.h"
@@ -86,6 +88,14 @@ static struct raft_json *render_message(const struct raft_gate_message *message)
     raft_json_add_string(row, "text", message->text);
     raft_json_add_count(row, "content_at", message->content_at);
     raft_json_add_count(row, "message_id", (uint32_t)message->raft.id); /* its low bits */
+
+    if (message->raft.type != 0) {
+        char summary[RAFT_GATE_TEXT];
+        raft_wording_content(&message->raft, summary, sizeof summary);
+        raft_json_add_string(row, "title", raft_wording_name(&message->raft));
+        raft_json_add_string(row, "summary", summary);
+    }
+
     add_fields(row, &message->raft);
     return row;
 }
@@ -161,16 +171,18 @@ struct raft_json *raft_server_answer_held(struct raft_server *server,
 
 /* -- step ---------------------------------------------------------------------------------------*/
 
-/* For each kind of input: its name in requests and answers, and the verb that reports its step. */
+/* For each kind of input: its name in requests and answers, and the verbs that report its step
+ * in compact notation and in words. */
 static const struct {
     const char *name;
     const char *done;
+    const char *does;
 } kinds[RAFT_GATE_KINDS] = {
-    [RAFT_GATE_OUTGOING] = {"message", "sent"},
-    [RAFT_GATE_OUTCOME] = {"write", "was told that"},
-    [RAFT_GATE_MESSAGE] = {"message", "processed"},
-    [RAFT_GATE_REQUEST] = {"request", "processed"},
-    [RAFT_GATE_TIMER] = {"timer", "ran its"},
+    [RAFT_GATE_OUTGOING] = {"message", "sent", "sends"},
+    [RAFT_GATE_OUTCOME] = {"write", "was told that", "learns that"},
+    [RAFT_GATE_MESSAGE] = {"message", "processed", "receives"},
+    [RAFT_GATE_REQUEST] = {"request", "processed", "receives"},
+    [RAFT_GATE_TIMER] = {"timer", "ran its", "wakes up for its"},
 };
 
 /* Describes what the gate has done with the input. */
@@ -178,18 +190,27 @@ static void describe_step(struct raft_step *step, const struct raft_gate_message
                           enum raft_gate_action action)
 {
     const char *verb = kinds[input->kind].done;
+    const char *plain_verb = kinds[input->kind].does;
     if (action == RAFT_GATE_LOSE) {
-        verb = "lost";
+        verb = plain_verb = "lost";
     } else if (step->fate != NULL) { /* The gate has then lost, held or delayed it. */
-        verb = step->fate;
+        verb = plain_verb = step->fate;
     } else if (input->kind == RAFT_GATE_OUTGOING && input->type == 0) {
         verb = "went on:"; /* no message, but a write or an entry to apply */
+        plain_verb = "continues:";
+    } else if (input->kind == RAFT_GATE_TIMER && (step->before.unknown & RAFT_KNOWN_TIMER) != 0) {
+        plain_verb = "runs its"; /* A user's program shows no timers, only a clock. */
     }
 
     step->kind = kinds[input->kind].name;
     (void)snprintf(step->content, sizeof step->content, "%s", input->text + input->content_at);
     (void)snprintf(step->text, sizeof step->text, "%s %s%s", verb,
                    action == RAFT_GATE_COPY ? "a copy of " : "", input->text);
+
+    char words[RAFT_GATE_TEXT];
+    raft_wording_input(input, words);
+    raft_text_format(step->cause, sizeof step->cause, "%s %s%s", plain_verb,
+                     action == RAFT_GATE_COPY ? "a copy of " : "", words);
 }
 
 /* Sets the clock of a frozen cluster forward to the timer. Returns false if it is not due, because
@@ -367,6 +388,7 @@ struct raft_json *raft_server_answer_campaign(struct raft_server *server,
 
     struct raft_step *step = raft_step_begin(server);
     raft_gate_allow(server->gate);
+    step->is_commanded = true;
     server->publisher.is_commanded = true; /* Its events say that a command is the cause. */
     raft_node_campaign(server->node);
     server->publisher.is_commanded = false;
@@ -441,7 +463,7 @@ static const char *read_edit(const struct raft_json *request, raft_term present,
     return is_empty ? "there is nothing to change" : NULL;
 }
 
-/* Writes "edited by hand: term 5, vote n3, log up to 4^2". */
+/* Writes "edited by hand: term 5, vote n3, log up to entry 4 of term 2". */
 static void publish_edit(struct raft_server *server)
 {
     struct raft_node_status now;
@@ -454,10 +476,10 @@ static void publish_edit(struct raft_server *server)
     if (now.core.vote != 0) {
         (void)snprintf(vote, sizeof vote, "vote n%u", now.core.vote);
     }
-    (void)snprintf(event.text, sizeof event.text,
-                   "edited by hand: term %llu, %s, log up to %llu^%llu",
-                   (unsigned long long)now.core.term, vote, (unsigned long long)now.core.last,
-                   (unsigned long long)now.core.last_term);
+    raft_text_format(event.text, sizeof event.text,
+                     "edited by hand: term %llu, %s, log up to entry %llu of term %llu",
+                     (unsigned long long)now.core.term, vote, (unsigned long long)now.core.last,
+                     (unsigned long long)now.core.last_term);
     (void)raft_server_publish_event(&server->publisher, &event);
 }
 

@@ -228,7 +228,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
             "them, stop it immediately and see --recover in raftctl help troubleshooting.");
     } else if (is_commit_late && (record->unknown & RAFT_KNOWN_COMMIT) == 0) {
         cause->kind = RAFT_SHM_CAUSE_WAITS;
-        write_text(cause->text, "as a leader it has committed nothing for %" PRIu64 " s",
+        write_text(cause->text, "unable to commit new entries for %" PRIu64 " s",
                    (now - record->waiting) / US_PER_S);
     } else if (record->lost != 0) {
         cause->kind = RAFT_SHM_CAUSE_REPAIRS;

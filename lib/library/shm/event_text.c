@@ -168,6 +168,19 @@ static void describe_member(const struct raft_shm_event *event, char *text, size
         was != 0 ? raft_shm_member_name(was) : "new");
 }
 
+void raft_shm_simplify_links(char *text)
+{
+    while ((text = strstr(text, "-*")) != NULL) {
+        memmove(text, text + 2, strlen(text + 2) + 1);
+    }
+}
+
+/* The other kinds are words that the user has typed, such as "isolate". */
+static const char *name_fault(const struct raft_shm_event_data *data)
+{
+    return strcmp(data->kind, "groups") == 0 ? "partition" : data->kind;
+}
+
 /* Adds nothing for a change without its own sentence. The caller then uses the stored text. */
 static void describe_change(const struct raft_shm_event *event, char *text, size_t bytes)
 {
@@ -176,12 +189,14 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
     if (data->change == RAFT_SHM_CHANGE_MEMBER) {
         describe_member(event, text, bytes);
     } else if (data->change == RAFT_SHM_CHANGE_EXTENDED) {
-        SAY("f%" PRIu64 " %s n%u too: %s %s", event->fault.id, words, event->node, data->kind,
+        SAY("f%" PRIu64 " %s n%u too: %s %s", event->fault.id, words, event->node, name_fault(data),
             data->detail);
+        raft_shm_simplify_links(text);
     } else if (event->type == RAFT_SHM_EVENT_FAULT) {
         SAY("f%" PRIu64 " %s", event->fault.id, words);
         if (data->detail[0] != '\0') {
-            SAY(": %s %s", data->kind, data->detail);
+            SAY(": %s %s", name_fault(data), data->detail);
+            raft_shm_simplify_links(text);
         }
     } else if (event->type == RAFT_SHM_EVENT_BREAK) {
         bool is_hit = data->change == RAFT_SHM_CHANGE_HIT;

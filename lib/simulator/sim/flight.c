@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "gate/gate.h"
+#include "gate/wording.h"
 #include "sim/internal.h"
 
 static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
@@ -166,7 +167,7 @@ static void describe_arrival(const struct raft_sim_datagram *datagram, char *tex
     char receiver[16] = "a client";
 
     if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
-        raft_gate_describe(&packet, false, content, sizeof content);
+        raft_wording_packet(&packet, false, content, sizeof content);
     }
     if (datagram->header.to != 0) {
         (void)snprintf(receiver, sizeof receiver, "n%u", datagram->header.to);

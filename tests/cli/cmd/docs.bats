@@ -153,14 +153,14 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-time(7)" {
-  LUCKY='colour blue|finished write|in +append' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
+  LUCKY='colour blue|finished write|in +AppendEntries' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
   assert_line --regexp '^n3 +0  1 2$'
-  assert_line "  vote refused to n1: voted for another"
+  assert_line --partial "refuses to vote for n1: it has voted for"
   assert_line "  log truncated: entry 2 removed"
   assert_line --regexp '^n1 +[0-9]  1 3 5$'
   assert_line --regexp '^n5 +[a-z]+ +candidate '
   assert_equal "$(grep -cE '^n[1-7].* 11  1 1 1 4 4 5 5 6 6 6 8$' printed)" 7
-  assert_output --regexp 'try-break.*lost vote from'
+  assert_output --regexp 'try-break.*lost PreVote from'
 }
 
 @test "page: raftctl-story(7)" {

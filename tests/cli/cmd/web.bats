@@ -170,7 +170,7 @@ PYTHON
   act '{"word": "write"}' > /dev/null 4>&- &
   raftctl wait "frozen" > /dev/null
   until raftctl held | grep -q "put written"; do poll_pause; done
-  until raftctl held | grep -q "append from"; do raftctl step > /dev/null; done
+  until raftctl held | grep -q "AppendEntries from"; do raftctl step > /dev/null; done
   for ((delivered = 0; ; delivered++)); do # The steps may have delivered the first ones.
     run -0 wait_for_line '"held"' "$delivered"
     number=$(python3 -c 'import json,sys; print(json.loads(sys.argv[1])[2])' "$output")

@@ -14,7 +14,7 @@ teardown() { cluster_down; }
   raftctl put colour blue 3>&- &
   run -0 raftctl wait "frozen all"
   run -0 raftctl held "$node"
-  assert_line --partial "append from $(leader)"
+  assert_line --partial "AppendEntries from $(leader)"
   raftctl thaw
   wait $!
   # --once: it is removed.

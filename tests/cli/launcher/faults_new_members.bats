@@ -41,7 +41,7 @@ make_leader() {
   must_put colour red
   commit=$(raftctl status n4 -o commit)
   run -0 raftctl events
-  assert_line --partial "f1 holds for n4 too: groups"
+  assert_line --partial "f1 holds for n4 too: partition"
   run -0 raftctl faults
   assert_line --regexp "^f1 +groups +(n. )*\| n. n. n4 |^f1 +groups +n. n. n4 \| $alone "
   run -0 raftctl faults -v
@@ -97,7 +97,7 @@ make_leader() {
   run -0 raftctl member replace "$old"
   run -0 raftctl events
   assert_line --partial "f1 ended with its node: cut $old-$other"
-  assert_line --partial "f2 ended with its node: link $old-*"
+  assert_line --partial "f2 ended with its node: link $old delay"
   run -0 raftctl member add
   assert_equal "$(links n4)$(links n5)" ""
   run -0 raftctl assert healed

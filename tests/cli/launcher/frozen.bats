@@ -48,7 +48,7 @@ begin_put() {
   refute_output --partial request
   assert_equal "$(raftctl held "$leader" --json | json "['nodes'][0]['http'][0]['path']")" /kv/colour
   run -0 raftctl step --all "$leader"
-  assert_line "$leader processed command of a client: put colour blue"
+  assert_line "$leader receives command of a client: put colour blue"
   raftctl thaw
   wait "$client"
 }
@@ -87,9 +87,9 @@ begin_put() {
   must_put colour blue
   wait_for converged
   run -0 raftctl held "$node"
-  assert_line --regexp "^$node\.[0-9]+ +in +append from $(leader): "
-  run -0 raftctl held deliver "$(raftctl held "$node" | awk '/ append / { print $1 }')"
-  assert_line --partial "$node processed append from"
+  assert_line --regexp "^$node\.[0-9]+ +in +AppendEntries from $(leader): "
+  run -0 raftctl held deliver "$(raftctl held "$node" | awk '/ AppendEntries from / { print $1 }')"
+  assert_line --partial "$node receives AppendEntries from"
   assert_equal "$(raftctl get colour --at "$node" --stale)" blue
 }
 

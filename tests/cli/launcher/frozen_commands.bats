@@ -59,7 +59,7 @@ teardown() { cluster_down; }
   for pid in "${pids[@]}"; do wait "$pid"; done
   for node in n2 n3 n4 n5; do
     run -0 head -n 1 "$RAFTCTL_HOME/$node"
-    assert_output --partial "$node processed vote from n1"
+    assert_output --regexp "$node (votes|would vote) for n1"
   done
   run -0 raftctl step --until leader=n1
 }

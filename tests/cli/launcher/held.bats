@@ -15,7 +15,7 @@ prepare() {
 @test "held lists what waits" {
   prepare
   run -0 raftctl held
-  assert_line --regexp '^n2\.1 +in +vote from n1: term 1 pre'
+  assert_line --regexp '^n2\.1 +in +PreVote from n1: for term 1'
   assert_line --regexp '^n3 +- +election timer in [0-9.]+ ms$'
   assert_line --regexp '^n1 +- +resend timer in [0-9.]+ ms$'
   assert_line --regexp '^n1 +- +election timer in [0-9.]+ ms$'
@@ -25,7 +25,7 @@ prepare() {
   assert_equal "$(json "['nodes'][1]['held'][0]['type']" <<< "$output")" vote
   name=$(json "['nodes'][1]['held'][0]['name']" <<< "$output")
   run -0 raftctl held deliver "$name"
-  assert_line --partial "n2 processed vote from n1"
+  assert_line --partial "n2 would vote for n1"
 }
 
 @test "held and step know the messages that a link delays" {
@@ -36,9 +36,9 @@ prepare() {
   run -0 raftctl held
   assert_line --regexp '^n1 +out +2 messages that a link delays$'
   run -0 raftctl step n1
-  assert_line "  sent 2 messages that a link had delayed"
+  assert_line --partial " sends 2 messages that a link had delayed"
   run -0 raftctl held deliver n2.1
-  assert_line --partial "sent vote_reply to n1"
+  assert_line --partial "sends PreVote reply to n1"
   run -0 raftctl held drop all
   assert_line "n2 lost 1 message that a link had delayed"
   run -0 raftctl held
@@ -48,17 +48,17 @@ prepare() {
 @test "held messages are delivered in any order, dropped and copied" {
   prepare
   run -0 raftctl held drop n2.1
-  assert_line --index 0 --partial "n2 lost vote from n1"
+  assert_line --index 0 --partial "n2 lost PreVote from n1"
   run -0 raftctl events --json
   assert_output --partial '"change":"dropped"'
   run -0 raftctl held copy n3.1
-  assert_line --index 0 --partial "n3 processed a copy of vote from n1"
+  assert_line --index 1 --partial "receives a copy of PreVote from n1"
   run -0 raftctl held deliver n3.1
-  assert_line --index 0 --partial "n3 processed vote from n1"
+  assert_line --index 0 --partial "n3 would vote for n1"
   run -0 raftctl held n2,n3
-  refute_output --partial "vote from"
+  refute_output --partial "Vote from"
   run -0 raftctl held n1
-  assert_equal "$(grep -c "vote_reply from n3" <<< "$output")" 2
+  assert_equal "$(grep -c "PreVote reply from n3" <<< "$output")" 2
 }
 
 @test "held drop all loses what is on its way" {

@@ -184,7 +184,7 @@ total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1")))
 @test "link --for ends by itself, and a restarted node still has its bad links" {
   cluster_up 3
   seq=$(seq_of link n3 delay=1ms --for 300ms)
-  run -0 raftctl wait "event fault .*ended by itself: link n3-\* delay=1ms" --after "$seq"
+  run -0 raftctl wait "event fault .*ended by itself: link n3 delay=1ms" --after "$seq"
   run -0 raftctl assert healed
   raftctl link n3 loss=100%
   run -0 raftctl restart n3

@@ -9,12 +9,38 @@ teardown() { cluster_down; }
 @test "step processes one input and prints what has changed" {
   raftctl up 3 --frozen -d
   run -0 raftctl step
-  assert_line --index 0 --regexp '^n[1-3] ran its election timer$'
+  assert_line --index 0 --regexp '^n[1-3] times out and asks for pre-votes for term 1$'
   assert_line "  role follower -> candidate"
-  assert_line --regexp '^  sent vote to n[1-3]: term 1 pre'
+  assert_line --regexp '^  sends PreVote to n[1-3]: for term 1'
   run -0 raftctl step
-  assert_line --index 0 --regexp '^n[1-3] processed vote from n[1-3]: term 1 pre'
+  assert_line --index 0 --regexp '^n[1-3] would vote for n[1-3] in term 1'
   run -0 raftctl assert no-leader "frozen all"
+}
+
+@test "step --change skips the requests that reach nobody" {
+  raftctl up 3 --paper --frozen -d
+  raftctl kill n3
+  raftctl partition cut n1-n2
+  raftctl campaign n1
+  raftctl step --all
+  run -0 raftctl step n1 --change
+  assert_line --partial "begins an election for term 2"
+}
+
+@test "a refusal compares the logs in step, in events and in the record of the run" {
+  raftctl up 3 --paper --frozen -d
+  raftctl poke n1 term=2 log=1,1,1
+  raftctl poke n2 term=2 log=1,2
+  raftctl step --all
+  raftctl campaign n1
+  local logs="log ends at entry 3 of term 1, its own at entry 2 of term 2"
+  run -0 raftctl step n1,n2 --all
+  assert_line "n2 refuses to vote for n1: n1's $logs"
+  run -0 raftctl events
+  assert_line --partial "vote refused to n1: its log is behind; n1's log ends at entry 3 of term 1"
+  raftctl down
+  raftctl report --previous "$BATS_TEST_TMPDIR/run.html"
+  grep -q "$logs" "$BATS_TEST_TMPDIR/run.html"
 }
 
 @test "step --until stops when the condition is true" {
@@ -34,9 +60,9 @@ teardown() { cluster_down; }
 @test "step of one node, of several steps, and as JSON" {
   raftctl up 3 --frozen -d
   run -0 raftctl step n2
-  assert_line --index 0 "n2 ran its election timer"
+  assert_line --index 0 "n2 times out and asks for pre-votes for term 1"
   run -0 raftctl step n3
-  assert_line --index 0 --partial "n3 processed vote from n2"
+  assert_line --index 0 --partial "n3 would vote for n2"
   run -0 raftctl step n1 --json
   assert_equal "$(json '["node"], value["input"]["text"][:22], len(value["sent"])' <<< "$output")" "('n1', 'processed vote from n2', 1)"
   run -0 raftctl step -n 3 --json
@@ -82,7 +108,7 @@ teardown() { cluster_down; }
   until [[ $(raftctl held "$leader") == *"put colour blue"* ]]; do poll_pause; done
   run -0 raftctl step --message
   assert_line --index 0 --regexp "^passed [0-9]+ inputs? of clients: put colour blue at $leader\$"
-  assert_line --index 1 --regexp "^n[1-3] processed append from $leader: "
+  assert_line --index 1 --regexp "^n[1-3] receives AppendEntries from $leader: "
   raftctl thaw
   wait $!
   run -2 raftctl step --message --all
@@ -121,19 +147,19 @@ END
   raftctl break add before-send --then delay=1us
   raftctl step
   run -0 raftctl step --count 4
-  assert_line --regexp '^n[1-3] sent vote to '
+  assert_line --regexp '^n[1-3] sends PreVote to '
 }
 
 @test "step tells what a breakpoint has done with a message" {
   raftctl up 3 --frozen -d
   raftctl break add before-send --type vote --peer n2 --then hold
   run -0 raftctl step n1
-  assert_line --partial "  sent vote to n3"
-  assert_line --partial "  held vote to n2"
-  refute_output --partial "sent vote to n2"
+  assert_line --partial "  sends PreVote to n3"
+  assert_line --partial "  held PreVote to n2"
+  refute_output --partial "sends PreVote to n2"
   raftctl break add before-process --then drop
   run -0 raftctl held deliver n3.1
-  assert_output --regexp '^n3 lost vote from n1'
+  assert_output --regexp '^n3 lost PreVote from n1'
   run -0 raftctl held deliver n1
-  assert_equal "$(grep -c "sent vote to n2" <<< "$output")" 1
+  assert_equal "$(grep -c "sends PreVote to n2" <<< "$output")" 1
 }

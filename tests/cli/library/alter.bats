@@ -24,7 +24,7 @@ stop_at_append() {
 }
 
 # appends [NODE]: the held AppendEntries.
-appends() { raftctl held "$@" | awk '/ append from / { print $1 }'; }
+appends() { raftctl held "$@" | awk '/ AppendEntries from / { print $1 }'; }
 
 # last NODE: index and term of its last entry.
 last() { raftctl log "$1" | awk 'END { print $1 "^" $2 }'; }

@@ -42,5 +42,5 @@ teardown() { cluster_down; }
   run -0 raftctl campaign n1
   assert_output "n1 is in an election already: the write of its vote for term 1 waits"
   run -0 raftctl step
-  assert_line --index 0 "n1 was told that term 1 and the vote for n1 are on disk"
+  assert_line --index 1 "  learns that term 1 and the vote for n1 are on disk"
 }

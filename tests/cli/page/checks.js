@@ -186,7 +186,7 @@
     const election = data.elections[1];
     const text = (id) => $(id).textContent;
     check("the split vote", text("elections").includes("Split vote: term 1 got no leader"), true);
-    check("who voted for whom", /Votes for.*✓ itself.*✗ no: it had voted for itself/.test(text("elections")), true);
+    check("who voted for whom", /Votes for.*✓ itself.*✗ no: it has voted for itself/.test(text("elections")), true);
     check("the entries of each term", /Committed entries by termTermEntries2\d/.test(text("charts")), true);
     check("the next term", /n\d led term 2/.test(text("elections")), true);
     const led = listSpans().find((span) => span.role === "leader");

@@ -77,10 +77,10 @@ step_until() {
   "$RAFTCTL_BIN" put a 1 --timeout 60 & # bats ends it, if a step fails
   until raftctl held | grep -q 'put a 1'; do poll_pause; done
   # Heartbeats on their way may come first.
-  step_until "processed command of a client: put a 1"
-  assert_output --partial "sent append to n"
-  step_until "sent append_reply"
-  assert_output --partial "processed append from n"
+  step_until "receives command of a client: put a 1"
+  assert_output --partial "sends AppendEntries to n"
+  step_until "sends AppendEntries reply"
+  assert_output --partial "receives AppendEntries from n"
   # Without a message, a step lets the clock go on: so the nodes elect a new leader.
   raftctl kill leader
   raftctl step --until leader --count 2000

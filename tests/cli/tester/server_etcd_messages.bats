@@ -27,9 +27,9 @@ up_with_failing_etcd() {
   raftctl break add before-process --type vote --once
   raftctl kill "$(leader)"
   wait_for break
-  raftctl held | grep -E 'vote from n[123]: term [0-9]+( pre)?, log ends with [0-9]+\^[0-9]+'
+  raftctl held | grep -E 'Vote from n[123]: for term [0-9]+; log ends at entry [0-9]+ of term [0-9]+'
   run -0 raftctl step --until leader --count 5000
-  [[ $output == *"processed vote_reply from"*granted* ]]
+  [[ $output == *"Vote reply from"*granted* ]]
   [[ ! $output =~ "clock for "[0-9.]+" ms"$'\n'[^\ ] ]] # A timer step is shown only with its effect.
   raftctl continue
   [ "$(raftctl get colour)" = blue ]

@@ -99,7 +99,7 @@ type_line() {
   screen_until 'branch 1  #.*\(d\) n1 crashes'
   screen_keys n
   screen_until '^ \(d\) n1 crashes'
-  screen_until 'n4 +t1 t3 t5'
+  screen_until 'n4 +t1[^ ]+ t3[^ ]+ t5'
 }
 
 @test "going back and doing something else makes a branch, which is saved as a story" {
@@ -156,7 +156,7 @@ type_line() {
   type_line 'next election'
   screen_until ' n[1-3] +leader '
   type_line 'held'
-  screen_until 'n[1-3]\.[0-9]+ +from n[1-3] +in [0-9.]+ ms +append to n'
+  screen_until 'n[1-3]\.[0-9]+ +from n[1-3] +in [0-9.]+ ms +AppendEntries to n'
   screen_until 'Esc back'
   screen_keys Escape
   screen_until_not 'Esc back'

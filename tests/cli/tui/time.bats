@@ -35,7 +35,7 @@ keep_leader() {
 process_all() {
   "$raftctl" wait frozen --timeout 30
   "$raftctl" step --all
-  screen_until '0 messages wait'
+  screen_until 'next timer'
 }
 
 @test "f stops time, . processes one input, and f continues with the same leader" {
@@ -45,10 +45,10 @@ process_all() {
   screen_until ' FROZEN '
   process_all
   screen_keys .
-  screen_until 'you +n[1-3] ran its heartbeat timer'
+  screen_until '  n[1-3]   sends its heartbeat'
   screen_until '2 messages wait'
   screen_keys .
-  screen_until 'you +n[1-3] processed heartbeat from n[1-3]'
+  screen_until '  n[1-3]   receives heartbeat from n[1-3]'
   screen_keys f
   screen_until_not ' FROZEN '
   "$raftctl" wait leader --timeout 30
@@ -65,7 +65,7 @@ process_all() {
   screen_until '[1-9][0-9]* other inputs? wait'
   screen_keys .
   screen_until 'passed [0-9]+ inputs? of clients: put top1 w[0-9]+ at n[1-3]'
-  screen_until 'you +n[1-3] processed append from n[1-3]'
+  screen_until '  n[1-3]   receives AppendEntries from n[1-3]'
   screen_keys f
   screen_until_not ' FROZEN '
   screen_until 'put top1 w[0-9]+ --timeout 1h: ok '
@@ -109,10 +109,10 @@ process_all() {
   screen_keys Tab
   screen_until '> n[1-3] to n[1-3] +heartbeat'
   screen_keys r
-  screen_until 'processed a copy of heartbeat'
+  screen_until 'receives a copy of heartbeat'
   first=$(screen_show | grep -oE '> n[1-3] to n[1-3] +heartbeat')
   screen_keys Enter
-  screen_until ':held deliver n[1-3]\.[0-9]+ +n[1-3] processed heartbeat'
+  screen_until ':held deliver n[1-3]\.[0-9]+ +n[1-3] receives heartbeat'
   screen_until_not "$first"
   screen_keys x
   screen_until ':held drop n[1-3]\.[0-9]+ +n[1-3] lost '

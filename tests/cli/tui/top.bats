@@ -190,7 +190,7 @@ describe_terminal() {
   screen_until 'heal --all'
   screen_keys d ' jitter=5ms' Enter
   screen_until 'link n1 delay=80ms jitter=5ms +f[0-9]+ link'
-  screen_until 'n1 .* link n1-'
+  screen_until 'n1  .* link n1 delay=80ms'
   screen_keys m
   screen_until 'from n2 +~ +ok'
   screen_keys m

@@ -40,14 +40,14 @@ END
 @test "a conflict is shown while time runs, also for a killed node, until the node removes it" {
   start_diverged
   screen_open 160 48 "$quoted top"
-  screen_until 'n1 t1□+t2□+\*+ +4 conflict from 101, [0-9]+ missing'
+  screen_until 'n1 t1□+t2□+\*+ +entries 101-104 conflict, [0-9]+ missing'
   screen_until 'n2 t1■+t2■+t3■+'
-  until "$raftctl" log | grep 'n1.* 4 conflict from 101'; do screen_wait_output; done
+  until "$raftctl" log | grep 'n1.* entries 101-104 conflict'; do screen_wait_output; done
   until "$raftctl" log --json | grep '"conflict":{"first":101,"count":4,"exact":true}'; do screen_wait_output; done
 
   "$raftctl" kill n1
   screen_until 'n1 +down'
-  screen_until 'n1 t1□+t2□+\*+ +4 conflict from 101'
+  screen_until 'n1 t1□+t2□+\*+ +entries 101-104 conflict'
 
   "$raftctl" heal
   "$raftctl" start n1
@@ -77,9 +77,9 @@ END
 
   "$raftctl" rate 0.05
   "$raftctl" campaign follower
-  screen_until 'pre-vote refused to n[1-3]: a leader is alive'
+  screen_until 'refuses n[1-3].s pre-vote for term [0-9]+: it '
   screen_keys e
-  screen_until 'no: it was a leader itself'
+  screen_until 'no: it is a leader itself'
   screen_keys Escape
   screen_until 'Logs'
   [[ $("$raftctl" events | grep ' n1 ' | grep -m 1 -E 'stepped down|stopped campaigning') == *campaigning* ]]

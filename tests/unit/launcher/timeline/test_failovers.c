@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "shm/event_fields.h"
+#include "timeline/incidents.h"
 #include "timeline/timeline.h"
 
 static struct raft_timeline timeline;
@@ -81,10 +82,28 @@ static void expect_list(const char *wanted)
     for (size_t i = 0; i < timeline.failovers.count; i++) {
         const struct raft_failover *one = &timeline.failovers.list[i];
         raft_text_append(text, sizeof text, "n%u %s n%u %s%d;", one->old_leader.id,
-                         raft_failover_cause_words(one->cause), one->new_leader.id,
-                         raft_failover_mark(one),
+                         raft_failover_words(one), one->new_leader.id, raft_failover_mark(one),
                          one->timing != RAFT_FAILOVER_UNTIMED ? (int)one->duration_us / 1000 : -1);
     }
+    assert_string_equal(text, wanted);
+}
+
+static void act(uint64_t ms, raft_id id, enum raft_trace_code code, raft_id peer, uint64_t number)
+{
+    if (code == RAFT_TRACE_ELECTION_STARTED) {
+        turn(ms, id, RAFT_ROLE_CANDIDATE, number - 1);
+    }
+
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                    .node = id,
+                                    .trace = {.code = code, .peer = peer, .first = number}});
+}
+
+static void expect_reason(const char *wanted)
+{
+    char text[RAFT_OUTAGE_TEXT];
+    raft_incident_describe(&(struct raft_incident){.failover = &timeline.failovers.succession.last},
+                           text);
     assert_string_equal(text, wanted);
 }
 
@@ -306,7 +325,7 @@ static void an_outage_goes_on_after_its_repair_until_the_leader_is_heard(void **
     leave(2000, 1, RAFT_ROLE_CANDIDATE, 3, 1400);
     leave(2001, 3, RAFT_ROLE_FOLLOWER, 3, 1400);
     turn(2002, 1, RAFT_ROLE_LEADER, 3);
-    expect_list("n1 cut off n2 502;n2 lost role n1 ~602;");
+    expect_list("n1 cut off n2 502;n2 deposed n1 ~602;");
 }
 
 static void a_slow_server_is_replaced_after_the_repair(void **state)
@@ -439,6 +458,40 @@ static void only_missing_events_leave_a_change_without_a_time(void **state)
     assert_true(summary.count == 1 && summary.untimed_count == 1);
 }
 
+static void the_node_that_began_the_higher_term_has_deposed_the_leader(void **state)
+{
+    (void)state;
+    for (raft_term term = 2; term <= 5; term++) {
+        act(100 * term, 3, RAFT_TRACE_ELECTION_STARTED, 0, term);
+    }
+    act(600, 1, RAFT_TRACE_TERM_SEEN, 2, 5);
+    turn(600, 1, RAFT_ROLE_FOLLOWER, 5);
+    act(900, 2, RAFT_TRACE_ELECTION_STARTED, 0, 6);
+    turn(910, 2, RAFT_ROLE_LEADER, 6);
+    expect_reason("n3 deposed n1 with term 5");
+
+    act(2000, 2, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_QUORUM);
+    turn(2000, 2, RAFT_ROLE_FOLLOWER, 6);
+    act(2100, 1, RAFT_TRACE_ELECTION_STARTED, 0, 7);
+    turn(2110, 1, RAFT_ROLE_LEADER, 7);
+    expect_reason("n2 stepped down: it lost contact with a majority");
+}
+
+static void only_terms_with_divided_votes_count_as_split_votes(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    for (raft_term term = 2; term <= 3; term++) {
+        act(300 * term, 2, RAFT_TRACE_ELECTION_STARTED, 0, term);
+        act(300 * term, 3, RAFT_TRACE_ELECTION_STARTED, 0, term);
+    }
+    act(1200, 2, RAFT_TRACE_ELECTION_STARTED, 0, 4);
+    act(1300, 3, RAFT_TRACE_VOTE_GRANTED, 2, 4); /* This vote arrives too late. */
+    act(1500, 2, RAFT_TRACE_ELECTION_STARTED, 0, 5);
+    turn(1510, 2, RAFT_ROLE_LEADER, 5);
+    expect_reason("n1 went down; 2 split votes and 1 other failed election");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +521,8 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(an_outage_lasts_until_a_restarted_program_shows_its_role, set_up),
         cmocka_unit_test_setup(only_missing_events_leave_a_change_without_a_time, set_up),
+        cmocka_unit_test_setup(the_node_that_began_the_higher_term_has_deposed_the_leader, set_up),
+        cmocka_unit_test_setup(only_terms_with_divided_votes_count_as_split_votes, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -138,17 +138,17 @@ static void a_refusal_is_explained(void **state)
     trace(4, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG, 0);
     trace(5, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_VOTED, 0);
     trace(2, RAFT_TRACE_VOTE_DENIED, 4, 7, 0); /* The reason stays. */
-    expect_refusal(1, "it had voted for itself");
-    expect_refusal(3, "it had voted for n1");
-    expect_refusal(4, "its log was newer than that of n2");
-    expect_refusal(5, "it had voted for another node");
+    expect_refusal(1, "it has voted for itself");
+    expect_refusal(3, "it has voted for n1");
+    expect_refusal(4, "n2's log is less up-to-date than its own");
+    expect_refusal(5, "it has voted for another node");
     trace(6, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_REPAIRING, 0);
-    expect_refusal(6, "its disk had lost entries that n2 does not have");
+    expect_refusal(6, "it has lost entries that n2 may lack");
     trace(1, RAFT_TRACE_WON, 0, 3, 5);
     trace(4, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8, 0);
     trace(1, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);
     trace(3, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(2) << 32, 1);
-    expect_refusal(1, "it was a leader itself");
+    expect_refusal(1, "it is a leader itself");
     expect_refusal(3, "it heard from its leader 1 ms ago");
     const struct raft_shm_event pause = {
         .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_PAUSED};
@@ -156,7 +156,7 @@ static void a_refusal_is_explained(void **state)
     trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8,
           0); /* n1 answers before its pause is seen to end. */
     trace(1, RAFT_TRACE_VOTE_REFUSED, 5, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);
-    expect_refusal(1, "it was a leader itself");
+    expect_refusal(1, "it is a leader itself");
 }
 
 static void expect_timer(const char *wanted)

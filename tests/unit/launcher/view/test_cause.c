@@ -212,7 +212,7 @@ static void a_hanging_disk_is_the_first_cause_unless_time_stands_still(void **st
     expect_cause(&record, RAFT_SHM_CAUSE_DISK_FULL, "the disk is full");
     raft_shm_forward(fixture.shm, 9000000000);
     record = (struct raft_shm_node){.waiting = 9000000000 - 7000000};
-    expect_cause(&record, RAFT_SHM_CAUSE_WAITS, "as a leader it has committed nothing for 7 s");
+    expect_cause(&record, RAFT_SHM_CAUSE_WAITS, "unable to commit new entries for 7 s");
     record.unknown = RAFT_KNOWN_COMMIT;
     expect_cause(&record, RAFT_SHM_CAUSE_NONE, "");
     record = (struct raft_shm_node){.send_error = EPERM, .send_failed = 9000000000};

@@ -48,15 +48,15 @@ static void a_conflict_is_counted_from_the_first_entry_that_differs(void **state
     expect_conflict("1155", "1155", "");
     expect_conflict("11", "1155", "2 missing");
     expect_conflict("", "15", "2 missing");
-    expect_conflict("111", "11555", "1 conflict at 3, 3 missing");
-    expect_conflict("1122344", "1135", "5 conflict from 3, 2 missing");
-    expect_conflict("22", "15", "2 conflict from 1, 2 missing");
+    expect_conflict("111", "11555", "entry 3 conflicts, 3 missing");
+    expect_conflict("1122344", "1135", "entries 3-7 conflict, 2 missing");
+    expect_conflict("22", "15", "entries 1-2 conflict, 2 missing");
 }
 
 static void entries_beyond_the_leader_conflict_only_if_their_term_is_older(void **state)
 {
     (void)state;
-    expect_conflict("1144", "11", "2 conflict from 3");
+    expect_conflict("1144", "11", "entries 3-4 conflict");
     expect_conflict("1555", "15", "");   /* The leader was read earlier. */
     expect_conflict("1166", "1155", ""); /* It has been replaced meanwhile. */
 
@@ -69,8 +69,8 @@ static void nothing_is_claimed_about_unknown_terms(void **state)
     (void)state;
     expect_conflict("1122", "000055", "2 missing");
     expect_conflict("0000", "115555", "2 missing");
-    expect_conflict("0002", "115555", "at least 1 conflict");
-    expect_conflict("11222", "000555", "at least 2 conflict");
+    expect_conflict("0002", "115555", "at least 1 entry conflicts");
+    expect_conflict("11222", "000555", "at least 2 entries conflict");
 }
 
 static void expect_inherited(const char *own, const char *other, const char *wanted)

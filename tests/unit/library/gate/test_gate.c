@@ -213,8 +213,8 @@ static void a_message_passed_through_a_closed_gate_may_hit_the_next_breakpoint(v
     uint64_t second = next_of(f, RAFT_GATE_MESSAGE);
     raft_gate_open(f->gate);
     assert_int_equal(f->hits_count, 2);
-    assert_string_equal(f->hits[1].text,
-                        "n1 processes append from n2: term 1, 1 after 2^1, commit 0");
+    assert_string_equal(f->hits[1].text, "n1 processes append from n2: 1 entry after entry 2 of "
+                                         "term 1; commit index 0; term 1 (AppendEntries)");
     assert_int_equal(next_of(f, RAFT_GATE_MESSAGE), second); /* It keeps its place. */
     assert_int_equal(status_of(f).core.last, 2);
     raft_gate_open(f->gate);
@@ -241,7 +241,9 @@ static void a_step_does_not_stop_before_its_own_input(void **state)
         assert_true(raft_gate_pass(f->gate, next_of(f, RAFT_GATE_OUTCOME), RAFT_GATE_DELIVER));
     }
     assert_int_equal(f->hits_count, 1);
-    assert_string_equal(f->hits[0].text, "n1 sends vote to n2: term 2, log ends with 2^1");
+    assert_string_equal(
+        f->hits[0].text,
+        "n1 sends vote to n2: for term 2; log ends at entry 2 of term 1 (RequestVote)");
     expect_counts(f, 0, 2, 0);
 }
 

@@ -62,10 +62,14 @@ static const struct {
     unsigned hits;
     const char *text;
 } rows[] = {
-    {"before-send", 12, "n1 sends append_reply to n2: term 1, has up to 3"},
-    {"after-send", 12, "n1 has sent append_reply to n2: term 1, has up to 3"},
-    {"before-process", 9, "n1 processes append from n2: term 1, 3 after 0^0, commit 0"},
-    {"after-process", 9, "n1 has processed append from n2: term 1, 3 after 0^0, commit 0"},
+    {"before-send", 12,
+     "n1 sends append_reply to n2: accepted up to entry 3; term 1 (AppendEntries reply)"},
+    {"after-send", 12,
+     "n1 has sent append_reply to n2: accepted up to entry 3; term 1 (AppendEntries reply)"},
+    {"before-process", 9,
+     "n1 processes append from n2: 3 entries; commit index 0; term 1 (AppendEntries)"},
+    {"after-process", 9,
+     "n1 has processed append from n2: 3 entries; commit index 0; term 1 (AppendEntries)"},
     {"before-persist", 6, "n1 persists write 1"},
     {"after-persist", 6, "n1 has persisted write 1"},
     {"before-apply", 6, "n1 applies entry 1"},

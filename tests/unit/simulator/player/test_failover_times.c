@@ -270,10 +270,9 @@ static void compare(uint64_t seed, const struct raft_sim *sim, struct raft_leade
         print_error("seed %" PRIu64 ", term %" PRIu64 " at %" PRIu64 ": n%u %s for %s%" PRIu64
                     " ms (term %" PRIu64 "); since its contact %" PRIu64 ", its fault %" PRIu64
                     "\n",
-                    seed, leader.term, sim->elapsed, last->old_leader.id,
-                    raft_failover_cause_words(last->cause), raft_failover_mark(last),
-                    (sim->now - last->begin.cluster_us) / 1000, last->old_leader.term,
-                    (sim->now - truth.contact) / 1000,
+                    seed, leader.term, sim->elapsed, last->old_leader.id, raft_failover_words(last),
+                    raft_failover_mark(last), (sim->now - last->begin.cluster_us) / 1000,
+                    last->old_leader.term, (sim->now - truth.contact) / 1000,
                     truth.fault != 0 ? (sim->now - truth.fault) / 1000 : 0);
     }
 }

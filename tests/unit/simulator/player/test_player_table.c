@@ -147,9 +147,10 @@ static const struct {
 } rows[] = {
     {"step --back", 1, "already at the beginning of the run\n"},
     {"go start", 0, "#2 0.000 ms start all\n"},
-    {"step 2", 0, "#4 101.000 ms n2 gets m1: vote from n1: term 1 pre, log ends with 0^0\n"},
+    {"step 2", 0, "#4 101.000 ms n2 gets m1: PreVote from n1: for term 1; log is empty\n"},
     {"step --back 9", 0, "#0 0.000 ms next: nodes 3\n"},
-    {"go 103ms", 0, "#8 103.000 ms next: n2 gets m5: vote from n1: term 1, log ends with 0^0\n"},
+    {"go 103ms", 0,
+     "#8 103.000 ms next: n2 gets m5: RequestVote from n1: for term 1; log is empty\n"},
     {"go 3601s", 2, "expected a position (120), a time up to an hour (104ms), start or end\n"},
     {"next election", 0, "#13 106.000 ms n1 leads term 1\n"},
     {"next commit", 0, "#20 109.000 ms committed up to entry 1\n"},
@@ -159,30 +160,37 @@ static const struct {
     {"step", 0, "#31 120.000 ms # two\n"},
     {"log", 0, "n1    1 |\nn2    1 |\nn3    1 |\n"},
     {"held", 0, "no message is on its way\n"},
-    {"go end", 0, "#37 122.000 ms next: n1 gets m23: append_reply from n2: term 1, has up to 2\n"},
+    {"go end", 0,
+     "#37 122.000 ms next: n1 gets m23: AppendEntries reply from n2: accepted up to entry 2; term "
+     "1\n"},
     {"step 1 2", 2, "usage: step [--back] [N], step --until CONDITION, step --all\n"},
     {"log", 0, "n1    1 | 1\nn2    1 | 1\nn3    1 | 1\n"},
     {"held", 0,
-     "n1.23     from n2   in 1.000 ms    append_reply to n1: term 1, has up to 2\nn1.24     "
-     "from n3   in 1.000 ms    append_reply to n1: term 1, has up to 2\n"},
+     "n1.23     from n2   in 1.000 ms    AppendEntries reply to n1: accepted up to entry 2; term "
+     "1\nn1.24     "
+     "from n3   in 1.000 ms    AppendEntries reply to n1: accepted up to entry 2; term 1\n"},
     {"held copy n1.23; held drop m24", 0, "#38 122.000 ms copy m23\n#39 122.000 ms lose m24\n"},
     {"held", 0,
-     "n1.23     from n2   in 1.000 ms    append_reply to n1: term 1, has up to 2\nn2.26     "
-     "from n1   in 1.000 ms    heartbeat to n2: term 1, 0 after 2^1, commit 2\n"},
+     "n1.23     from n2   in 1.000 ms    AppendEntries reply to n1: accepted up to entry 2; term "
+     "1\nn2.26     "
+     "from n1   in 1.000 ms    heartbeat to n2: after entry 2 of term 1; commit index 2; term 1\n"},
     {"held deliver n1.23", 0, "#40 122.000 ms deliver m23\n"},
     {"raftctl branch", 0, "1: this one, up to 40\n"},
     {"step --all", 0, "#42 124.000 ms next: n1: its timer fires\n"},
     {"held", 0, "no message is on its way\n"},
     {"hold n1>n2; put b 2; step 2; held", 0,
-     "#43 124.000 ms hold n1>n2\n#44 124.000 ms put b 2\n#46 125.000 ms n3 gets m29: append "
-     "from n1: term 1, 1 after 2^1, commit 2\nn2.28     from n1   held           append to n2: "
-     "term 1, 1 after 2^1, commit 2\n"},
+     "#43 124.000 ms hold n1>n2\n#44 124.000 ms put b 2\n#46 125.000 ms n3 gets m29: AppendEntries "
+     "from n1: 1 entry after entry 2 of term 1; commit index 2; term 1\nn2.28     from n1   held   "
+     "        AppendEntries to n2: "
+     "1 entry after entry 2 of term 1; commit index 2; term 1\n"},
     {"branch 3", 4, "unknown branch \"3\": expected 1 to 1\n"},
     {"go 20; kill n3; branch", 0,
-     "#20 109.000 ms next: n1 gets m12: append_reply from n3: term 1, has up to 1\n#21 109.000 "
+     "#20 109.000 ms next: n1 gets m12: AppendEntries reply from n3: accepted up to entry 1; term "
+     "1\n#21 109.000 "
      "ms kill n3\n1: parts at 20, up to 46, next: # two\n2: this one, up to 21\n"},
     {"branch 1", 0,
-     "#20 109.000 ms next: n1 gets m12: append_reply from n3: term 1, has up to 1\n"},
+     "#20 109.000 ms next: n1 gets m12: AppendEntries reply from n3: accepted up to entry 1; term "
+     "1\n"},
     {"rate 100", 0, "time stands, rate 100\n"},
     {"rate 100.1", 2, "the rate must be between 0.0001 and 100, where 1 is real time\n"},
     {"rate 0.00009", 2, "the rate must be between 0.0001 and 100, where 1 is real time\n"},
@@ -194,8 +202,10 @@ static const struct {
     {"rate", 0, "time stands, rate 0.0001\n"},
     {"break add before-send node=n1; step 1000", 0,
      "#22 109.000 ms break add before-send node=n1\n#23 stopped: n1 sends heartbeat to n3: "
-     "term 1, 0 after 1^1, commit 1\n"},
-    {"step", 0, "#25 110.000 ms n2 gets m13: heartbeat from n1: term 1, 0 after 1^1, commit 1\n"},
+     "after entry 1 of term 1; commit index 1; term 1\n"},
+    {"step", 0,
+     "#25 110.000 ms n2 gets m13: heartbeat from n1: after entry 1 of term 1; commit index 1; term "
+     "1\n"},
 };
 
 static void each_line_of_the_dashboard_has_its_answer(void **state)

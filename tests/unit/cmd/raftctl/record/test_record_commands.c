@@ -29,9 +29,9 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "n2   F9...C^L10=======================S10--------------D_______________________\n"
            "n4   F9........F10.................C11L11======================================\n"
            "n6   F9..................P:::::::::::::::::::::::::::::::::::::::::::::::::::::\n"
-           "\nAT            OLD LEADER    NEW  TERM  FAILOVER   OUTAGE  CAUSE\n"
-           "01:00:00.030  n2 lost role  n4     11   ~3.0 ms  ~3.0 ms  n2 lost its leadership\n"
-           "01:00:00.050  -             -       -         -    24 ms  "
+           "\nAT            OLD LEADER  NEW  TERM  FAILOVER   OUTAGE  CAUSE\n"
+           "01:00:00.030  n2 deposed  n4     11   ~3.0 ms  ~3.0 ms  n4 deposed n2 with term 11\n"
+           "01:00:00.050  -           -       -         -    24 ms  "
            "no majority: n2 was down, n6 was paused; until the run ended\n"
            "2 outages, the longest 24 ms\n"
            "~ is approximate: it counts from when the old leader was last seen to work\n");

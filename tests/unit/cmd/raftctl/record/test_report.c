@@ -272,12 +272,12 @@ static void an_election_has_each_answer_and_its_times(void **state)
         "had 20 ms left.','former':'n6 had led term 1. End of its leadership: it lost contact with "
         "a majority.','tries':1,'elected':true,'ending':'exit "
         "1','pre_votes':[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'silent'},{'voter'"
-        ":'n6','answer':'no','reason':'this node has lost newer entries','why':'its disk had "
-        "lost entries that n2 does not "
-        "have'}],'votes':[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'yes'},{'voter':'"
+        ":'n6','answer':'no','reason':'this node has lost newer entries','why':'it has lost "
+        "entries that n2 may "
+        "lack'}],'votes':[{'voter':'n2','answer':'yes'},{'voter':'n4','answer':'yes'},{'voter':'"
         "n6','answer':'lost'}]}]");
     expect("leaderless/0/begin_ms leaderless/0/end_ms leaderless/0/reasons",
-           "5.0,14.0,['n6 lost its leadership']");
+           "5.0,14.0,['n6 stepped down: it lost contact with a majority']");
 }
 
 static void a_candidacy_names_its_trigger(void **state)
@@ -328,11 +328,12 @@ static void a_term_without_a_leader_has_its_title_and_reason(void **state)
     expect(
         "elections/0/result elections/0/title elections/0/why",
         "'not started','Only pre-votes for term 1 were seen','n2 asked for pre-votes for term 1: "
-        "it got 1, 2 needed. n4 refused: it had seen a higher term. n6 refused: it may have "
+        "it got 1, 2 needed. n4 refused: it has seen a higher term. n6 refused: it may have "
         "promised a leader not to vote.'");
     expect("elections/1/result elections/1/title elections/1/text elections/1/why",
            "'split','Split vote: term 2 got no leader','n2 got 1 vote, n4 got 1 vote. A leader "
-           "needs 2 of 3 votes.','Split vote in term 2: n2 1 vote, n4 1; a leader needs 2.'");
+           "needs 2 of 3 votes.','Split vote in term 2: n2 1 vote, n4 1; a leader needs "
+           "2.'");
     expect("elections/2/result elections/2/title elections/2/why",
            "'lost','No leader of term 3 was seen','n2 asked for votes in term 3: it got 1, 2 "
            "needed.'");

@@ -2,6 +2,7 @@
  *
  * The dashboard's list of events: which ones it shows, and its filter.
  */
+#include "shm/refusals.h"
 #include "top/source.h"
 #include "unit/cmd/raftctl/top/top_fixture.h"
 
@@ -305,6 +306,9 @@ static void test_result_opens_a_page_only_over_the_normal_screen(void **state)
         enum top_mode before, after;
     } rows[] = {
         {{"log", .output = table}, TOP_MODE_NODES, TOP_MODE_TEXT},
+        {{"campaign n1", .output = table}, TOP_MODE_NODES, TOP_MODE_NODES},
+        {{"continue", .output = table}, TOP_MODE_NODES, TOP_MODE_NODES},
+        {{"break ls", .output = table}, TOP_MODE_NODES, TOP_MODE_TEXT},
         {{"log", .output = "a\nb\n"}, TOP_MODE_NODES, TOP_MODE_NODES},
         {{"kill n1; start n1", .output = table, .result.has_seq = true},
          TOP_MODE_NODES,
@@ -351,6 +355,29 @@ static int finish(void **state)
     return 0;
 }
 
+static void test_long_event_is_wrapped_and_its_step_is_not_listed_twice(void **state)
+{
+    (void)state;
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_TRACE,
+        .node = 4,
+        .trace = {.code = RAFT_TRACE_VOTE_REFUSED, .peer = 1, .refusal = RAFT_VOTE_REASON_LOG}};
+    raft_shm_set_vote_facts(
+        &event, &(struct raft_vote_facts){.term = 3, .candidate_log = {5, 1}, .voter_log = {7, 2}});
+    tf_begin(5);
+    top_eventlog_add(&tf_model.log, &event);
+    tf_update();
+    tf_expect(80, 24, "its own at entry 7 of term 2", true);
+
+    const struct top_event *events[2];
+    top_model_ran(&tf_model, TF_NOW, "step");
+    top_model_result(&tf_model, TF_NOW, 0, false,
+                     "n4 refuses to vote for n1: n1's log ends at entry 5 of term 1, its own at "
+                     "entry 7 of term 2\n  term 2 -> 3\n",
+                     "");
+    assert_int_equal(top_eventlog_list(&tf_model.log, events, 2), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +393,7 @@ int main(void)
         cmocka_unit_test(test_filter_finds_each_event_once),
         cmocka_unit_test(test_lines_of_a_step_become_events),
         cmocka_unit_test(test_result_opens_a_page_only_over_the_normal_screen),
+        cmocka_unit_test(test_long_event_is_wrapped_and_its_step_is_not_listed_twice),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

@@ -114,8 +114,6 @@ static void the_lists_of_nodes_are_merged_by_arrival(void **state)
         assert_int_equal(held->id, i / NODES + 1);
         assert_int_equal(held->peer, 12);
         assert_int_equal(held->type, RAFT_MESSAGE_APPEND);
-        assert_true(held->raft.term == 7 && held->raft.append.prev_index == 8 &&
-                    held->raft.append.count == 2);
         assert_string_equal(held->text + held->content_at, i < NODES ? "term 7" : held->text);
     }
 }
@@ -152,33 +150,22 @@ static struct raft_json *answer_with_text(void *context, uint32_t client,
 static void each_message_has_the_content_that_its_node_tells(void **state)
 {
     static const char *const wanted[][2] = {
-        {"PreVote", "for term 4"},
-        {"RequestVote reply", "term 4, vote granted"},
-        {"PreVote reply", "would not vote for it"},
-        {"AppendEntries reply", "term 4, accepted up to index 9"},
-        {"AppendEntries reply", "term 4, rejected"},
-        {"heartbeat", "term 4"},
-        {"append_reply", "no result"},
-        {"vote", "no fields"}};
+        {"PreVote", "for term 4"}, {"append_reply", "no result"}, {"vote", "no fields"}};
     const struct top_needs needs = {.held = true};
     const struct top_details *details = &tf_model.details;
     (void)state;
-    answer_text = "{'ok':true,'requests':3,'held':[{'type':'vote','term':4,'pre':true,'out':true},"
-                  "{'type':'vote_reply','term':4,'ok':true},"
-                  "{'type':'vote_reply','term':4,'ok':false,'pre':true},"
-                  "{'type':'append_reply','term':4,'ok':true,'index':9},"
-                  "{'type':'append_reply','term':4,'ok':false},{'type':'heartbeat','term':4},"
+    answer_text = "{'ok':true,'requests':3,'held':[{'type':'vote','term':4,'pre':true,'out':true,"
+                  "'title':'PreVote','summary':'for term 4'},"
                   "{'type':'append_reply','term':4,'text':'no result'},"
                   "{'type':'vote','text':'no fields'}]}";
     open_nodes(answer_with_text);
     tf_node(2)->frozen = true;
     tf_node(2)->slot = 5;
     assert_int_equal(fetch(needs), 1);
-    assert_true(details->held_count == 8 && details->held_others == 3);
+    assert_true(details->held_count == 3 && details->held_others == 3);
     for (uint32_t i = 0; i < details->held_count; i++) {
         char text[RAFT_GATE_TEXT];
-        assert_string_equal(top_words_message(&details->held[i].message, text, sizeof text),
-                            wanted[i][0]);
+        assert_string_equal(top_words_message(&details->held[i], text, sizeof text), wanted[i][0]);
         assert_string_equal(text, wanted[i][1]);
         assert_int_equal(details->held[i].message.is_outgoing, i == 0);
     }
@@ -192,7 +179,7 @@ static void each_message_has_the_content_that_its_node_tells(void **state)
     standing++;
     answer_text = "{'ok':false}";
     assert_int_equal(fetch(needs), 1);
-    assert_int_equal(details->held_count, 8);
+    assert_int_equal(details->held_count, 3);
 
     standing++;
     tf_node(2)->process = RAFT_SHM_PROCESS_DOWN;
@@ -228,16 +215,21 @@ static void a_log_is_requested_only_if_its_terms_do_not_follow(void **state)
 
     standing++;
     node->last = 6;
+    node->commit = 4;
     assert_int_equal(fetch(needs), 0);
     expect_terms(2, "557777");
     node->edited = 1; /* `poke` may have changed earlier entries. */
     tf_model.view.seq++;
     assert_int_equal(fetch(needs), 1);
 
-    /* After an election the former log is drawn until the answer comes, but not for ever. */
+    /* After an election the log has its true length, and its committed terms until the answer is
+     * overdue. */
+    node->last = 8;
     node->last_term = 8;
     top_fetcher_read(fetcher, &needs, &tf_model);
-    assert_int_equal(tf_model.details.logs[1].state, TOP_LOG_OUTDATED);
+    assert_int_equal(tf_model.details.logs[1].state, TOP_LOG_PARTIAL);
+    expect_terms(2, "55770008");
+    node->last = 6;
     standing++;
     top_fetcher_read(fetcher, &needs, &tf_model);
     expect_terms(2, "000008");

@@ -48,13 +48,13 @@ static void a_conflict_is_marked_and_counted_while_time_runs(void **state)
 {
     (void)state;
     diverge(3, 2896);
-    tf_expect(160, 48, "4 conflict from 2496, 401 missing", true);
+    tf_expect(160, 48, "entries 2496-2499 conflict, 401 missing", true);
     tf_expect(160, 48, "Entries 2496-2499 of n1 conflict", true);
     tf_compare("top_160x48_conflict", tf_draw(160, 48));
     tf_compare("top_80x24_conflict", tf_draw(80, 24));
 
     diverge(15, 1000000);
-    tf_expect(80, 24, "* 4 conflict", true);
+    tf_expect(80, 24, "t2#***", true);
 }
 
 static void an_entry_has_one_colour_on_all_nodes(void **state)
@@ -76,7 +76,7 @@ static void nothing_is_claimed_without_both_logs(void **state)
 {
     (void)state;
     diverge(3, 2896);
-    tf_model.details.logs[2].state = TOP_LOG_OUTDATED;
+    tf_model.details.logs[2].state = TOP_LOG_PARTIAL;
     tf_expect(160, 48, "conflict", false);
 
     diverge(3, 2896);
@@ -94,7 +94,7 @@ static void a_frozen_cluster_shows_single_entries_if_its_differences_fit(void **
     (void)state;
     diverge(3, 2500);
     tf_model.view.frozen = true;
-    assert_non_null(strstr(draw_row(41, 1), " t2 t2*t2*t2*t2* "));
+    assert_non_null(strstr(draw_row(41, 1), " t2# t2* t2* t2* t2* "));
 
     diverge(3, 2896);
     tf_model.view.frozen = true;
@@ -107,6 +107,13 @@ static void entries_in_a_snapshot_have_their_own_mark(void **state)
     diverge(3, 2896);
     tf_node(2)->node.first = 2496;
     assert_non_null(strstr(draw_row(120, 2), "===t7###"));
+
+    diverge(3, 2500);
+    tf_model.view.frozen = true;
+    tf_node(2)->node.first = 2499;
+    assert_non_null(strstr(draw_row(120, 2), "t7= t7# t7o"));
+    assert_non_null(
+        strstr(draw_row(120, 0), "* conflicting, = in snapshot, # committed, o uncommitted"));
 }
 
 /* The leader has up to 60 runs. Each follower leaves it at a random index, with an old term. */
@@ -162,6 +169,25 @@ static int finish(void **state)
     return 0;
 }
 
+static void the_header_says_who_lags_and_why(void **state)
+{
+    (void)state;
+    diverge(3, 2896);
+    set_log(1, (struct raft_run[]){{1, 1}, {700, 2}, {0}}, 2396);
+    tf_expect(120, 36, "behind", false);
+
+    tf_node(1)->process = RAFT_SHM_PROCESS_PAUSED;
+    tf_expect(80, 24, "n1 is 500 entries behind, because it is paused", true);
+
+    struct raft_shm_node *leader = &tf_node(3)->node;
+    tf_node(1)->process = RAFT_SHM_PROCESS_UP;
+    leader->peers_count = 1;
+    leader->peers[0].id = 1;
+    leader->peers[0].state = RAFT_PROGRESS_SNAPSHOT;
+    leader->peers[0].next = 2397;
+    tf_expect(120, 36, "n3 sends n1 a snapshot, because it no longer has entry 2397", true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +197,7 @@ int main(void)
         cmocka_unit_test(a_frozen_cluster_shows_single_entries_if_its_differences_fit),
         cmocka_unit_test(entries_in_a_snapshot_have_their_own_mark),
         cmocka_unit_test(a_conflict_never_shrinks_to_nothing),
+        cmocka_unit_test(the_header_says_who_lags_and_why),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }

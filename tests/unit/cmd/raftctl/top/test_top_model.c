@@ -216,40 +216,40 @@ static void test_words(void **state)
 
 static void expect_message(struct raft_message raft, const char *name, const char *content)
 {
-    const struct raft_gate_message message = {.raft = raft};
+    const struct top_held held = {.message.raft = raft};
     char text[128];
-    assert_string_equal(top_words_message(&message, text, sizeof text), name);
+    assert_string_equal(top_words_message(&held, text, sizeof text), name);
     assert_string_equal(text, content);
 }
 
-/* Messages have the names of the paper. A pre-vote is no vote, and what was not read is "-". */
+/* Messages have the names of the paper. What was not read is not claimed. */
 static void test_messages(void **state)
 {
     (void)state;
     struct raft_message raft = {.type = RAFT_MESSAGE_VOTE, .term = 4};
-    expect_message(raft, "RequestVote", "for term 4");
+    expect_message(raft, "RequestVote", "for term 4; log is empty");
     raft.vote.pre = true;
-    expect_message(raft, "PreVote", "for term 4");
+    expect_message(raft, "PreVote", "for term 4; log is empty");
     raft = (struct raft_message){.type = RAFT_MESSAGE_VOTE_REPLY, .term = 4};
-    expect_message(raft, "RequestVote reply", "term 4, vote refused");
+    expect_message(raft, "RequestVote reply", "refused; term 4");
     raft.vote_reply = (struct raft_vote_reply){.granted = true, .pre = true};
-    expect_message(raft, "PreVote reply", "would vote for it");
+    expect_message(raft, "PreVote reply", "granted; term 4");
     raft.append_reply.hint_term = RAFT_UNREAD;
-    expect_message(raft, "RequestVote reply", "term 4, vote -");
+    expect_message(raft, "RequestVote reply", "result unknown; term 4");
     raft = tf_append(false);
-    expect_message(raft, "AppendEntries", "term 7, 1 entry after index 48213");
+    expect_message(raft, "AppendEntries", "1 entry after entry 48213; commit index 0; term 7");
     raft.append.count = 0;
-    expect_message(raft, "heartbeat", "term 7");
+    expect_message(raft, "heartbeat", "after entry 48213; commit index 0; term 7");
     raft = tf_append(true);
-    expect_message(raft, "AppendEntries reply", "term 7, accepted up to index 48214");
+    expect_message(raft, "AppendEntries reply", "accepted up to entry 48214; term 7");
     raft.append_reply.index = 0;
-    expect_message(raft, "AppendEntries reply", "term 7, accepted");
+    expect_message(raft, "AppendEntries reply", "accepted; term 7");
     raft.append_reply.ok = false;
-    expect_message(raft, "AppendEntries reply", "term 7, rejected");
+    expect_message(raft, "AppendEntries reply", "rejected; term 7");
     raft.append_reply.hint_term = RAFT_UNREAD;
-    expect_message(raft, "AppendEntries reply", "term 7, result -");
+    expect_message(raft, "AppendEntries reply", "result unknown; term 7");
     raft.term = 0;
-    expect_message(raft, "AppendEntries reply", "term -, result -");
+    expect_message(raft, "AppendEntries reply", "result unknown");
 }
 
 static void expect_faults(raft_id id, const char *wanted)
@@ -352,6 +352,7 @@ static bool is_apart(const struct top_box *a, const struct top_box *b)
 static void check_layout(int width, int height)
 {
     struct top_layout layout;
+    tf_model.details.held_count = 1;
     top_layout_make(&tf_model, width, height, &layout);
     enum top_pane list = tf_model.view.frozen ? TOP_PANE_MESSAGES : TOP_PANE_EVENTS;
     assert_true(layout.is_tiny || layout.boxes[list].rows > TOP_BORDER_ROWS);

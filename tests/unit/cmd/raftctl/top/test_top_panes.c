@@ -108,20 +108,18 @@ static void what_is_unknown_is_a_dash(void **state)
 static void only_entries_that_a_node_knows_to_be_committed_are_filled(void **state)
 {
     (void)state;
-    for (int index = 2; index <= 5; index++) {
-        assert_int_equal((find_style("n2    -  t5", 3 + 3 * index) & TOP_REVERSE) != 0, index <= 3);
-    }
+    expect_shown("n2      - t5# t5# t7o t7o ");
     tf_model.view.nodes[0].node.unknown = RAFT_KNOWN_COMMIT;
-    assert_false(find_style("n2    -  t5", 9) & TOP_REVERSE);
+    expect_shown("n2      - t5o t5o t7o t7o ");
 }
 
 static void an_entry_that_differs_from_the_leader_has_a_star(void **state)
 {
     (void)state;
-    check_shown(180, "* conflicts", false);
+    check_shown(180, "* conflicting", false);
     tf_model.details.logs[1].runs.list[1].term = 6;
-    expect_shown("n2    -  t5 t5 t6*t6* ");
-    expect_shown("* conflicts");
+    expect_shown("n2      - t5# t5# t6* t6* ");
+    expect_shown("* conflicting");
 }
 
 static void the_summary_names_what_the_user_has_changed(void **state)
@@ -145,9 +143,9 @@ static void the_explanation_names_the_worst_trouble(void **state)
 {
     (void)state;
     tf_model.view.nodes[2].stale_leader = true;
-    expect_shown("n3 leads term 7. n12 is a stale leader. ");
+    expect_shown("n3 leads term 7. n12 still believes that it leads. ");
     tf_model.view.nodes[1].node.unknown = RAFT_KNOWN_TERM;
-    expect_shown("\n n3 leads. n12 is");
+    expect_shown("\n n3 leads. n12 still");
     tf_model.checks[RAFT_LIVE_SELF] = (struct raft_live_result){RAFT_LIVE_BROKEN, .text = "why"};
     expect_shown("\n FAILED self_checks: why\n");
     snprintf(tf_model.failure, sizeof tf_model.failure, "two leaders");
@@ -178,11 +176,13 @@ static void a_message_has_its_direction(void **state)
     char command[TOP_COMMAND_BYTES];
     (void)state;
     details->held[0] = (struct top_held){
-        12, {.type = RAFT_MESSAGE_VOTE, .peer = 2, .is_outgoing = true, .text = "a"}};
+        12, .message = {.type = RAFT_MESSAGE_VOTE, .peer = 2, .is_outgoing = true, .text = "a"}};
     details->held[0].message.raft = (struct raft_message){.type = RAFT_MESSAGE_VOTE, .term = 8};
-    details->held[1] = (struct top_held){
-        2, {.type = RAFT_MESSAGE_SNAPSHOT, .peer = 3, .text = "from n3: index 5", .content_at = 9}};
-    details->held[2] = (struct top_held){3, {.text = "a write"}};
+    details->held[1] = (struct top_held){2, .message = {.type = RAFT_MESSAGE_SNAPSHOT,
+                                                        .peer = 3,
+                                                        .text = "from n3: index 5",
+                                                        .content_at = 9}};
+    details->held[2] = (struct top_held){3, .message = {.text = "a write"}};
     details->held_count = 3;
     details->held_more = 4;
     details->held_others = 2;
@@ -193,8 +193,8 @@ static void a_message_has_its_direction(void **state)
     view->nodes[2].node.timer = view->now + 2500;
     tf_type("\tj");
     expect_shown(" 7 messages and 2 other inputs wait ");
-    expect_shown("|   n12 to n2   RequestVote          for term 8 ");
-    expect_shown("| > n3  to n2   snapshot             index 5 ");
+    expect_shown("|   n12 to n2   RequestVote  for term 8;");
+    expect_shown("| > n3  to n2   snapshot  index 5 ");
     expect_shown("|   n3: a write ");
     expect_shown(" next timer: n12 in 2.5 ms ");
     expect_shown("\n Enter deliver  x drop  r repeat  b break  . step  Tab nodes  ");
@@ -211,7 +211,7 @@ static void a_click_selects_the_message_that_its_row_shows(void **state)
     (void)state;
     for (uint32_t i = 0; i < 100; i++) {
         tf_model.details.held[tf_model.details.held_count++] =
-            (struct top_held){2 + i % 2, {.id = i / 2}};
+            (struct top_held){2 + i % 2, .message = {.id = i / 2}};
     }
     tf_model.view.frozen = true;
     free(tf_draw(180, 40));
@@ -426,7 +426,7 @@ static void a_kill_shows_as_a_time_and_a_dip(void **state)
     tf_cut(2, 3, 1);
     tf_cut(2, 4, 1);
     (void)raft_sides_of_network(&tf_model.view.faults, tf_model.view.now, &tf_model.sides);
-    check_shown(80, "  split  3/3 up  leader n3  term 7  degraded  failover 612 ms", true);
+    check_shown(80, " partition  3/3 up  leader n3  term 7  degraded  failover 612 ms", true);
     tf_model.view.leader = 0;
     check_shown(80, "failover 612 ms", false);
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4000, 790); /* a burst of half a second */
@@ -443,7 +443,8 @@ static void modes_come_first_and_never_hide_the_health(void **state)
     tf_cut(2, 3, 1);
     tf_cut(2, 4, 1);
     tf_update();
-    check_shown(80, " FROZEN   speed 0.1x  split n2 | n3 n12  leader n3  degraded", true);
+    check_shown(80, " FROZEN   speed 0.1x  partition n2 | n3 n12  3/3 up  leader n3  degraded",
+                true);
 }
 
 static void a_wide_screen_shows_the_load_between_two_samples_of_a_process(void **state)

@@ -161,21 +161,6 @@ static void test_other_inputs_are_counted(void **state)
     free(text);
 }
 
-/* The notation of a step's output is explained once there is such output. */
-static void test_notation(void **state)
-{
-    (void)state;
-    tf_begin(5);
-    tf_freeze();
-    tf_update();
-    for (int steps = 0; steps < 2; steps++) {
-        char *text = tf_draw(80, 24);
-        assert_int_equal(strstr(text, "I^T: N entries after index I, term T") != NULL, steps);
-        free(text);
-        top_model_ran(&tf_model, TF_NOW, "step --change");
-    }
-}
-
 /* The prompt has one line, which must name the input and not only what was passed over. */
 static void test_result_of_a_step(void **state)
 {
@@ -319,7 +304,6 @@ int main(void)
         cmocka_unit_test(test_held),
         cmocka_unit_test(test_held_selection),
         cmocka_unit_test(test_other_inputs_are_counted),
-        cmocka_unit_test(test_notation),
         cmocka_unit_test(test_result_of_a_step),
         cmocka_unit_test(test_first_key_after_a_thaw),
         cmocka_unit_test(test_mouse),

@@ -24,7 +24,7 @@ static void a_lost_election_is_explained_at_most_one_key_away(void **state)
 {
     (void)state;
     lose_election(5);
-    tf_expect(160, 48, "n2 n3 n4  no: its log was newer", true);
+    tf_expect(160, 48, "n2 n3 n4  no: n1's log is less up-to-date", true);
     tf_expect(80, 24, "e votes", true);
     expect_nothing('e');
     tf_compare("top_80x24_election", tf_draw(80, 24));
@@ -46,7 +46,7 @@ static void a_long_election_takes_the_place_of_the_nodes(void **state)
     tf_update();
 
     expect_nothing('e');
-    tf_expect(80, 24, "the rest", false);
+    tf_expect(80, 24, "for more", false);
     tf_expect(80, 24, "Nodes", false);
     tf_expect(80, 40, "Nodes", true);
 }
@@ -164,6 +164,47 @@ static int finish(void **state)
     return 0;
 }
 
+static void each_round_of_pre_votes_has_its_own_trigger(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_trace(1, RAFT_TRACE_TIMEOUT, 0, 612);
+    tf_trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
+    tf_trace(2, RAFT_TRACE_VOTE_REFUSED, 1, RAFT_VOTE_REASON_LEADER);
+    tf_trace(1, RAFT_TRACE_TIMEOUT, 0, 1444);
+    tf_trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
+    tf_update();
+    tf_expect(160, 48, "1444", true);
+}
+
+static void empty_messages_yield_their_room_but_not_between_quick_steps(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_freeze();
+    tf_update();
+    tf_expect(80, 24, "4 messages wait", true);
+
+    tf_model.details.held_count = 0;
+    tf_update();
+    tf_expect(80, 24, "0 messages wait", true);
+
+    top_model_tick(&tf_model, TF_NOW + 3 * TF_SECOND);
+    tf_expect(80, 24, "Events", true);
+    tf_expect(120, 36, "messages wait", false);
+}
+
+static void a_long_note_does_not_hide_the_timer(void **state)
+{
+    (void)state;
+    tf_begin(7);
+    for (raft_id id = 4; id <= 7; id++) {
+        tf_cut(2, id, id);
+    }
+    tf_update();
+    tf_expect(80, 30, "====-. cut from n4 n5 n6 n7", true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +216,9 @@ int main(void)
         cmocka_unit_test(slow_motion_makes_room_for_the_timers_of_many_nodes),
         cmocka_unit_test(each_press_changes_the_speed_even_before_the_view_shows_it),
         cmocka_unit_test(the_keys_in_the_footer_can_be_clicked),
+        cmocka_unit_test(each_round_of_pre_votes_has_its_own_trigger),
+        cmocka_unit_test(empty_messages_yield_their_room_but_not_between_quick_steps),
+        cmocka_unit_test(a_long_note_does_not_hide_the_timer),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }
