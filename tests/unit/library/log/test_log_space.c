@@ -265,7 +265,7 @@ static int start_without_space(struct fixture *fixture)
 static int begin_without_space(struct fixture *fixture)
 {
     struct stat full;
-    for (off_t left = 0; left <= 24 * 1024; left += 4096) {
+    for (off_t left = 0; left <= 6L * getpagesize(); left += getpagesize()) {
         if (!mount_disk(fixture, "size=4m")) {
             return CHILD_SKIPS;
         }
@@ -286,9 +286,9 @@ static int begin_without_space(struct fixture *fixture)
 /* SIGXFSZ would end the process. */
 static int limit_journal(struct fixture *fixture)
 {
-    if (raft_journal_create(fixture->directory, 2 * MEGABYTE) != RAFT_OK ||
-        !limit_files(MEGABYTE) || open_log(fixture) != RAFT_OK ||
-        raft_log_load(fixture->log, &fixture->state) != RAFT_OK) {
+    const rlim_t limit = 256 * (rlim_t)getpagesize(); /* enough for an empty store */
+    if (raft_journal_create(fixture->directory, 2 * limit) != RAFT_OK || !limit_files(limit) ||
+        open_log(fixture) != RAFT_OK || raft_log_load(fixture->log, &fixture->state) != RAFT_OK) {
         return 1;
     }
     for (raft_index index = 1; index <= 300; index++) {
@@ -299,7 +299,8 @@ static int limit_journal(struct fixture *fixture)
     return 0;
 }
 
-/* Each round has 600 kB of entries and an image of 200 kB. The file reaches up to 5 MB. */
+/* Each round has 600 kB of entries and an image of 200 kB. The file reaches up to 5 MB, plus spare
+ * pages. */
 static void the_store_does_not_grow_with_its_snapshots(void **state)
 {
     enum { ROUNDS = 60, ENTRIES = 40, IMAGE_BYTES = 200000 };
@@ -323,7 +324,7 @@ static void the_store_does_not_grow_with_its_snapshots(void **state)
     assert_true(!fixture->has_journal || count_frames(fixture) > ROUNDS * ENTRIES);
     snprintf(path, sizeof path, "%s/data.mdb", fixture->directory);
     assert_int_equal(stat(path, &about), 0);
-    assert_in_range(about.st_size, 0, 6 * MEGABYTE);
+    assert_in_range(about.st_size, 0, 5 * MEGABYTE + 256 * getpagesize());
 }
 
 static void check_child(int (*body)(struct fixture *), struct fixture *fixture)

@@ -164,7 +164,9 @@ static void a_server_in_go_stops_only_at_other_speeds(void **state)
     snprintf(command, sizeof command, "go build -o '%s' '%s/naps.go'", program,
              CHECKOUT "/tests/programs/clock");
     assert_int_equal(system(command), 0);
-    char *argv[] = {"env", program, NULL};
+
+    /* On a slow machine, the signals with which Go preempts a goroutine would count as stops. */
+    char *argv[] = {"env", "GODEBUG=asyncpreemptoff=1", program, NULL};
     start(&run, argv, REAL_TIME);
     expect_line(&run, "ready");
     assert_true(count_naps(&run) < NAPS);
