@@ -164,12 +164,19 @@ static void a_server_in_go_stops_only_at_other_speeds(void **state)
     snprintf(command, sizeof command, "go build -o '%s' '%s/naps.go'", program,
              CHECKOUT "/tests/programs/clock");
     assert_int_equal(system(command), 0);
-
-    /* On a slow machine, the signals with which Go preempts a goroutine would count as stops. */
-    char *argv[] = {"env", "GODEBUG=asyncpreemptoff=1", program, NULL};
+    char *argv[] = {"env", program, NULL};
     start(&run, argv, REAL_TIME);
     expect_line(&run, "ready");
-    assert_true(count_naps(&run) < NAPS);
+
+    /* This Go looks for clock_gettime under a wrong hash, and so misses it in the vDSO of Linux
+     * 6.12. The tracer then has to answer each read of the clock. */
+    long stops = count_naps(&run);
+    if (stops >= NAPS && system("go version | grep -q 'go1[.]19.* linux/arm64'") == 0) {
+        stop_program(&run);
+        SKIP("Go 1.19 reads the clock with system calls on this kernel");
+    }
+
+    assert_true(stops < NAPS);
     change_rate(&run, REAL_TIME / 2);
     assert_true(count_naps(&run) >= NAPS);
     change_rate(&run, REAL_TIME);
