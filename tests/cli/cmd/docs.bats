@@ -218,7 +218,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "the tests of a whole run in raftctl-testing(7) pass in bats, Go and Node.js" {
   local section="Go, Node.js and other languages"
-  { sed '/^@test/,$d' "$ROOT/clusters/testing/example.bats" && read_program raftctl-testing.7 "Assert on the whole run"; } > rolling.bats
+  read_program raftctl-testing.7 "Assert on the whole run" > rolling.bats
   read_program raftctl-testing.7 "$section" 1 > failover_test.go
   read_program raftctl-testing.7 "$section" 2 > failover.test.mjs
 
