@@ -93,6 +93,17 @@ void probes_status(struct raft_node_status *status)
     }
 }
 
+/* Keeps what shows that the node leads this term, in case another node leads it too. */
+static void note_leadership(raft_term term)
+{
+    char note[RAFT_SHM_NOTE_SMALL_BYTES / 2];
+    raft_text_format(note, sizeof note, "0 %llu ", (unsigned long long)term);
+    raft_probe_quote_role(&poller, note + strlen(note), sizeof note - strlen(note));
+    (void)raft_shm_note_write(adapter.shm, RAFT_SHM_NOTE_ENTRY,
+                              term * RAFT_NODES_MAX + adapter.slot,
+                              note); /* A verdict does not need it. */
+}
+
 static void tell_observers(void)
 {
     bool has_started = adapter.common.base.observers != NULL;
@@ -104,6 +115,11 @@ static void tell_observers(void)
     probes_status(&now);
     if (raft_spec_is_connected(reading->spec)) {
         watch_terms(&now, runs[probes_find_role()].read_ms);
+    }
+
+    bool is_new = now.core.role != poller.told.core.role || now.core.term != poller.told.core.term;
+    if (is_new && now.core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts) {
+        note_leadership(now.core.term);
     }
 
     /* While messages give the state, the observers learn it from them (wire.c). */

@@ -80,6 +80,8 @@ static const uint32_t needed_fields[RAFT_LIVE_COUNT] = {
 
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id);
 static struct term_record *find_term(struct raft_live *live, raft_term term);
+static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
+                       raft_term other);
 static void fail(struct raft_live *live, enum raft_live_check check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -107,7 +109,7 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 
     struct raft_live_result *result = &live->results[RAFT_LIVE_ELECTION];
     bool is_second_leader = known->leader != 0 && known->leader != id;
-    result->judged++;
+    count_pair(result, 0, term, term);
     if (is_second_leader && !live->is_connected) {
         fail(live, RAFT_LIVE_ELECTION, "n%u and n%u both lead term %llu", known->leader, id,
              (ull)term);
@@ -281,12 +283,13 @@ static void count_pair(struct raft_live_result *result, raft_index index, raft_t
 
 const char *raft_live_proof(const struct raft_live_result *result, const char *note)
 {
-    /* A note is "INDEX TERM MESSAGE". */
+    /* A note is "INDEX TERM MESSAGE". With the index 0 it shows a leader of that term. */
     char *rest;
     raft_index index = strtoull(note, &rest, 10);
     raft_term term = strtoull(rest, &rest, 10);
     bool has_term = term == result->terms[0] || term == result->terms[1];
-    return index != 0 && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
+    bool has_place = index != 0 || term != 0;
+    return has_place && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
 }
 
 /* A user's program may show an entry of term 0 only because it has left a field at 0. */

@@ -134,6 +134,9 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
 const char *raft_live_name(enum raft_live_check check);    /* "election_safety" */
 const char *raft_live_meaning(enum raft_live_check check); /* a sentence for people */
 const char *raft_live_causes(enum raft_live_check check);  /* usual in a program; NULL = none */
+/* A further cause of a verdict that rests on a probe. */
+#define RAFT_LIVE_PROBE_CAUSE                                                                      \
+    "the recipe's probe matches text that does not state the node's own role and term"
 
 /* The usual causes of different states in a program that embeds our Raft. */
 const char *raft_live_app_causes(bool is_after_restore);

@@ -14,6 +14,7 @@
 
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "shm/app_notes.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
@@ -47,7 +48,7 @@ struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_
 }
 
 /* Adds the proof of a broken check: the AppendEntries messages that have carried the entries which
- * differ. Only adapters leave these messages in notes. */
+ * differ, or what the probes of two leaders have read. Built-in nodes leave no such notes. */
 static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
                          const struct raft_live_result *result)
 {
@@ -136,6 +137,14 @@ static const char *find_causes(const struct raft_shm *shm, enum raft_live_check 
         raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, RAFT_SHM_CONTRADICTED_STATE, text) > 0);
 }
 
+static bool reads_probes(const struct raft_shm *shm)
+{
+    struct raft_shm_cluster cluster;
+    return raft_shm_cluster_read(shm, &cluster) &&
+           raft_kinds[raft_kind_of(cluster.lacks)].is_server &&
+           !raft_view_is_of_traffic(cluster.lacks);
+}
+
 /* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
  * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
@@ -159,7 +168,13 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         raft_live_result(checks->live, check, &result);
 
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
-        const struct raft_view_rule rule = {.causes = find_causes(shm, check, notes[0] != NULL)};
+        struct raft_view_rule rule = {.causes = find_causes(shm, check, notes[0] != NULL)};
+        char causes[512];
+        if (failure != NULL && check == RAFT_LIVE_ELECTION && reads_probes(shm)) {
+            raft_text_format(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; %s",
+                             raft_live_causes(check));
+            rule.causes = causes;
+        }
         raft_view_checks_accuse(checks, shm, check, failure, &rule);
     }
 

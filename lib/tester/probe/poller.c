@@ -2,6 +2,7 @@
 /* Schedules the probes of a node, and reports each change that they show once. */
 #include "probe/poller.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/text.h"
@@ -91,6 +92,33 @@ bool raft_probe_take_line(struct raft_probe_poller *poller, uint32_t index, stru
     bool is_taken = take_text(poller, index, &text, line.bytes < RAFT_PROBE_LINE_BYTES);
     raft_json_free(&text.json);
     return is_taken;
+}
+
+/* Without a rule for the role, a node leads if it names itself as the leader. */
+static uint32_t find_role_probe(const struct raft_probe_reading *reading)
+{
+    uint32_t index = raft_probe_find(reading, RAFT_RECIPE_ROLE);
+    if (index == RAFT_RECIPE_STEPS_MAX) {
+        index = raft_probe_find(reading, RAFT_RECIPE_LEADER);
+    }
+    return index < RAFT_RECIPE_STEPS_MAX ? index : 0;
+}
+
+void raft_probe_quote_role(const struct raft_probe_poller *poller, char *line, size_t bytes)
+{
+    uint32_t index = find_role_probe(poller->reading);
+    const struct raft_probe_run *run = &poller->runs[index];
+    raft_text_format(line, bytes, "the probe of n%u ", poller->reading->id);
+
+    if (poller->reading->sources[index].has_failed) {
+        raft_text_append(line, bytes, "failed: %s", run->failure);
+    } else if (run->answer[0] == '\0') {
+        raft_text_append(line, bytes, "has matched nothing");
+    } else {
+        char safe[320];
+        raft_text_escape((struct raft_span){run->answer, strlen(run->answer)}, safe, sizeof safe);
+        raft_text_append(line, bytes, "read: %s", safe);
+    }
 }
 
 /* -- changes ----------------------------------------------------------------------------------- */

@@ -44,6 +44,9 @@ void raft_probe_take_answer(struct raft_probe_run *run, struct raft_probe_answer
 /* Takes a line of the probe's file. Returns whether it had a value. */
 bool raft_probe_take_line(struct raft_probe_poller *poller, uint32_t index, struct raft_span line);
 
+/* Writes a printable line for a verdict, with what the probe for the role has read last. */
+void raft_probe_quote_role(const struct raft_probe_poller *poller, char *line, size_t bytes);
+
 /* Hides the role and the leader until `setup` has succeeded. */
 void raft_probe_hide_unprepared(const struct raft_probe_poller *poller,
                                 struct raft_node_status *status);

@@ -244,6 +244,8 @@ END
   wait_for state n1=leader state n2=leader
   run -10 raftctl check
   assert_output --regexp "n[12] and n[12] both lead term 1"
+  assert_output --regexp "probe of n1 read: [^:]*became leader.*probe of n2 read"
+  assert_output --partial "recipe's probe"
   run -10 raftctl check --save missing/evidence.json
   assert_output --partial "cannot write missing/evidence.json"
   run -10 raftctl check --save evidence.json --json

@@ -32,9 +32,7 @@ void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_f
     }
 
     if (guest->servers->source == RAFT_GUEST_PROBES) {
-        raft_text_append(
-            causes, sizeof causes,
-            "the recipe's probe matches text that does not state the node's own role and term; ");
+        raft_text_append(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; ");
     }
     (void)raft_rules_causes(finding->rule, clues, causes,
                             sizeof causes); /* One cause or several. */
@@ -56,7 +54,7 @@ void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
 {
     struct raft_traffic_finding finding = {.rule = RAFT_PROGRAM_RULE_ONE_LEADER, .term = term};
     struct raft_guest_lead lead = {.term = term, .id = node->adapter.id};
-    raft_guest_quote_probe(node, lead.line, sizeof lead.line);
+    raft_probe_quote_role(&raft_guest_host_of(node)->poller, lead.line, sizeof lead.line);
 
     const struct raft_guest_lead *rival =
         raft_guest_find_rival(node->guest, &lead, finding.text, sizeof finding.text);

@@ -3,40 +3,10 @@
  * The evidence about a server that is not a message of Raft: what its probes have read, and its
  * error responses. A probe is written by the user, so it may be the cause of a verdict.
  */
-#include <string.h>
-
 #include "base/text.h"
 #include "guest/server/internal.h"
 
 enum { RECENT_TIMEOUTS = 10 }; /* An older error does not explain a standstill. */
-
-/* Without a rule for the role, a node leads if it names itself as the leader. */
-static uint32_t find_role_probe(const struct raft_probe_reading *reading)
-{
-    uint32_t index = raft_probe_find(reading, RAFT_RECIPE_ROLE);
-    if (index == RAFT_RECIPE_STEPS_MAX) {
-        index = raft_probe_find(reading, RAFT_RECIPE_LEADER);
-    }
-    return index < RAFT_RECIPE_STEPS_MAX ? index : 0;
-}
-
-void raft_guest_quote_probe(const struct raft_guest_node *node, char *line, size_t bytes)
-{
-    const struct raft_guest_host *host = raft_guest_host_of(node);
-    uint32_t index = find_role_probe(&host->reading);
-    const struct raft_probe_run *run = &host->poller.runs[index];
-    raft_text_format(line, bytes, "the probe of n%u ", node->adapter.id);
-
-    if (host->reading.sources[index].has_failed) {
-        raft_text_append(line, bytes, "failed: %s", run->failure);
-    } else if (run->answer[0] == '\0') {
-        raft_text_append(line, bytes, "has matched nothing");
-    } else {
-        char safe[RAFT_TRAFFIC_TEXT_BYTES];
-        raft_text_escape((struct raft_span){run->answer, strlen(run->answer)}, safe, sizeof safe);
-        raft_text_append(line, bytes, "read: %s", safe);
-    }
-}
 
 static bool has_recent_error(const struct raft_guest *guest, const struct raft_guest_host *host)
 {
@@ -54,7 +24,7 @@ void raft_guest_servers_add_evidence(const struct raft_guest *guest, struct raft
             raft_text_format(line, sizeof line, "n%u %s", i + 1, host->error.text);
             raft_json_add_string(messages, NULL, line);
         } else if (host->is_up && guest->servers->source == RAFT_GUEST_PROBES) {
-            raft_guest_quote_probe(&guest->list[i], line, sizeof line);
+            raft_probe_quote_role(&host->poller, line, sizeof line);
             raft_json_add_string(messages, NULL, line);
         }
     }
