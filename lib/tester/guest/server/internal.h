@@ -5,7 +5,7 @@
  *     abilities.c  decides which steps of the recipe can run
  *     server.c     makes the commands of the nodes
  *     node.c       is the kind of node
- *     network.c    passes frames between the nodes, with carrier/carrier.h
+ *     network.c    passes frames between the nodes, and carrier.c makes packets of those of TCP
  *     steps.c      runs the recipe, and calls.c carries its requests over connections
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
@@ -14,8 +14,8 @@
 #ifndef RAFT_GUEST_SERVER_INTERNAL_H
 #define RAFT_GUEST_SERVER_INTERNAL_H
 
-#include "carrier/carrier.h"
 #include "guest/internal.h"
+#include "guest/server/carrier.h"
 #include "guest/server/server.h"
 #include "probe/poller.h"
 #include "traffic/tap.h"
@@ -141,9 +141,6 @@ void raft_guest_traffic_start(struct raft_guest_node *node);
 struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_id peer,
                                              bool is_sent, const struct raft_frame *frame,
                                              struct raft_span data);
-
-/* evidence.c. Writes what the probe for the role has read last. */
-void raft_guest_quote_probe(const struct raft_guest_node *node, char *line, size_t bytes);
 
 /* checks.c */
 /* Stops the world with this verdict about the node. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Passes the frames of servers over the network of a world. A datagram is one packet. The carrier
- * (carrier/carrier.h) makes packets of the frames of TCP.
+ * (carrier.h) makes packets of the frames of TCP.
  *
  * The text of a packet begins with a label for people and a NUL. A struct packet_head follows, and
  * then the data of a datagram. Both ends are in this process, so the bytes are not checked.

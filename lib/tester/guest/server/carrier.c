@@ -4,7 +4,7 @@
  * end has one timer. While the peer lives, the timer repeats segments: resend(). After the peer's
  * process has ended, it tells this end so: outlive().
  */
-#include "carrier/carrier.h"
+#include "guest/server/carrier.h"
 
 #include <stdlib.h>
 #include <string.h>

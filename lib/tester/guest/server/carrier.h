@@ -15,8 +15,8 @@
  * if some of its segments are lost, or if its host has lost power. All of that waits until the host
  * can be reached.
  */
-#ifndef RAFT_CARRIER_CARRIER_H
-#define RAFT_CARRIER_CARRIER_H
+#ifndef RAFT_GUEST_SERVER_CARRIER_H
+#define RAFT_GUEST_SERVER_CARRIER_H
 
 #include "base/span.h"
 #include "base/units.h"

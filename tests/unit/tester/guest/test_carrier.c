@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "carrier/carrier.h"
+#include "guest/server/carrier.h"
 
 enum { OPENER = 1, ACCEPTOR = 2, PACKETS_MAX = 32, ROUND_TRIP_US = 1000 };
 
