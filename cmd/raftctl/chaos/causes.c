@@ -253,15 +253,8 @@ static uint32_t find_request_clues(const struct chaos *chaos, const struct chaos
 
 static void write_causes(const struct chaos *chaos, uint32_t clues, char text[CHAOS_CAUSES_BYTES])
 {
-    /* The Raft is ours, so the user's mistake lies between the port and the library. */
     if (chaos->kind == RAFT_KIND_EMBEDDED) {
-        raft_text_format(text, CHAOS_CAUSES_BYTES,
-                         "the service responds before the commit, as right after raftctl_submit, "
-                         "or reports RAFTCTL_UNKNOWN as a success; "
-                         "it reads its state without raftctl_ask; it resends a command after "
-                         "RAFTCTL_UNKNOWN; snapshot omits a field, or restore does not read it; "
-                         "the put and get steps misread a response");
-        return;
+        clues |= RAFT_ANSWER_EMBEDDED;
     }
 
     text[0] = 0;

@@ -23,6 +23,7 @@
 #include "server/internal.h"
 #include "server/mailbox.h"
 #include "server/open.h"
+#include "server/simulated.h"
 
 enum { ELECTION_US = 500000, HEARTBEAT_US = 50000, NAME_MAX_BYTES = 63 };
 
@@ -319,6 +320,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
         .folder = is_durable ? raft_random_system() | 1 : 0, /* id for a new data folder */
         .founding = config->founding,
         .copies = config->copies};
+    raft_simulated_found(config, &options->node);
 
     for (uint32_t i = 0; i <= config->others_count; i++) {
         struct raft_endpoint *endpoint = &parts->nodes.list[parts->nodes.count++];

@@ -10,8 +10,10 @@
 #include "base/text.h"
 #include "server/internal.h"
 
+enum { FOUNDING_ID = 1 };
 enum { BASE_PORT = 64100 }; /* above the ports that the kernel chooses */
 
+static struct raft_server_place others[RAFT_NODES_MAX];
 static struct raft_node_observer observer; /* its context is the server */
 
 static bool read_settings(uint64_t settings[RAFT_SIMULATED_SETTINGS])
@@ -31,7 +33,6 @@ static bool read_settings(uint64_t settings[RAFT_SIMULATED_SETTINGS])
 bool raft_simulated_configure(struct raft_server_config *config)
 {
     static atomic_flag is_taken = ATOMIC_FLAG_INIT;
-    static struct raft_server_place others[RAFT_NODES_MAX];
     static char endpoints[RAFT_NODES_MAX][sizeof "127.0.0.1:65535"];
 
     uint64_t settings[RAFT_SIMULATED_SETTINGS];
@@ -64,6 +65,15 @@ bool raft_simulated_configure(struct raft_server_config *config)
         }
     }
     return true;
+}
+
+void raft_simulated_found(const struct raft_server_config *config, struct raft_node_options *node)
+{
+    if (config->others == others) {
+        node->founding = RAFT_FOUNDING_NEVER;
+        node->has_launcher = true;
+        node->founded = FOUNDING_ID;
+    }
 }
 
 static void report_role(void *server, enum raft_role from, enum raft_role to, raft_term term)

@@ -33,6 +33,9 @@ enum raft_simulated_setting {
 /* For the first node of a simulated process, sets all of the configuration but `app` and `lines`.
  * Returns false for any other node. */
 bool raft_simulated_configure(struct raft_server_config *config);
+/* For that configuration, founds the cluster as `raftctl up` does. Otherwise a node that misses the
+ * first election could not vote until a leader has registered it. */
+void raft_simulated_found(const struct raft_server_config *config, struct raft_node_options *node);
 /* Begins to report about this server. */
 void raft_simulated_observe(struct raft_server *server);
 /* Prints a line if the server is that one. */

@@ -5,6 +5,7 @@
  */
 #include "base/text.h"
 #include "guest/internal.h"
+#include "guest/server/server.h"
 #include "rules/causes.h"
 
 /* Returns what has happened on a node at any time of the run. */
@@ -36,6 +37,9 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
 
     if (guest->server != NULL) {
         clues |= RAFT_ANSWER_RECIPE;
+    }
+    if (guest->server != NULL && raft_guest_server_abilities(guest->server)->is_embedded) {
+        clues |= RAFT_ANSWER_EMBEDDED;
     }
     if (sim->has_read_refused) {
         clues |= RAFT_ANSWER_REFUSED_WRITE;

@@ -58,7 +58,8 @@ enum raft_answer_clue {
     RAFT_ANSWER_RECIPE = 1 << 14, /* a recipe interprets its responses */
     RAFT_ANSWER_LEASES = 1 << 15, /* it is known to use lease reads */
     RAFT_ANSWER_BANK = 1 << 16,
-    RAFT_ANSWER_SHARED = 1 << 17 /* other clients can reach it */
+    RAFT_ANSWER_SHARED = 1 << 17,  /* other clients can reach it */
+    RAFT_ANSWER_EMBEDDED = 1 << 18 /* it is a program on our library */
 };
 
 /* Appends the causes that fit a mask of these clues, one on each line. */

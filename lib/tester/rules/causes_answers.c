@@ -94,6 +94,17 @@ static void add_stale_read(uint32_t clues, char *text, size_t bytes)
 
 void raft_rules_answer_causes(uint32_t clues, char *text, size_t bytes)
 {
+    /* The Raft is ours, so the user's mistake lies between the port and the library. */
+    if ((clues & CLUE(EMBEDDED)) != 0) {
+        raft_text_append(text, bytes,
+                         "the service responds before the commit, as right after raftctl_submit, "
+                         "or reports RAFTCTL_UNKNOWN as a success; "
+                         "it reads its state without raftctl_ask; it resends a command after "
+                         "RAFTCTL_UNKNOWN; snapshot omits a field, or restore does not read it; "
+                         "the put and get steps misread a response");
+        return;
+    }
+
     if (may_be_lease_read(clues) && (clues & CLUE(LEASES)) != 0) {
         raft_text_append(text, bytes,
                          "a clock fault made the lease of an old leader outlast its leadership: "

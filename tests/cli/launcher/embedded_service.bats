@@ -73,6 +73,37 @@ describe() {
   assert_output --partial commit
 }
 
+# play CODE TRAITS STEP...
+play() {
+  raftctl sim --story /dev/null -- cat 2> why || true
+  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  ! ldd store | grep -q 'lib[at]san' || skip 'a sanitizer cannot run in virtual time'
+
+  describe "$2"
+  printf '%s\n' 'nodes 3 T=500ms beat=50ms' "${@:3}" > s.story
+  run "-$1" raftctl sim --story s.story -f store.yaml
+}
+
+@test "service: sim replays the same file, and names the cause of each mistake" {
+  local steps=('start all' 'elect n1' 'ask n1 write count=30' 'run for 2s' 'isolate n1' 'ask n1 write key=new'
+    'run for 3s' 'restart all --power' 'verify all')
+  play 0 '' "${steps[@]}"
+  local first=$output
+  play 0 '' "${steps[@]}"
+  assert_equal "$output" "$first"
+
+  play 10 hasty "${steps[@]}"
+  assert_output --partial 'before the commit'
+  play 10 clock "${steps[@]}"
+  assert_output --partial 'reads a clock'
+  play 10 lossy "${steps[@]}"
+  assert_output --partial 'omits a field'
+}
+
+@test "service: in sim, a node that has missed the first election can vote" {
+  play 0 '' 'start n1,n2' 'verify' 'kill n1' 'start n3' 'verify'
+}
+
 @test "service: a probe is refused, and so is get without put" {
   describe '' "probe: {file: log, role: 'is (\\w+)'}"
   run -2 raftctl up -d -f store.yaml

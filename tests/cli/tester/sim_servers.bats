@@ -198,7 +198,7 @@ fails_until_fixed() {
   assert_output --regexp 'shared_folder.*chaos'
 }
 
-@test "sim: a program that embeds a node is refused" {
+@test "sim: a program that embeds a node is refused without put and get" {
   local program
   for program in 'cat' 'cat {port}'; do
     printf '%s\n' "program: $program" 'embedded: true' > my.yaml

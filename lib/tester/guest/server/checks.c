@@ -94,6 +94,13 @@ const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_l
                    : NULL;
     }
 
+    /* Embedded nodes compare their digests themselves. */
+    if (guest->server->abilities.is_embedded && check != RAFT_LIVE_ELECTION) {
+        return check == RAFT_LIVE_STATE_MACHINE
+                   ? NULL
+                   : "it concerns the library, which raftctl sim tests without a program";
+    }
+
     if (check != RAFT_LIVE_ELECTION) {
         return "it cannot be checked with probes";
     }

@@ -29,7 +29,8 @@ struct raft_guest_abilities {
     char no_probe[RAFT_GUEST_REASON_BYTES]; /* why the first probe that is left out cannot run */
     bool skips_requests;                    /* no_requests is about a step that the recipe has */
     bool has_stale_reads;
-    bool has_setup; /* the steps of `setup` and `after_start` run, and there are some */
+    bool is_embedded; /* its Raft is ours (embedded.h) */
+    bool has_setup;   /* the steps of `setup` and `after_start` run, and there are some */
 };
 
 void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_recipe *recipe,
