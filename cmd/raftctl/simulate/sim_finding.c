@@ -119,6 +119,12 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
     search->is_examined = true;
     sim_play(search, finding->story, is_traced ? trace : NULL, &again);
 
+    if (again.verdict == SIM_REFUSED) {
+        again.seed = search->worst.seed;
+        search->worst = again;
+        return false;
+    }
+
     /* An interrupt has cut the replay, so it cannot show that the finding does not repeat. */
     return raft_guest_is_interrupted ||
            (is_same_rule(&again, &search->worst) && again.counts.hash == search->worst.counts.hash);
@@ -235,8 +241,10 @@ static void shrink_and_save(struct sim_search *search, const char *story,
         save(search, shrinking.play_seconds, finding);
     } else if (has_story) {
         const struct sim_run seen = *worst;
-        *worst = (struct sim_run){.seed = seen.seed, .verdict = SIM_REFUSED};
-        append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", seen.text);
+        if (seen.verdict != SIM_REFUSED) {
+            *worst = (struct sim_run){.seed = seen.seed, .verdict = SIM_REFUSED};
+            append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", seen.text);
+        }
         free(finding->story);
         finding->story = NULL;
     }

@@ -115,6 +115,32 @@ static void read_guest(const struct raft_guest *guest, struct sim_run *run)
     }
 }
 
+/* Withdraws a finding whose restarts may have had the wrong command. Only a shrunk story or one of
+ * the user is tested, because nearly every story of a search has restarts that do not matter. */
+static void doubt_restarts(const struct sim_search *search, const struct raft_sim *sim,
+                           struct sim_run *run)
+{
+    const char *folder = raft_virtual_avoided_folder(search->program);
+    if (folder == NULL || !search->is_examined || !sim_is_finding(run->verdict)) {
+        return;
+    }
+
+    bool has_restart = false;
+    for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
+        has_restart |= sim->processes[i].lives > 1;
+    }
+
+    if (has_restart && raft_guest_has_file(search->guest)) {
+        run->verdict = SIM_REFUSED;
+        append(run->text, sizeof run->text,
+               "cannot judge restarts: the start script enters %.300s, but in virtual time the "
+               "server's "
+               "files are in the node's directory\nlet the script stay there, or pass {folder} to "
+               "the server\nunconfirmed: ",
+               folder);
+    }
+}
+
 /* Writes the verdict of a world in which a checker has failed. */
 static void read_failure(struct sim_search *search, const struct raft_sim *sim, struct sim_run *run)
 {
@@ -147,6 +173,7 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
         return;
     }
 
+    doubt_restarts(search, sim, run);
     if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
         append(run->text, sizeof run->text, "no node has sent a message to another node; ");
     }

@@ -166,3 +166,29 @@ bool raft_virtual_skips_script(const struct raft_virtual_program *program)
     }
     return skips;
 }
+
+/* TMPDIR is set for every program. */
+static bool names_node_folder(char *const *list)
+{
+    for (; *list != NULL; list++) {
+        if (strstr(*list, RAFT_VIRTUAL_FOLDER) != NULL &&
+            !raft_text_starts_with(*list, "TMPDIR=")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *raft_virtual_avoided_folder(const struct raft_virtual_program *program)
+{
+    if (!raft_virtual_has_script(program) || program->leaves_folder) {
+        return NULL;
+    }
+
+    /* A server that is told its folder does not depend on where it runs. */
+    const struct raft_command *command = program->commands[0]->choices;
+    if (names_node_folder(command->argv) || names_node_folder(command->environment)) {
+        return NULL;
+    }
+    return command->working[0] == '/' ? command->working : NULL;
+}

@@ -86,6 +86,13 @@ search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
   play 0
 }
 
+@test "sim: a server is not accused if its script looks for the state in an outside directory" {
+  needs_recover
+  script 'cd "${0%/*}"' '[ -e state.json ] && export RECOVER=1' 'exec $SERVER "$@"'
+  search 11
+  assert_output --partial 'cannot judge restarts'
+}
+
 @test "sim: a server keeps its redirected stdin" {
   begins_with 'sys.argv[1:] = sys.stdin.read().split()'
   script 'echo "$@" | cat | $SERVER'
