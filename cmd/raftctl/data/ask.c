@@ -140,8 +140,12 @@ bool ask_has_service(const struct raft_view *view)
 
 bool ask_uses_service(const struct call *call)
 {
+    if (!ask_has_service(call->view)) {
+        return false;
+    }
+
     const char *app = call->command->app;
-    return ask_has_service(call->view) && (app == NULL || strcmp(app, RAFT_SPEC_APP_EMBEDDED) != 0);
+    return app == NULL || strcmp(app, RAFT_SPEC_APP_EMBEDDED) != 0;
 }
 
 const char *ask_find_app(const struct call *call)
