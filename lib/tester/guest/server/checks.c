@@ -97,7 +97,7 @@ const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_l
     /* Embedded nodes compare their digests themselves. */
     if (guest->server->abilities.is_embedded && check != RAFT_LIVE_ELECTION) {
         return check == RAFT_LIVE_STATE_MACHINE
-                   ? NULL
+                   ? "a different digest stops the run, but equal ones are not reported"
                    : "it concerns the library, which raftctl sim tests without a program";
     }
 
