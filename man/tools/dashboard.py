@@ -74,7 +74,7 @@ def record(raftctl, folder):
         frames = [(terminal.until('healthy'), 3)]
         terminal.keys('K')
         frames.append((terminal.until('down .* killed'), 1.5))
-        frames.append((terminal.until('4/5 up +leader n'), 1.5))
+        frames.append((terminal.until('4/5 up +leader n(?s:.*)uncommitted, t = term'), 1.5))
         for seconds in 1.5, 3:
             time.sleep(1.5)
             frames.append((terminal.capture(), seconds))

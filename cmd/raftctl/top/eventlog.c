@@ -230,6 +230,13 @@ static void write_text(const struct raft_shm_event *event, bool has_times,
         return;
     }
 
+    if (event->type == RAFT_SHM_EVENT_FAULT && event->data.change == RAFT_SHM_CHANGE_MADE) {
+        raft_text_format(text, TOP_EVENT_TEXT, "fault injected: %s %s (id f%" PRIu64 ")",
+                         raft_shm_fault_name(&event->data), event->data.detail, event->fault.id);
+        raft_shm_simplify_links(text);
+        return;
+    }
+
     /* The text of a fault begins with its id, and the pane has no column for the type. */
     bool has_id = event->type == RAFT_SHM_EVENT_FAULT && event->data.change != RAFT_SHM_CHANGE_NONE;
     size_t used = (size_t)snprintf(text, TOP_EVENT_TEXT, "%s", has_id ? "fault " : "");
@@ -440,10 +447,10 @@ void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event
     }
 
     if (repeats->nodes_count > NAMED_MAX) {
-        raft_text_append(text, bytes, "(also %u more nodes", repeats->nodes_count - 1);
+        raft_text_append(text, bytes, "(same for %u more nodes", repeats->nodes_count - 1);
     } else {
         for (uint32_t i = 1; i < repeats->nodes_count; i++) {
-            raft_text_append(text, bytes, "%s n%u", i == 1 ? "(also" : "", repeats->nodes[i]);
+            raft_text_append(text, bytes, "%s n%u", i == 1 ? "(same for" : "", repeats->nodes[i]);
         }
     }
 

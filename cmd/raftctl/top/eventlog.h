@@ -77,7 +77,7 @@ uint32_t top_eventlog_list(const struct top_eventlog *log, const struct top_even
 /* Moves `shown_until` back by some pages of so many rows, or forwards if `pages` is negative. */
 void top_eventlog_scroll(struct top_eventlog *log, int rows, int pages);
 
-/* Writes "(also n3 n5)" or "(12 times)" if the line stands for several events; else "". */
+/* Writes "(same for n3 n5)" or "(12 times)" if the line stands for several events; else "". */
 void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event *event, char *text,
                           size_t bytes);
 

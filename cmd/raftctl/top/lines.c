@@ -112,7 +112,8 @@ static void add_health(const struct top_model *model, struct summary *summary)
     const struct raft_view *view = &model->view;
     char text[RAFT_SIDES_TEXT];
     bool is_unknown = view->health == RAFT_HEALTH_UNKNOWN;
-    add_piece(summary, RANK_COUNTS, TOP_PLAIN, "%u/%u up", view->up, view->nodes_count);
+    add_piece(summary, model->sides.count > 0 ? RANK_DETAIL : RANK_COUNTS, TOP_PLAIN, "%u/%u up",
+              view->up, view->nodes_count);
 
     if (view->leader != 0) {
         add_piece(summary, RANK_HEALTH, TOP_PLAIN, "leader n%u", view->leader);
@@ -196,7 +197,7 @@ static void add_settings(const struct top_model *model, struct summary *summary)
 void top_line_summary(const struct top_model *model, struct top_frame *frame)
 {
     enum { STATE_WIDTH = 54, FAILOVER_WIDTH = 6, NAME_MIN = 8 }; /* The name gets what is left. */
-    enum { TIMED_WIDTH = 84 }; /* of a usual summary with "partition" and a failover */
+    enum { TIMED_WIDTH = 60 }; /* of "partition", the health and a failover */
     char clock[32];
     char failover[48];
     char outage[48];

@@ -100,7 +100,10 @@ void top_pane_commits_line(const struct top_model *model, struct top_frame *fram
                            const struct top_box *box)
 {
     uint64_t top = find_highest(model, box);
-    if (knows_rate(model) && top >= TOP_LOAD_RATE_MIN) {
+
+    /* The row covers the legend of the roles, which a few writes are not worth. */
+    enum { BUSY_RATE_MIN = 20 };
+    if (knows_rate(model) && top >= BUSY_RATE_MIN && !model->view.frozen) {
         struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         struct top_pen label = pen;
         pen.x += top_pane_name_width(model);

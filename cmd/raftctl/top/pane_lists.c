@@ -166,7 +166,8 @@ static void write_timer(const struct raft_view *view, char *text, size_t bytes)
 
     if (first != NULL) {
         uint64_t left = first->node.timer > view->now ? first->node.timer - view->now : 0;
-        snprintf(text, bytes, "next timer: n%u in %.1f ms", first->id, (double)left / 1000);
+        snprintf(text, bytes, "next timer of any kind: n%u in %.1f ms", first->id,
+                 (double)left / 1000);
     }
 }
 

@@ -208,7 +208,7 @@ static bool has_refusal(const struct raft_candidacy *candidacy)
 }
 
 /* The candidates are listed in this order. */
-enum rank { RANK_WINNER, RANK_CANDIDATE, RANK_PRE_CANDIDATE, RANK_LEFT_OUT };
+enum rank { RANK_WINNER, RANK_CANDIDATE, RANK_REFUSED, RANK_PRE_CANDIDATE, RANK_LEFT_OUT };
 
 /* A pre-vote that the election of another node has merely overtaken explains nothing. */
 static enum rank find_rank(const struct raft_round *round, const struct raft_candidacy *candidacy)
@@ -219,9 +219,12 @@ static enum rank find_rank(const struct raft_round *round, const struct raft_can
     if (candidacy->has_requested_votes) {
         return RANK_CANDIDATE;
     }
+    if (has_refusal(candidacy)) {
+        return RANK_REFUSED;
+    }
 
     bool is_overtaken = round->result != RAFT_RESULT_NOT_STARTED && candidacy->end != 0;
-    return is_overtaken && !has_refusal(candidacy) ? RANK_LEFT_OUT : RANK_PRE_CANDIDATE;
+    return is_overtaken ? RANK_LEFT_OUT : RANK_PRE_CANDIDATE;
 }
 
 static void write_round(const struct top_model *model, const struct raft_round *round,

@@ -316,12 +316,15 @@ static void write_candidate(const struct present *present, const struct raft_can
             candidacy->id, counted, pre, raft_plural(counted), candidacy->term, view->quorum, sent,
             raft_plural(sent));
     } else {
-        SAY("n%u asks for %s term %" PRIu64 ": it has %u, %u needed.", candidacy->id,
+        SAY("n%u asks for %s term %" PRIu64 ": it has %u and needs %u.", candidacy->id,
             candidacy->has_requested_votes ? "votes in" : "pre-votes for", candidacy->term, counted,
             view->quorum);
     }
 
     if (explain_old_log(present, candidacy, reason)) {
+        MORE("%s", candidacy->has_requested_votes
+                       ? ""
+                       : " A pre-vote asks who would vote, without beginning a term.");
         return;
     }
 

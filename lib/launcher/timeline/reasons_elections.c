@@ -93,9 +93,8 @@ void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_
             raft_text_append_more(text, RAFT_REASONS_TEXT, ", ", count - i);
             break;
         }
-        const char *unit = votes[i] == 1 ? " vote" : " votes"; /* only after the first number */
-        raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u %u%s", i > 0 ? "," : "", list[i]->id,
-                         votes[i], i == 0 ? unit : "");
+        raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u has %u", i > 0 ? "," : "", list[i]->id,
+                         votes[i]);
     }
 
     raft_text_append(text, RAFT_REASONS_TEXT, quorum != 0 ? "; a leader needs %u." : ".", quorum);

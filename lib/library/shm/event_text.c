@@ -176,7 +176,7 @@ void raft_shm_simplify_links(char *text)
 }
 
 /* The other kinds are words that the user has typed, such as "isolate". */
-static const char *name_fault(const struct raft_shm_event_data *data)
+const char *raft_shm_fault_name(const struct raft_shm_event_data *data)
 {
     return strcmp(data->kind, "groups") == 0 ? "partition" : data->kind;
 }
@@ -189,13 +189,13 @@ static void describe_change(const struct raft_shm_event *event, char *text, size
     if (data->change == RAFT_SHM_CHANGE_MEMBER) {
         describe_member(event, text, bytes);
     } else if (data->change == RAFT_SHM_CHANGE_EXTENDED) {
-        SAY("f%" PRIu64 " %s n%u too: %s %s", event->fault.id, words, event->node, name_fault(data),
-            data->detail);
+        SAY("f%" PRIu64 " %s n%u too: %s %s", event->fault.id, words, event->node,
+            raft_shm_fault_name(data), data->detail);
         raft_shm_simplify_links(text);
     } else if (event->type == RAFT_SHM_EVENT_FAULT) {
         SAY("f%" PRIu64 " %s", event->fault.id, words);
         if (data->detail[0] != '\0') {
-            SAY(": %s %s", name_fault(data), data->detail);
+            SAY(": %s %s", raft_shm_fault_name(data), data->detail);
             raft_shm_simplify_links(text);
         }
     } else if (event->type == RAFT_SHM_EVENT_BREAK) {

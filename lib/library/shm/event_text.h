@@ -27,6 +27,9 @@ struct raft_shm_event raft_shm_event_of_hit(const struct raft_hit *hit);
 const char *raft_shm_change_name(uint32_t change);
 const char *raft_shm_member_name(uint32_t flags); /* "voter", "learner", "joining" or "none" */
 
+/* Returns the kind of a fault for a sentence: "partition", "link". */
+const char *raft_shm_fault_name(const struct raft_shm_event_data *data);
+
 /* Shortens "n2-*" to "n2" in the description of a fault, which is how users name these links. */
 void raft_shm_simplify_links(char *text);
 

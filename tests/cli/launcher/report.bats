@@ -34,7 +34,7 @@ print(eval("data" + sys.argv[2]))' "$@"
     "n1 got 2 votes, n2 got 2 votes. A leader needs 3 of 4 votes."
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][1]["title"]')" "n1 became the leader of term 2"
   assert_equal "$(data "$RAFTCTL_HOME/page.html" '["elections"][0]["why"]')" \
-    "Split vote in term 1: n1 2 votes, n2 2; a leader needs 3."
+    "Split vote in term 1: n1 has 2, n2 has 2; a leader needs 3."
 }
 
 @test "the report of a partition says why nobody could lead" {

@@ -224,7 +224,7 @@ static void a_term_without_a_leader_is_explained(void **state)
     trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 7, 0);
     trace(2, RAFT_TRACE_VOTE_RECEIVED, 3, 2, 0);
     expect_round(7, 4, RAFT_RESULT_SPLIT,
-                 "Split vote in term 7: n1 1 vote, n2 2; a leader needs 3.");
+                 "Split vote in term 7: n1 has 1, n2 has 2; a leader needs 3.");
     /* n3 keeps the vote that would decide. */
     trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 8, 0);
     trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 8, 0);

@@ -132,14 +132,14 @@ static void votes_are_split_when_no_candidate_can_win(void **state)
     (void)state;
     struct raft_view_node *nodes = begin();
     campaign(1);
-    expect(RAFT_REASON_VOTES, "n1 asks for votes in term 3: it has 1, 3 needed.");
+    expect(RAFT_REASON_VOTES, "n1 asks for votes in term 3: it has 1 and needs 3.");
     campaign(2);
     nodes[2].node.vote = 1;
     expect(RAFT_REASON_VOTES, "n1 has 1 vote for term 3 and needs 3; 1 response pending.");
     nodes[3].node.vote = 2;
     expect(RAFT_REASON_VOTES, "has 1 vote for term 3 and needs 3"); /* n5 can decide it. */
     nodes[4].process = RAFT_SHM_PROCESS_DOWN;
-    expect(RAFT_REASON_SPLIT, "term 3: n2 2 votes, n1 2; a leader needs 3.");
+    expect(RAFT_REASON_SPLIT, "term 3: n2 has 2, n1 has 2; a leader needs 3.");
     nodes[3].node.term = 2; /* That vote is of another election. */
     expect(RAFT_REASON_VOTES, "n1 has 1 vote for term 3 and needs 3");
 }
@@ -240,11 +240,11 @@ static void a_candidate_is_described_by_its_present_round(void **state)
                                            .term = 2,
                                            .votes_granted = 6};
     trace(2, RAFT_TRACE_PRE_VOTE_STARTED, 0, 3);
-    expect(RAFT_REASON_VOTES, "n2 asks for pre-votes for term 3: it has 2, 3 needed. Pre-vote: ");
+    expect(RAFT_REASON_VOTES, "n2 asks for pre-votes for term 3: it has 2 and needs 3. Pre-vote: ");
     campaign(2);
     nodes[1].node.votes_granted = 0;
     expect(RAFT_REASON_VOTES,
-           "it has 0, 3 needed. Its own vote counts once it is written to disk.");
+           "it has 0 and needs 3. Its own vote counts once it is written to disk.");
     nodes[1].node.term = 2; /* Its record is older than its events. */
     trace(4, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);
     trace(5, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_LOG);

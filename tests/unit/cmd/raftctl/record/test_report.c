@@ -332,7 +332,7 @@ static void a_term_without_a_leader_has_its_title_and_reason(void **state)
         "promised a leader not to vote.'");
     expect("elections/1/result elections/1/title elections/1/text elections/1/why",
            "'split','Split vote: term 2 got no leader','n2 got 1 vote, n4 got 1 vote. A leader "
-           "needs 2 of 3 votes.','Split vote in term 2: n2 1 vote, n4 1; a leader needs "
+           "needs 2 of 3 votes.','Split vote in term 2: n2 has 1, n4 has 1; a leader needs "
            "2.'");
     expect("elections/2/result elections/2/title elections/2/why",
            "'lost','No leader of term 3 was seen','n2 asked for votes in term 3: it got 1, 2 "

@@ -144,11 +144,11 @@ static void test_refusals_are_shown_once_and_counted(void **state)
     refuse(5, "behind");
     refuse(4, "alive");
     refuse(3, "behind");
-    tf_expect(80, 24, "n2   behind (also n3 n5)", true);
+    tf_expect(80, 24, "n2   behind (same for n3 n5)", true);
 
     refuse(4, "alive");
     refuse(2, "behind");
-    tf_expect(80, 24, "n2   behind (also n3 n5; 4 times)", true);
+    tf_expect(80, 24, "n2   behind (same for n3 n5; 4 times)", true);
     tf_expect(80, 24, "n4   alive (2 times)", true);
     assert_int_equal(count_shown("behind"), 4);
     tf_expect(80, 24, "times)", false);

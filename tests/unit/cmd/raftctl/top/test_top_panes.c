@@ -196,7 +196,7 @@ static void a_message_has_its_direction(void **state)
     expect_shown("|   n12 to n2   RequestVote  for term 8;");
     expect_shown("| > n3  to n2   snapshot  index 5 ");
     expect_shown("|   n3: a write ");
-    expect_shown(" next timer: n12 in 2.5 ms ");
+    expect_shown(" next timer of any kind: n12 in 2.5 ms ");
     expect_shown("\n Enter deliver  x drop  r repeat  b break  . step  Tab nodes  ");
     top_request_break(&details->held[0], command, sizeof command);
     assert_string_equal(command, "break add before-send --node n12 --type vote --peer n2");
@@ -426,7 +426,8 @@ static void a_kill_shows_as_a_time_and_a_dip(void **state)
     tf_cut(2, 3, 1);
     tf_cut(2, 4, 1);
     (void)raft_sides_of_network(&tf_model.view.faults, tf_model.view.now, &tf_model.sides);
-    check_shown(80, " partition  3/3 up  leader n3  term 7  degraded  failover 612 ms", true);
+    check_shown(80, " partition n2 | n3 n12  3/3 up  leader n3  term 7  degraded  failover 612 ms",
+                true);
     tf_model.view.leader = 0;
     check_shown(80, "failover 612 ms", false);
     top_rates_add(&tf_model.rates, TF_NOW / TF_MS + 4000, 790); /* a burst of half a second */
@@ -443,7 +444,7 @@ static void modes_come_first_and_never_hide_the_health(void **state)
     tf_cut(2, 3, 1);
     tf_cut(2, 4, 1);
     tf_update();
-    check_shown(80, " FROZEN   speed 0.1x  partition n2 | n3 n12  3/3 up  leader n3  degraded",
+    check_shown(80, " FROZEN   speed 0.1x  partition n2 | n3 n12  leader n3  term 7  degraded",
                 true);
 }
 

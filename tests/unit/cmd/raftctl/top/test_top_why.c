@@ -230,9 +230,9 @@ static void test_election(void **state)
     expect_why("No heartbeats: n1 starts an election in 300 ms.", "Press H to heal the links.");
     tf_model.view.faults.shaping = 0;
     ask(2, true, 3, 3);
-    expect_why("n2 asks for pre-votes for term 8: it has 2, 3 needed.", "");
+    expect_why("n2 asks for pre-votes for term 8: it has 2 and needs 3.", "");
     ask(2, false, 3, 2);
-    expect_why("n2 asks for votes in term 8: it has 1, 3 needed.", "");
+    expect_why("n2 asks for votes in term 8: it has 1 and needs 3.", "");
 }
 
 static void answer(raft_id voter, enum raft_trace_code code, raft_id candidate, uint64_t number)
@@ -272,13 +272,13 @@ static void test_split_vote(void **state)
     begin_leaderless(5);
     ask(1, false, 3, 3);
     ask(2, false, 4, 4);
-    expect_why("n2 asks for votes in term 8: it has 2, 3 needed.", "");
+    expect_why("n2 asks for votes in term 8: it has 2 and needs 3.", "");
     stop_node(5, RAFT_SHM_PROCESS_DOWN);
-    expect_why("Split vote in term 8: n2 2 votes, n1 2; a leader needs 3.", "");
+    expect_why("Split vote in term 8: n2 has 2, n1 has 2; a leader needs 3.", "");
     begin_leaderless(4);
     ask(1, false, 3, 3);
     ask(2, false, 4, 4);
-    expect_why("Split vote in term 8: n2 2 votes, n1 2; a leader needs 3.", "");
+    expect_why("Split vote in term 8: n2 has 2, n1 has 2; a leader needs 3.", "");
     tf_golden("top_split4_80x24", 80, 24);
     tf_golden("top_split4_60x14", 60, 14);
     tf_golden("top_split4_140x40", 140, 40);
