@@ -10,6 +10,7 @@ setup_file() {
 
 setup() {
   cluster_home
+  export RAFTCTL_TIMEOUT=300
   cd "$CLUSTER_HOME" || return
 }
 
@@ -23,14 +24,14 @@ passes_and_repeats() {
   assert_equal "$(json '["hash"]' <<< "$output")" "$hash"
 }
 
-# The nodes stay frozen for several election timeouts of real time.
+# The nodes stay frozen for longer than any of their election timeouts.
 keeps_its_term_after_a_freeze() {
   local term
   raftctl wait leader
   raftctl put 1 1
   raftctl freeze
   term=$(raftctl status leader -o term)
-  run ! raftctl wait new-leader --timeout 8
+  run ! raftctl wait new-leader --timeout 12
 
   raftctl thaw
   raftctl put 1 2
@@ -58,6 +59,7 @@ keeps_its_term_after_a_freeze() {
 }
 
 @test "a frozen etcd starts no election when it is thawed" {
-  cluster_up 3 --like etcd --timing 2000
+  export ETCD_ELECTION_TIMEOUT=5000 ETCD_HEARTBEAT_INTERVAL=500 # The emulator is too slow for the defaults.
+  cluster_up 3 --like etcd --timing 5000
   keeps_its_term_after_a_freeze
 }
