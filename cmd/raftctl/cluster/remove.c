@@ -13,6 +13,7 @@
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
+#include "supervisor/owner.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
 static const char *skip_node_name(const char *name)
@@ -41,6 +42,7 @@ static bool is_raftctl_file(const char *name)
                                         "origin",
                                         "client-keys",
                                         "unstarted",
+                                        RAFT_OWNER_EXIT_FILE,
                                         RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};

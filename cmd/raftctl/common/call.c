@@ -20,6 +20,7 @@
 #include "process/process.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
+#include "supervisor/owner.h"
 #include "supervisor/spawn.h"
 #include "view/checks.h"
 
@@ -219,9 +220,14 @@ int call_stopped(const struct call *call)
                         "cluster %s is not connected; reconnect with: raftctl -c %s connect FILE",
                         call->paths.name, call->paths.name);
     }
+
+    const char *why = "";
+    if (raft_owner_has_exited(&call->paths)) {
+        why = " because its owner (--owner or RAFTCTL_OWNER) has exited";
+    }
     return complain(call, EXIT_NOT_RUNNING,
-                    "cluster %s is not running; start it with: raftctl -c %s up", call->paths.name,
-                    call->paths.name);
+                    "cluster %s is not running%s; start it with: raftctl -c %s up",
+                    call->paths.name, why, call->paths.name);
 }
 
 static int refuse_kind(const struct call *call, int code, enum raft_kind kind)

@@ -2,7 +2,9 @@
 /* Finds the owner of a run, and stores it in the status table. */
 #include "supervisor/owner.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/process.h"
@@ -43,4 +45,29 @@ struct raft_owner raft_owner_read(const struct raft_shm *shm)
                                      (uint64_t)raft_json_integer(note, "start_ticks", 0)};
     raft_json_free(&note);
     return owner;
+}
+
+static const char *find_exit_file(const struct raft_paths *paths, char path[PATH_MAX])
+{
+    raft_text_format(path, PATH_MAX, "%s/" RAFT_OWNER_EXIT_FILE, paths->data);
+    return path;
+}
+
+void raft_owner_note_exit(const struct raft_paths *paths)
+{
+    char path[PATH_MAX];
+    int fd = open(find_exit_file(paths, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    raft_file_close(&fd);
+}
+
+void raft_owner_forget_exit(const struct raft_paths *paths)
+{
+    char path[PATH_MAX];
+    (void)unlink(find_exit_file(paths, path)); /* It usually does not exist. */
+}
+
+bool raft_owner_has_exited(const struct raft_paths *paths)
+{
+    char path[PATH_MAX];
+    return access(find_exit_file(paths, path), F_OK) == 0;
 }

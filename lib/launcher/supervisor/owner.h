@@ -9,6 +9,10 @@
 #define RAFT_SUPERVISOR_OWNER_H
 
 #include "shm/shm.h"
+#include "spec/paths.h"
+
+/* An empty file in the data directory: the last run stopped because its owner exited. */
+#define RAFT_OWNER_EXIT_FILE "owner-exited"
 
 struct raft_owner {
     uint32_t pid;         /* 0 = the run has no owner */
@@ -21,5 +25,11 @@ bool raft_owner_find(uint32_t pid, struct raft_owner *owner);
 /* Returns false if the note cannot be written. */
 bool raft_owner_write(const struct raft_shm *shm, struct raft_owner owner);
 struct raft_owner raft_owner_read(const struct raft_shm *shm);
+
+/* Create, remove and test RAFT_OWNER_EXIT_FILE. Only a message depends on it, so errors are
+ * ignored. */
+void raft_owner_note_exit(const struct raft_paths *paths);
+void raft_owner_forget_exit(const struct raft_paths *paths);
+bool raft_owner_has_exited(const struct raft_paths *paths);
 
 #endif

@@ -175,11 +175,18 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
 static void handle_owner_end(struct raft_supervisor *supervisor)
 {
     raft_file_close(&supervisor->owner);
+    if (supervisor->leaving) {
+        return;
+    }
+
+    raft_owner_note_exit(&supervisor->paths);
     stop_all(supervisor, "the owner of the cluster has exited: stopping the nodes");
 }
 
 static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run)
 {
+    raft_owner_forget_exit(&supervisor->paths);
+
     struct raft_owner owner = supervisor->options->owner;
     if (!is_new_run) {
         owner = raft_owner_read(supervisor->shm);

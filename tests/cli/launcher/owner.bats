@@ -25,10 +25,15 @@ teardown() {
   await_exit "$supervisor"
   assert_equal "$(cluster_processes)" ''
   assert grep -q 'owner of the cluster has exited' <(raftctl events --previous)
+  run -3 raftctl status
+  assert_output --partial 'its owner'
 
   # The owner belonged to that run only.
   RAFTCTL_OWNER='' raftctl up -d
   assert_equal "$(raftctl get colour)" blue
+  raftctl down
+  run -3 raftctl status
+  refute_output --partial 'its owner'
 }
 
 @test "a supervisor that replaces a killed one keeps the owner" {
