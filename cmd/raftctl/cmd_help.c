@@ -13,6 +13,7 @@
 #include "failover/scratch.h"
 #include "manual.h"
 #include "pager.h"
+#include "sim/sim.h"
 #include "spec/program.h"
 #include "top/keys.h"
 
@@ -25,11 +26,13 @@ const struct command command_help = {
     .usage = "[COMMAND|TOPIC|PAGE]",
     .details = "Explains a command, or shows one of these topics:\n"
                "  all             Every command and manual page.\n"
+               "  COMMAND all     The complete help of `up` or `sim`.\n"
                "  keys            The keys of the dashboard.\n"
                "  conditions      The conditions for `wait` and `assert`.\n"
                "  targets         The ways to select nodes.\n"
                "  options         The options that all commands accept.\n"
                "  time            How to freeze and step a cluster.\n"
+               "  sim-faults      The faults and checkers of `sim`.\n"
                "  exit-codes      The meaning of each exit code.\n"
                "  bats            A first bats test, ready to save and run.\n"
                "  bats-library    The path of the library that the test loads.\n"
@@ -47,13 +50,16 @@ const struct command command_help = {
                "  raftctl help raftctl-faults",
     .completes = "commands",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
-    .args_max = 2,
+    .args_max = 3,
     .run = run_help,
 };
 
 enum { OPTION_COLUMNS = 26 }; /* the width of "  -x, --name VALUE", before the option's help */
-enum { MANY_OPTIONS = 15, COMMON_OPTIONS = 5 }; /* Of many options, the first few stand apart. */
 enum { SEARCH_LENGTH_MIN = 4, RELATED_COMMANDS_MAX = 3 };
+
+/* To fit two screens, the help of a command with many options is brief: it has only the first
+ * paragraphs, and explains only the first options. */
+enum { MANY_OPTIONS = 15, BRIEF_PARAGRAPHS = 3, BRIEF_OPTIONS = 9 };
 
 static const struct {
     int code;
@@ -74,18 +80,18 @@ const char *exit_text(int code)
     return code > EXIT_SIGNAL ? "ended by a signal" : "unknown";
 }
 
-static void print_options(const struct option_row *rows)
+static int count_options(const struct option_row *rows)
 {
     int count = 0;
-    while (rows[count].kind != OPTION_END) {
+    while (rows != NULL && rows[count].kind != OPTION_END) {
         count++;
     }
+    return count;
+}
 
+static void print_options(const struct option_row *rows, int count)
+{
     for (int i = 0; i < count; i++, rows++) {
-        if (count >= MANY_OPTIONS && i == COMMON_OPTIONS) {
-            printf("\nmore options:\n");
-        }
-
         char name[OPTION_COLUMNS];
         char help[300];
         const char *metavar = rows->metavar != NULL ? rows->metavar : "";
@@ -97,7 +103,36 @@ static void print_options(const struct option_row *rows)
     }
 }
 
-static void print_command(const struct command *command)
+static void print_paragraphs(const char *text, int count)
+{
+    for (int i = 0; i < count && text[0] != '\0'; i++) {
+        const char *end = strstr(text, "\n\n");
+        if (end == NULL) {
+            end = text + strlen(text);
+        }
+
+        printf("\n%.*s\n", (int)(end - text), text);
+        text = end + strspn(end, "\n");
+    }
+}
+
+static void print_brief(const struct command *command)
+{
+    print_paragraphs(command->details, BRIEF_PARAGRAPHS);
+
+    printf("\noptions:\n");
+    print_options(command->options, BRIEF_OPTIONS);
+
+    char names[1024] = "Also:";
+    for (int i = BRIEF_OPTIONS; command->options[i].kind != OPTION_END; i++) {
+        append(names, sizeof names, " --%s", command->options[i].name);
+    }
+    printf("\n");
+    print_wrapped(names, 2);
+    printf("For these options and the exit codes, run: raftctl help %s all\n", command->name);
+}
+
+static void print_command(const struct command *command, bool wants_all)
 {
     char usage[200];
     snprintf(usage, sizeof usage, "raftctl [-c NAME] %s%s%s%s", command->name,
@@ -111,12 +146,18 @@ static void print_command(const struct command *command)
     }
     printf("\n");
 
+    int options_count = count_options(command->options);
+    if (options_count >= MANY_OPTIONS && !wants_all) {
+        print_brief(command);
+        return;
+    }
+
     if (command->details != NULL) {
         printf("\n%s\n", command->details);
     }
     if (command->options != NULL) {
         printf("\noptions:\n");
-        print_options(command->options);
+        print_options(command->options, options_count);
     }
 }
 
@@ -190,7 +231,7 @@ static void print_all(void)
     printf("  %-15s %s\n", command_help.name, command_help.summary);
 
     printf("\nTopics (raftctl help TOPIC)\n"
-           "  keys, conditions, targets, options, time, exit-codes, bats\n");
+           "  keys, conditions, targets, options, time, sim-faults, exit-codes, bats\n");
     printf("\nManual pages (raftctl help PAGE)\n");
     manual_print_index();
 }
@@ -236,6 +277,24 @@ static const char time_help[] =
     "  raftctl put colour blue &       requests wait too: run them in the background\n"
     "  raftctl web                     the same with buttons, in a browser\n\n"
     "To reproduce Figures 7 and 8 of the Raft paper, see raftctl help raftctl-time.\n";
+
+#define X(name, text, what) "\n  " text ": " what
+#define SIM_FAULTS          RAFT_SIM_FAULTS(X)
+
+static const char sim_faults_help[] =
+    "Faults:" SIM_FAULTS "\n"
+    "\n"
+    "All commands accept `hold` for `hang`, `delay` for `slow`, `fail` for `io`, and\n"
+    "`dup` or `twice` for `duplicate`.\n"
+    "\n"
+    "Checkers for `--without`, which also accepts the spelling that `check` uses:\n"
+    "  election-safety one-vote leader-append-only log-matching leader-completeness\n"
+    "  state-machine-safety monotone durable-promises commitment configuration-safety\n"
+    "  progress thrift exactly-once linearizability liveness catch-up\n"
+    "\n"
+    "`commitment` checks that committed entries are on a majority of the disks,\n"
+    "`progress` that a leader commits as soon as it can, and `thrift` that it sends\n"
+    "no unnecessary appends.\n";
 
 static const char bats_example[] =
     "setup() { cluster_up 3; }\n"
@@ -302,6 +361,19 @@ static void find_related_help(const char *topic, char *text, size_t bytes)
     manual_find_sections(topic, text, bytes);
 }
 
+/* Someone who asks about an operating system wants to know how to install raftctl on it. */
+static bool is_system_name(const char *topic)
+{
+    static const char *const systems[] = {"linux",  "debian", "ubuntu", "fedora",  "arch",
+                                          "alpine", "mac",    "macos",  "windows", "wsl"};
+    for (size_t i = 0; i < sizeof systems / sizeof systems[0]; i++) {
+        if (strcasecmp(topic, systems[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int refuse_topic(const struct call *call, const char *topic)
 {
     char sections[1024];
@@ -327,8 +399,11 @@ static int refuse_topic(const struct call *call, const char *topic)
 
 static int run_help(struct call *call)
 {
+    bool wants_all = call->argc > 1 && strcmp(call->argv[call->argc - 1], "all") == 0;
+    int words = wants_all ? call->argc - 1 : call->argc;
+
     char topic[128] = "";
-    for (int i = 0; i < call->argc; i++) {
+    for (int i = 0; i < words; i++) {
         append(topic, sizeof topic, "%s%s", i > 0 ? " " : "", call->argv[i]);
     }
 
@@ -346,11 +421,13 @@ static int run_help(struct call *call)
             printf("%4d  %s\n", exits[i].code, exits[i].text);
         }
     } else if (strcmp(topic, "options") == 0) {
-        print_options(global_options);
+        print_options(global_options, count_options(global_options));
     } else if (strcmp(topic, "targets") == 0) {
         fputs(targets_help, stdout);
     } else if (strcmp(topic, "time") == 0) {
         fputs(time_help, stdout);
+    } else if (strcmp(topic, "sim-faults") == 0) {
+        fputs(sim_faults_help, stdout);
     } else if (strcmp(topic, "bats") == 0) {
         print_bats(call);
     } else if (strcmp(topic, "bats-library") == 0) {
@@ -359,8 +436,8 @@ static int run_help(struct call *call)
         print_library_path(call, "raftctl_pytest.py");
     } else if (command != NULL &&
                ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != NULL)) {
-        print_command(command);
-    } else if (!manual_show(topic)) {
+        print_command(command, wants_all);
+    } else if (!manual_show(is_system_name(topic) ? "install" : topic)) {
         return refuse_topic(call, topic);
     }
     return EXIT_DONE;

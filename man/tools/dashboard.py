@@ -6,10 +6,13 @@ Starts a cluster of five nodes under load, opens the dashboard in tmux, and kill
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:
 
     man/tools/dashboard.py [RAFTCTL]      (default: bin/raftctl)
+
+With --finding before RAFTCTL, it records finding.png instead: the page that `sim` writes for the README's bug.
 """
 import html
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -25,6 +28,7 @@ COLOURS = {31: '#ff7b72', 32: '#56d364', 33: '#e3b341', 34: '#79c0ff', 35: '#d2a
 # The colours that the dashboard chooses out of 256.
 MANY = {'196': '31', '28': '32', '130': '33', '27': '34', '133': '35', '30': '36', '243': '90'}
 STILL = 4  # the frame that is shown where nothing moves
+FINDING_SEED = '3925994798'  # finds the bug in its first run
 
 
 class Terminal:
@@ -175,20 +179,41 @@ def draw(frames, columns, still):
             + ''.join(screens[0][row] for row in fixed) + '\n' + '\n'.join(groups) + '\n</svg>\n')
 
 
-def main():
-    raftctl = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else f'{HERE}/../../bin/raftctl')
-    with tempfile.TemporaryDirectory() as folder:
-        os.environ.update(RAFTCTL_HOME=folder, RAFTCTL_CLUSTER='demo', LC_ALL='C.UTF-8')
-        os.environ.pop('NO_COLOR', None)
-        frames, small = record(raftctl, folder)
-        subprocess.run(['chromium', '--headless', '--disable-gpu', '--disable-lcd-text', '--hide-scrollbars',
-                        '--disable-background-networking', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND',
-                        *['--no-sandbox'] * (os.geteuid() == 0), f'--user-data-dir={folder}/browser', '--window-size=1120,865',
-                        f'--screenshot={PICTURES}/report.png', f'file://{folder}/report.html'], check=True, capture_output=True)
-    subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{PICTURES}/report.png'], check=True)
+def take_screenshot(folder, name, size):
+    """Saves FOLDER/NAME.html as the picture NAME.png."""
+    subprocess.run(['chromium', '--headless', '--disable-gpu', '--disable-lcd-text', '--hide-scrollbars',
+                    '--disable-background-networking', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND',
+                    *['--no-sandbox'] * (os.geteuid() == 0), f'--user-data-dir={folder}/browser', f'--window-size={size}',
+                    f'--screenshot={PICTURES}/{name}.png', f'file://{folder}/{name}.html'], check=True, capture_output=True)
+    subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{PICTURES}/{name}.png'], check=True)
+
+
+def save_finding(raftctl, folder):
+    shutil.copy(f'{HERE}/../../clusters/own/find_the_mistake.py', folder)
+    search = subprocess.run([raftctl, 'sim', '--nodes', '3', '--seed', FINDING_SEED, '--for', '600',
+                             '--report', 'finding.html', '--', 'python3', 'find_the_mistake.py'], cwd=folder)
+    if search.returncode != 10:
+        sys.exit('sim did not find the bug')
+    take_screenshot(folder, 'finding', '1120,865')
+
+
+def save_dashboard(raftctl, folder):
+    os.environ['RAFTCTL_CLUSTER'] = 'demo'
+    frames, small = record(raftctl, folder)
+    take_screenshot(folder, 'report', '1120,865')
     for name, picture in ('dashboard', draw(frames, COLUMNS, STILL)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
         with open(f'{PICTURES}/{name}.svg', 'w', encoding='utf-8') as file:
             file.write(picture)
+
+
+def main():
+    paths = [word for word in sys.argv[1:] if word != '--finding']
+    raftctl = os.path.abspath(paths[0] if paths else f'{HERE}/../../bin/raftctl')
+    save = save_finding if '--finding' in sys.argv else save_dashboard
+    with tempfile.TemporaryDirectory() as folder:
+        os.environ.update(RAFTCTL_HOME=folder, LC_ALL='C.UTF-8')
+        os.environ.pop('NO_COLOR', None)
+        save(raftctl, folder)
 
 
 main()

@@ -38,7 +38,7 @@ move_ports() {
 shorten() { if is_whole; then cat; else sed "$1"; fi; }
 
 # shellcheck disable=SC2016 # The backticks are Markdown.
-shell_blocks() { sed -n '/^```sh$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md"; }
+shell_blocks() { sed -n '/^```sh$/,/^```$/{/^```/!p}; /^```console$/,/^```$/s/^\$ //p' "$ROOT/man/$1.md"; }
 
 # in_terminal COMMAND..: presses q until the command ends.
 in_terminal() { while printf q 2> /dev/null; do poll_pause; done | TERM=xterm script -qec "stty rows 24 cols 80; $*" /dev/null; }
@@ -102,13 +102,13 @@ expect_block() {
   expect_forms "$(read_program "$@")" "$output"
 }
 
-# expect_shown PAGE: the examples have printed what its blocks "output" show. LUCKY matches the lines that not every run
-# prints, and LONG those that only the whole run has.
+# expect_shown PAGE: the examples have printed what its blocks "output" and "console" show. LUCKY matches the lines that
+# not every run prints, and LONG those that only the whole run has.
 expect_shown() {
   local skipped=${LUCKY:-^$}
   is_whole || skipped+="|${LONG:-^$}"
   # shellcheck disable=SC2016 # The backticks are Markdown.
-  expect_forms "$(sed -n '/^```output$/,/^```$/{/^```/!p}' "$ROOT/man/$1.md" 2> /dev/null | grep -vE "$skipped")" "$(cat ~/printed)"
+  expect_forms "$(sed -n '/^```\(output\|console\)$/,/^```$/{/^```\|^\$ /!p}' "$ROOT/man/$1.md" 2> /dev/null | grep -vE "$skipped")" "$(cat ~/printed)"
 }
 
 # run_on_cluster PAGE [SED_SCRIPT]: runs its shell blocks. Afterwards the reader's cluster must have its data, and be

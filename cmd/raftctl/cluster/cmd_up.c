@@ -25,7 +25,7 @@
 
 static int run_up(struct call *call);
 
-/* The help shows the first five apart. */
+/* `help up` explains the first nine, and only names the others. */
 static const struct option_row up_options[] = {
     {.kind = OPTION_FLAG,
      .letter = 'd',
@@ -142,40 +142,36 @@ const struct command command_up = {
     .group = GROUP_CLUSTERS,
     .summary = "start or resume a cluster",
     .usage = "[N] [-- PROGRAM [ARG]...]",
-    .details = "Creates a cluster of N nodes (1 to 63, default: 3) and waits for a leader. If\n"
+    .details = "Examples:\n"
+               "  raftctl up 5                       # start five nodes and the dashboard\n"
+               "  raftctl up -c etcd --like etcd -d  # start a second cluster that runs etcd\n"
+               "  raftctl up 3 -d -- ./my_raft {host}:{port} {peers}  # a socket server\n"
+               "  raftctl up 3 -d --embedded -- ./count               # an embedded node\n"
+               "  raftctl up 3 -d -- python3 my_raft.py               # a stdio node\n"
+               "  raftctl chaos --for 60             # report the invariant that it violates\n"
+               "  raftctl events                     # show what led to the violation\n"
+               "\n"
+               "Creates a cluster of N nodes (1 to 63, default: 3) and waits for a leader. If\n"
                "the cluster already exists, `up` starts the nodes that are down. On a terminal\n"
                "it then opens the dashboard; press `q` to leave it, and the cluster keeps\n"
                "running.\n"
                "\n"
-               "To run your own Raft implementation, pass it as PROGRAM. A stdio node exchanges\n"
-               "JSON lines on stdin and stdout (see `raftctl help own-nodes`):\n"
-               "  raftctl up 3 -d -- python3 my_raft.py\n"
-               "  raftctl chaos --for 60    # report the invariant that it violates\n"
-               "  raftctl events            # show what led to the violation\n"
-               "\n"
-               "A socket server receives its addresses through placeholders (see\n"
-               "`raftctl help servers`):\n"
-               "  raftctl up 3 -d -- ./my_raft {host}:{port} {peers}\n"
-               "\n"
-               "A program that embeds raftctl's library gets its settings from raftctl (see\n"
-               "raftctl-node(3)):\n"
-               "  raftctl up 3 -d --embedded --write inc -- ./counterd {id} {folder} {port} -\n"
+               "PROGRAM is your own node. It can exchange JSON lines on stdin and stdout (see\n"
+               "`raftctl help own-nodes`), open its own sockets (see `raftctl help servers`), or\n"
+               "embed raftctl's library (see `raftctl help embed`).\n"
                "\n"
                "A built-in node uses the same port number for UDP and HTTP. With\n"
                "`--transport tcp`, HTTP uses the first N ports from `--base-port`, and Raft uses\n"
                "the next N. For the other settings, see `raftctl help cluster`.\n"
                "\n"
-               "Without a recipe, `up` waits about 3 s for a socket server's traffic to show a\n"
-               "leader, and succeeds even if it shows none.\n"
+               "Exit codes:\n"
+               "  1    A node failed to start.\n"
+               "  2    The settings differ from those of the existing cluster.\n"
+               "  124  No leader appeared in time. A socket server without a recipe is exempt;\n"
+               "       see \"If no leader appears\" in `raftctl help servers`.\n"
                "\n"
-               "The exit code is 1 if a node fails to start, 124 if there is no leader in time,\n"
-               "and 2 if the settings differ from those of the existing cluster. If no node of\n"
-               "that cluster has ever started, an `up` that describes a cluster replaces it, and\n"
-               "a plain `up` tries it again.\n"
-               "\n"
-               "Examples:\n"
-               "  raftctl up 5                       # start five nodes and the dashboard\n"
-               "  raftctl up -c etcd --like etcd -d  # start a second cluster that runs etcd",
+               "If no node of a cluster has ever started, you can correct its settings by\n"
+               "running `up` with new ones. A plain `up` tries the same settings again.",
     .options = up_options,
     .completes = "program",
     .completes_rest = "program",

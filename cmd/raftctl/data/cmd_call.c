@@ -15,9 +15,11 @@ const struct command command_call = {
     .group = GROUP_DATA,
     .summary = "send a command to an embedded app",
     .usage = "[COMMAND]",
-    .details = "Passes COMMAND to the `apply` function of a program that was started with\n"
-               "`up --embedded`, and prints the result. If COMMAND is `-`, it is read from\n"
-               "stdin. The default is the command of `up --write`.\n"
+    .details = "Submits a command to embedded nodes (`up --embedded`), and prints the result of\n"
+               "your `apply` function.\n"
+               "\n"
+               "COMMAND is a single argument, or `-` for stdin. If you omit it, `call` submits\n"
+               "the command that you gave to `up --write`.\n"
                "\n"
                "The command is applied at most once, even if it is resent. The exit codes are\n"
                "those of `put`. A result that reports an error of your app is still a success.\n"

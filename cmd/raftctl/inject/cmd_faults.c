@@ -18,8 +18,7 @@ const struct command command_faults = {
     .summary = "list the active faults",
     .usage = "",
     .details = "Lists the active faults. `-v` and `--json` include the command that created each\n"
-               "one. A fault also applies to matching nodes that are added later. For the kinds\n"
-               "of faults, see `raftctl help raftctl-faults`.",
+               "one. For the kinds of faults, see `raftctl help raftctl-faults`.",
     .run = run_faults,
 };
 

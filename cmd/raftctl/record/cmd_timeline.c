@@ -26,10 +26,12 @@ const struct command command_timeline = {
     .group = GROUP_WATCH,
     .summary = "show roles, failovers and outages",
     .usage = "",
-    .details = "Draws each node's role over time. `L1===` is the leader of term 1, a gap means\n"
-               "that the role is unknown, and a legend explains the other marks. If a column\n"
-               "covers several roles, it shows the most important one, or the longest one in a\n"
-               "run with many changes. `-q` omits the legend.\n"
+    .details = "Draws each node's role over time. `L1===` is the leader of term 1, and a gap\n"
+               "means that the role is unknown. A legend explains the other marks, unless you\n"
+               "pass `-q`.\n"
+               "\n"
+               "A column that covers several roles shows the most important one. In a run with\n"
+               "many changes, it shows the role that lasted longest.\n"
                "\n"
                "A table lists the last 20 failovers and outages with their causes, and the\n"
                "longest outage. An outage is a period in which the cluster could not accept\n"

@@ -30,9 +30,7 @@
 
 static int run_sim(struct call *call);
 
-#define X(name, text, what) "\n  " text ": " what
-#define SIM_FAULTS          RAFT_SIM_FAULTS(X)
-
+/* `help sim` explains the first nine, and only names the others. */
 static const struct option_row sim_options[] = {
     {.kind = OPTION_COUNT,
      .name = "seed",
@@ -127,54 +125,37 @@ static const struct option_row sim_options[] = {
 };
 
 static const char sim_details[] =
-    "Runs a cluster of 1 to 16 nodes in virtual time. The same seed always produces\n"
-    "the same run.\n"
+    "Examples:\n"
+    "  raftctl sim --seed 1                            # run the built-in Raft once\n"
+    "  raftctl sim -- python3 my_raft.py               # search a stdio node for bugs\n"
+    "  raftctl sim -- ./my_raft {host}:{port} {peers}  # search a socket server\n"
+    "  raftctl sim --story my_raft.story -- python3 my_raft.py  # replay a finding\n"
     "\n"
-    "Built-in nodes get random faults for two thirds of the run, and must then\n"
-    "recover. `--for` searches many seeds. A failed run saves its random decisions as\n"
-    "a choice log, which only the same version can replay.\n"
+    "Runs a cluster of 1 to 16 nodes in virtual time, under random faults. The same\n"
+    "seed always produces the same run. `raftctl help sim-faults` lists the faults\n"
+    "and the checkers.\n"
     "\n"
-    "With PROGRAM or `--lab`, `sim` searches your own Raft for a bug, shrinks the\n"
-    "failure to a few steps, and saves them as `NAME.story` and `NAME.html`. It\n"
-    "injects loss, duplicate, reorder, partition, crash, pause and clock faults, and\n"
-    "power cuts if the program syncs. With `--faults all,torn`, a power cut keeps\n"
-    "some unsynced sectors. See `raftctl help own-nodes`.\n"
+    "With PROGRAM, a recipe or `--lab`, `sim` searches your own Raft for a bug,\n"
+    "shrinks the failure to a few steps, and saves them as `NAME.story` and\n"
+    "`NAME.html`. See `raftctl help own-nodes` and `raftctl help servers`. By\n"
+    "default, it tests the program of the cluster that `-c` or `./raftctl.yaml`\n"
+    "names, or otherwise the built-in Raft.\n"
     "\n"
-    "A socket server is described as for `up`: with placeholders such as `{port}` in\n"
-    "PROGRAM, with a recipe, or with `--like`. See `raftctl help servers`.\n"
-    "Otherwise, `sim` tests the program of the cluster that `-c` or `./raftctl.yaml`\n"
-    "names, if it has one.\n"
+    "Built-in nodes get faults for two thirds of the run, and must then recover.\n"
+    "`--for` searches many seeds. A failed run saves its random decisions as a choice\n"
+    "log, which only the same version can replay.\n"
     "\n"
     "Exit codes:\n"
-    "  10  Safety was violated.\n"
+    "  1   The program does not start.\n"
+    "  10  An invariant was violated, or a response was wrong.\n"
     "  11  The program cannot run in virtual time, no election was observed, the\n"
     "      first run did not finish, or the choice log is from a different version.\n"
-    "  12  The cluster did not recover.\n"
+    "  12  The nodes flood each other with messages, or they fail to respond or catch\n"
+    "      up after all faults are healed.\n"
     "  13  A simulated node crashed.\n"
     "\n"
     "With `--report` or `--svg`, `sim` exits with 0 if it wrote the file, even if the\n"
-    "simulated run failed. A search for bugs always uses the exit codes above.\n"
-    "\n"
-    "Faults:" SIM_FAULTS "\n"
-    "\n"
-    "All commands accept `hold` for `hang`, `delay` for `slow`, `fail` for `io`, and\n"
-    "`dup` or `twice` for `duplicate`.\n"
-    "\n"
-    "Checkers for `--without`, which also accepts the spelling that `check` uses:\n"
-    "  election-safety one-vote leader-append-only log-matching leader-completeness\n"
-    "  state-machine-safety monotone durable-promises commitment configuration-safety\n"
-    "  progress thrift exactly-once linearizability liveness catch-up\n"
-    "\n"
-    "`commitment` checks that committed entries are on a majority of the disks,\n"
-    "`progress` that a leader commits as soon as it can, and `thrift` that it sends\n"
-    "no unnecessary appends.\n"
-    "\n"
-    "Examples:\n"
-    "  raftctl sim --seed 1\n"
-    "  raftctl sim -- python3 my_raft.py\n"
-    "  raftctl sim --story my_raft.story -- python3 my_raft.py\n"
-    "  raftctl sim -- ./my_raft {host}:{port} {peers}\n"
-    "  raftctl sim -f my_raft.yaml";
+    "simulated run failed. A search for bugs always uses the exit codes above.";
 
 const struct command command_sim = {
     .name = "sim",

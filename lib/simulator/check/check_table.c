@@ -53,7 +53,7 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
 
         if (found == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
-                           "unknown checker %s (raftctl help sim lists them)", name);
+                           "unknown checker %s (raftctl help sim-faults lists them)", name);
             return false;
         }
 

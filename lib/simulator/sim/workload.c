@@ -148,7 +148,7 @@ bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *
         struct raft_fault_set faults = find_faults(word, removes);
         if (faults.kinds == 0 && faults.simulated == 0 && strcmp(word, "none") != 0) {
             (void)snprintf(message, message_bytes,
-                           "unknown fault \"%s\" (raftctl help sim lists them)", word);
+                           "unknown fault \"%s\" (raftctl help sim-faults lists them)", word);
             return false;
         }
 
@@ -187,10 +187,10 @@ bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size
     *mask = list.chosen.simulated;
 
     if (is_list && excess != NULL) {
-        (void)snprintf(
-            message, message_bytes,
-            "the simulator cannot inject the fault %s here (raftctl help sim lists its faults)",
-            excess);
+        (void)snprintf(message, message_bytes,
+                       "the simulator cannot inject the fault %s here (raftctl help sim-faults "
+                       "lists its faults)",
+                       excess);
         return false;
     }
     return is_list;

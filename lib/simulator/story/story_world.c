@@ -228,7 +228,8 @@ static bool read_workload(struct raft_story *story, const char *word,
     uint64_t faults;
     (void)snprintf(name, sizeof name, "%.*s", (int)(equals - word), word);
     if (!raft_sim_faults_parse(name, &faults, NULL, 0) || __builtin_popcountll(faults) != 1) {
-        return raft_story_fail(story, "unknown fault \"%s\" (raftctl help sim lists them)", word);
+        return raft_story_fail(story, "unknown fault \"%s\" (raftctl help sim-faults lists them)",
+                               word);
     }
 
     enum raft_sim_fault fault = (enum raft_sim_fault)__builtin_ctzll(faults);

@@ -20,13 +20,10 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  require_pidfd_getfd
   # Each search draws its own seeds, and the first finding may break another rule.
-  local LUCKY='^UNSAFE|rule:|steps show' LONG=my_raft
-  run_page ../README 's/ up 5 -d/& --timing wan/; /my_raft/d'
-  assert_line green
-  assert_equal "$(read_program ../README EXAMPLES 2)" \
-    "$(sed -n '/^@test "a retry/,/^}/p' "$ROOT/clusters/testing/app.bats")"
+  local LUCKY='^UNSAFE|rule:|steps show' LONG=find_the_mistake
+  read_program ../README EXAMPLES 2 > first.bats
+  run_page ../README "$PATIENT; /buggy/d"
 }
 
 @test "page: raftctl-guide(7)" {
@@ -59,7 +56,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-faults(7)" {
-  run_page raftctl-faults.7 '/^export.*try-\(nats\|clock\|lease\)/,/^unset/d; s/--for 10/--for 3/'
+  LONG='no key' run_page raftctl-faults.7 '/^export.*try-\(nats\|clock\|lease\)/,/^unset/d; '"$PATIENT"
   if is_whole; then assert_line 2; fi
 }
 
@@ -192,14 +189,14 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run raftctl sim --nodes 3 --seed 3925994798 --for 600 -- python3 my_raft.py
   [[ $output != *"this machine cannot"* ]] || skip "$output"
   expect_block raftctl-own-nodes.7 "Find bugs with sim" 1
-  expect_forms "$(sed -n '/^UNSAFE/,/^Watch/p' "$ROOT/README.md")" "$output"
+  expect_forms "$(sed -n '/^UNSAFE/,/^Watch/{s/find_the_mistake/my_raft/; p}' "$ROOT/README.md")" "$output"
 }
 
 @test "page: raftctl-servers(7)" {
   require_pidfd_getfd
   # etcdctl does not repeat a write that an election has lost.
   local LUCKY=' vote +term' LONG='vote_reply|^roles'
-  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/; /my_raft\|try-bug/d'
+  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/; /buggy/d'
   assert_line --regexp '^election_safety +ok'
   assert_line --regexp '^one_vote +not checked'
   assert_line green
@@ -267,10 +264,10 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   expect_shown raftctl-hosts.7
 }
 
-@test "page: raftctl-node(3), and the recovery of its data" {
+@test "page: raftctl-embed(7), and the recovery of its data" {
   install_libraries
-  read_program raftctl-node.3 EXAMPLES | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
-  run_page raftctl-node.3
+  read_program raftctl-embed.7 "Write the program" | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
+  run_page raftctl-embed.7
   assert_line "ok: 2"
   wait "$two" "$three" || true
 
@@ -281,11 +278,11 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output 'ok: 3'
 }
 
-@test "the bats tests of raftctl-node(3) pass" {
+@test "the bats tests of raftctl-embed(7) pass" {
   install_libraries
-  read_program raftctl-node.3 EXAMPLES > count.c
-  type_commands "$(shell_blocks raftctl-node.3 | grep '^cc count')"
-  read_program raftctl-node.3 TESTING > count.bats
+  read_program raftctl-embed.7 "Write the program" > count.c
+  type_commands "$(shell_blocks raftctl-embed.7 | grep '^cc count')"
+  read_program raftctl-embed.7 "Test it" > count.bats
   run -0 bats count.bats
 }
 

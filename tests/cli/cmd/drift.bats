@@ -7,7 +7,7 @@ load ../cli.bash
 
 commands() { raftctl names commands | grep -vxE 'exit-codes|options|targets|time'; }
 
-options() { raftctl help "$1" | awk '/^options:/ { inside = 1; next } inside' | grep -oE -- '^  ( *|-., )--[a-z][a-z-]*' | grep -oE -- '--.*' | sort -u; }
+options() { raftctl help "$1" all | awk '/^options:/ { inside = 1; next } inside' | grep -oE -- '^  ( *|-., )--[a-z][a-z-]*' | grep -oE -- '--.*' | sort -u; }
 
 ROOT=$CHECKOUT
 
@@ -42,7 +42,7 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 
 @test "the manual has each fault of the simulator" {
   listed=$(sed -n '/^## In the simulator$/,/^##/{/^|/p}' "$ROOT/man/raftctl-faults.7.md")
-  faults=$(raftctl help sim | sed -nE '/^Faults:/,/^[A-Z]/s/^  ([a-z]+): .*/\1/p')
+  faults=$(raftctl help sim-faults | sed -nE '/^Faults:/,/^[A-Z]/s/^  ([a-z]+): .*/\1/p')
   assert [ "$(wc -l <<< "$faults")" -ge 30 ]
   for name in $faults; do
     grep -qw "$name" <<< "$listed" || fail "raftctl-faults(7) lacks the fault $name"

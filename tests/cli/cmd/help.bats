@@ -16,9 +16,20 @@ load ../cli.bash
   done
 }
 
-@test "help up puts its common options first" {
-  assert_equal "$(raftctl help up | sed -n '/^options:/,/^more options:/p' | grep -oE '^  .{4}--[a-z]+' | cut -c 7- | xargs)" \
-    "--detach --file --like --timing --fresh"
+@test "help up and help sim begin with examples, fit two screens, and name every option" {
+  for name in up sim; do
+    run -0 raftctl help $name
+    assert_line --index 2 Examples:
+    assert [ "$(wc -l <<< "$output")" -le 46 ]
+    assert_line --partial "raftctl help $name all"
+    for option in $(raftctl names line -- $name -- | cut -f 1 | grep ^--); do
+      grep -qw -- "$option" <<< "$output" || raftctl help options | grep -w -- "$option"
+    done
+  done
+}
+
+@test "the name of an operating system opens the installation page" {
+  assert_equal "$(raftctl help macOS)" "$(raftctl help install)"
 }
 
 @test "help prints the keys, the conditions and the pages of the manual" {
@@ -54,7 +65,7 @@ load ../cli.bash
 }
 
 @test "a word that no heading contains is found in the text of the manual" {
-  run -2 raftctl help macos
+  run -2 raftctl help musl
   assert_line --partial "raftctl help raftctl-install"
   run -2 raftctl help tls
   assert_line --partial "raftctl help raftctl-rest"
@@ -111,10 +122,10 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev
 }
 
 @test "each help page fits 80 columns and has no double or final empty line" {
-  pages=$(raftctl names commands; printf "%s\n" all keys conditions)
+  pages=$(raftctl names commands; printf "%s\n" all keys conditions sim-faults)
   assert [ "$(wc -l <<< "$pages")" -ge 30 ]
   for page in $pages ""; do
-    raftctl help ${page:+"$page"} > "$BATS_TEST_TMPDIR/page"
+    raftctl help ${page:+"$page" all} > "$BATS_TEST_TMPDIR/page"
     run -0 awk 'length > 80 || NF == 0 && was == 0 { print FNR } { was = NF } END { if (NF == 0) print "end" }' was=1 "$BATS_TEST_TMPDIR/page"
     assert_equal "$page:$output" "$page:"
   done

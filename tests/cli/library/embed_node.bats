@@ -279,7 +279,8 @@ run_grown() {
 
 @test "embed: the manual page names each function, field and error of the short interface" {
   local names
-  names=$(sed -n 's/^function \(.*\): .*/\1/p; s/^enum \(.*\) = .*/\1/p; s/^struct .* //p' "$root/lib/library/embed/interface.txt")
+  names=$(sed -n 's/^function \(.*\): .*/\1/p; s/^enum \(.*\) = .*/\1/p; s/^struct .* //p' "$root/lib/library/embed/interface.txt" |
+    grep -v '^reserved')
   assert [ "$(wc -l <<< "$names")" -ge 50 ]
   for name in $names; do
     grep -qw "$name" "$root/man/raftctl-node.3.md" || fail "raftctl-node(3) lacks $name"

@@ -91,7 +91,7 @@ teardown() { cluster_down; }
 }
 
 @test "sim --without leaves checkers out, and its choice log says so" {
-  help=$(raftctl help sim)
+  help=$(raftctl help sim-faults)
   names=$(sed -n '/^Checkers/,$p' <<<"$help" | grep -E '^  ([a-z-]+ ?)+$')
   assert_equal "$(wc -w <<<"$names")" 16
   all=$(tr -s ' \n' ',,' <<<"$names" | sed 's/^,//; s/,$//')

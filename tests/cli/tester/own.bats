@@ -428,7 +428,7 @@ if body["type"] == "write":
 
 @test "own nodes: the help of up is enough to find a wrong vote" {
   "$root/tests/programs/own/mistake.py" --print forgotten_vote > my_raft.py
-  raftctl help up | sed -n 's/^  \(raftctl .*\)/\1/p' | sed 's/  .*//' | head -3 > typed
+  raftctl help up | sed -n 's/^  \(raftctl .*\)/\1/p' | sed 's/  .*//' | grep -A2 my_raft.py > typed
   assert_equal "$(wc -l < typed)" 3
   while read -r _ words; do
     read -ra words <<< "$words"

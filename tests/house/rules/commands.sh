@@ -13,7 +13,7 @@ commands=$("$raftctl" names commands | grep -vxE 'exit-codes|options|targets|tim
 {
   [[ -n $commands ]] || echo "cmd/raftctl:1: help lists no commands"
   for name in $commands; do
-    if ! help=$("$raftctl" help "$name" 2>/dev/null); then
+    if ! help=$("$raftctl" help "$name" all 2>/dev/null); then
       echo "cmd/raftctl:1: no help on command $name"
       continue
     fi

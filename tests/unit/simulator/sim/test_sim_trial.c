@@ -186,7 +186,7 @@ static void checkers_are_read_and_written_and_left_out(void **state)
     raft_check_text(0, text, sizeof text);
     assert_string_equal(text, "none");
     assert_false(raft_check_parse("liveness,luck", &mask, wrong, sizeof wrong));
-    assert_string_equal(wrong, "unknown checker luck (raftctl help sim lists them)");
+    assert_string_equal(wrong, "unknown checker luck (raftctl help sim-faults lists them)");
 }
 
 /* An artificial failure: needs a choice of at least 40 in one stream, and any in another. */
