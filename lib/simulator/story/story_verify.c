@@ -362,6 +362,13 @@ static void demand_leader(struct raft_story *story, raft_time time)
 
     do {
         raft_id present = find_active_leader(sim);
+
+        /* Silence does not end a leadership: the heartbeats may be rarer than the story assumes. */
+        if (present == 0 && leader != 0 && raft_sim_node(sim, leader) != NULL &&
+            raft_sim_process(sim, leader)->facts->role == RAFT_ROLE_LEADER) {
+            present = leader;
+        }
+
         const struct raft_sim_process *process =
             present != 0 ? raft_sim_process(sim, present) : NULL;
         if (process == NULL || present != leader || process->facts->term != term) {

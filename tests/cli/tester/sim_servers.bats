@@ -118,6 +118,12 @@ fails_until_fixed() {
   assert_output --partial 'port 5000'
 }
 
+@test "sim: a leader lasts although its heartbeats are rarer than the story assumes" {
+  edit 's/^HEARTBEAT, TIMEOUT = .*/HEARTBEAT, TIMEOUT = 3, 5/'
+  story 'verify'
+  play 0
+}
+
 @test "sim: a frozen leader does not hide its successor from a probe without terms" {
   edit ''
   printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
