@@ -268,6 +268,12 @@ long set_option(struct shim_socket *s, const union shim_word *a)
         return -EINVAL;
     }
 
+    /* gRPC always tries these options and works without them, so they explain no failure. */
+    if ((a[1].i == IPPROTO_TCP && a[2].i == TCP_INQ) ||
+        (a[1].i == SOL_SOCKET && a[2].i == SO_ZEROCOPY)) {
+        return -ENOPROTOOPT;
+    }
+
     int row = find_option(a[1].i, a[2].i);
     if (row == STORED) {
         return deny_option(a);
