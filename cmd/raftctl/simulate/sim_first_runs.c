@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/units.h"
+#include "check/check.h"
 #include "simulate/sim_search.h"
 
 enum { FALLBACK_US = 1000 * US_PER_MS, SAMPLES = 4 }; /* for measure_timeout() */
@@ -153,6 +154,38 @@ static void excuse_server(const struct sim_search *search, struct sim_run *run)
     }
 }
 
+/* Refuses a server whose reads never return what was written, even without faults. The likely cause
+ * is a wrong rule in its recipe, which the search would report as a lost write. */
+static void check_recipe(struct sim_search *search, struct sim_run *run)
+{
+    if (search->server == NULL || run->has_number) {
+        return;
+    }
+
+    /* A stale read may miss a write for a while. verify waits for a key that is written once. */
+    struct sim_run proof = *run;
+    if (run->verdict == SIM_HELD && (run->has_text || run->has_absent)) {
+        char story[128] = "";
+        append(story, sizeof story,
+               "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write key=new\n"
+               "run for 2s\nverify\n",
+               search->plan.nodes);
+        sim_play(search, story, NULL, &proof);
+    } else if (!run->has_text) {
+        return;
+    }
+
+    bool has_wrong_read =
+        proof.verdict == SIM_UNSAFE && strcmp(proof.checker, raft_check_linear.name) == 0;
+    if (has_wrong_read && !proof.has_number) {
+        *run = (struct sim_run){.verdict = SIM_REFUSED};
+        raft_text_format(run->text, sizeof run->text,
+                         "get never returned what put wrote, even without faults: check the "
+                         "recipe's ok, value and missing rules (see raftctl help recipes)\n%s",
+                         proof.text);
+    }
+}
+
 /* Plays a story without faults twice, and learns the program's timers. Returns true if the search
  * can begin. */
 static bool run_without_faults(struct sim_search *search, const char *story)
@@ -175,6 +208,7 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     search->is_examined = search->server != NULL; /* for excuse_server() */
     sim_play(search, story, NULL, &run);
     search->is_examined = false;
+    check_recipe(search, &run);
     again = run;
     if (run.verdict == SIM_HELD) {
         sim_play(search, story, NULL, &again);

@@ -95,6 +95,8 @@ static void read_world(struct raft_story *story, struct sim_run *run)
     run->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
 
     run->has_absent = asked->has_absent;
+    run->has_number = asked->has_number;
+    run->has_text = asked->has_text;
     run->has_cas = asked->has_cas;
     run->has_leader_answered = asked->has_leader_answered;
 }

@@ -75,7 +75,9 @@ struct sim_run {
     uint32_t tries;                  /* as in struct raft_story */
     struct sim_counts counts;
     double seconds;  /* of real time, for the run of a seed */
-    bool has_absent; /* these three as in struct raft_story_asked */
+    bool has_absent; /* these five as in struct raft_story_asked */
+    bool has_number;
+    bool has_text;
     bool has_cas;
     bool has_leader_answered;
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */

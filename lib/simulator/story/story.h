@@ -128,6 +128,8 @@ struct raft_story_asked {
     uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: number of the newest read with a result */
     uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: number of the newest confirmed write */
     bool has_absent;                        /* a read has found no such key */
+    bool has_number;                        /* a read has found a number, as writes store */
+    bool has_text;                          /* a read has found another kind of value */
     bool has_cas;                           /* a cas has got a result */
     bool has_leader_answered;
     /* If reads may be stale: */

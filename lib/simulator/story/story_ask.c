@@ -271,7 +271,9 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
         (void)snprintf(request->result, sizeof request->result, "no such key");
     } else if (request->is_read) {
         raft_text_escape(result->value, request->result, sizeof request->result);
-        (void)raft_history_read_value(request->result, &operation->result); /* Any text is wrong. */
+        bool is_number = raft_history_read_value(request->result, &operation->result);
+        asked->has_number |= is_number;
+        asked->has_text |= !is_number;
     }
 }
 

@@ -126,3 +126,20 @@ END
   assert_line --regexp 'answers the write .*: ok$'
   assert_line --regexp 'answers the read .*: no such key$'
 }
+
+@test "grpc: a rule that misreads each value is not reported as a lost write" {
+  story
+  sed -i "s/value: \.value/value: '(.+)'/" grpc_raft.yaml
+  run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 "${subject[@]}"
+  assert_line --partial 'get never returned'
+
+  sed -i '/^reads:/d' grpc_raft.yaml
+  run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 "${subject[@]}"
+  assert_line --partial 'get never returned'
+}
+
+@test "grpc: the options and files that gRPC merely tries do not excuse a stall" {
+  story 'verify'
+  sed -i 's/ok: \.success/ok: never/' grpc_raft.yaml
+  run -12 raftctl sim --story s.story "${subject[@]}"
+}
