@@ -61,6 +61,7 @@ struct raft_live {
     uint64_t lost;                          /* events that were overwritten */
     bool adapters_compare;                  /* the adapters compare the applied commands */
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
+    const char *states_limit; /* what is compared instead of states; NULL = they are */
     bool demands_proofs;
     bool is_connected; /* the nodes run elsewhere, and may be restored unseen */
 };
@@ -455,6 +456,11 @@ void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check,
                    why != NULL ? why : "");
 }
 
+void raft_live_limit_states(struct raft_live *live, const char *text)
+{
+    live->states_limit = text;
+}
+
 void raft_live_program(struct raft_live *live, bool has_applied)
 {
     if (has_applied && !live->adapters_compare) {
@@ -533,6 +539,8 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
     } else if (check == RAFT_LIVE_VOTES && !live->is_inferred) {
         (void)snprintf(result->text, sizeof result->text,
                        "%s (a node publishes only its last vote)", raft_live_meaning(check));
+    } else if (check == RAFT_LIVE_STATE_MACHINE && live->states_limit != NULL) {
+        raft_text_format(result->text, sizeof result->text, "%s", live->states_limit);
     } else if (check == RAFT_LIVE_STATE_MACHINE && live->adapters_compare && result->judged == 1) {
         (void)snprintf(result->text, sizeof result->text,
                        "the commands that the nodes applied match (counted as one check)");

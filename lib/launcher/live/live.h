@@ -114,6 +114,9 @@ void raft_live_apply(struct raft_live *live, const struct raft_live_applied *app
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text);
 /* An adapter cannot make its part of this check, for this reason; NULL = it can. */
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why);
+/* Says that the digests do not cover the app's state. A pass of that check then shows this text,
+ * which must outlive `live`. */
+void raft_live_limit_states(struct raft_live *live, const char *text);
 /* Says that a node is a user's program. Then a check that has compared nothing is "not checked".
  * has_applied: its adapter has compared the commands that it applies with another node's. */
 void raft_live_program(struct raft_live *live, bool has_applied);

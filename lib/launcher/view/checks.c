@@ -145,10 +145,35 @@ static bool reads_probes(const struct raft_shm *shm)
            !raft_view_is_of_traffic(cluster.lacks);
 }
 
+/* The state of an embedded app is visible only through its digest callback. */
+static void limit_states(struct raft_live *live, const struct raft_shm *shm, uint32_t slot)
+{
+    struct raft_shm_node node;
+    if (!raft_shm_node_read(shm, slot, &node) || node.applied == 0) {
+        return;
+    }
+
+    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_COVERAGE, slot);
+    if (node.digest == 0) {
+        raft_live_limit_states(
+            live, "the applied entries match; states without a digest are not compared");
+    } else if (!raft_json_bool(note, RAFT_SHM_HAS_DIGEST, true)) {
+        raft_live_limit_states(
+            live, "the results of apply match; add a digest callback to compare the states");
+    }
+    raft_json_free(&note);
+}
+
 /* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
  * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
+    if (raft_shm_kind(shm) == RAFT_KIND_EMBEDDED) {
+        for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+            limit_states(checks->live, shm, slot);
+        }
+    }
+
     struct raft_json *notes[RAFT_NODES_MAX];
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         notes[slot] = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, slot);
