@@ -17,6 +17,7 @@
 #include "common/disk_faults.h"
 #include "common/inactive_nodes.h"
 #include "common/successor.h"
+#include "common/test_warnings.h"
 #include "shm/clients.h"
 
 static int run_start(struct call *call);
@@ -299,6 +300,24 @@ static const struct raft_json *send_change(struct call *call, const struct raft_
     return must_send_to_supervisor(call, request, timeout_ms + (has_grace ? ANSWER_MS : 1000));
 }
 
+/* A requested exit is not a crash, and a restart removes it from the status. So a program whose
+ * shutdown has failed is reported here, from the events that follow the request. */
+static void note_failed_shutdowns(const struct call *call, const struct raft_json *answer)
+{
+    struct raft_shm_cursor cursor = {.next = (uint64_t)raft_json_integer(answer, "seq", 0)};
+    struct raft_shm_event event;
+    while (raft_shm_event_next(call->shm, &cursor, &event)) {
+        if (event.type != RAFT_SHM_EVENT_PROCESS || event.data.down != RAFT_SHM_DOWN_ASKED) {
+            continue;
+        }
+
+        if (event.process.exit_code == RAFT_SHM_EXIT_PROGRAM) {
+            test_note(call, "the program of n%u failed while it shut down; see raftctl logs n%u",
+                      event.node, event.node);
+        }
+    }
+}
+
 /* Asks the supervisor to change the nodes, and prints the result. `done` is the word for that, such
  * as "killed". `signal` is 0 except for kill. */
 static int change_nodes(struct call *call, const char *done, int signal)
@@ -338,6 +357,11 @@ static int change_nodes(struct call *call, const char *done, int signal)
     print_losses(call, raft_json_get(answer, "lost"));
     if (call->command == &command_start) {
         say_paused_nodes(call, &target);
+    }
+
+    bool has_stopped = call->command == &command_stop || call->command == &command_restart;
+    if (has_stopped && raft_shm_kind(call->shm) == RAFT_KIND_EMBEDDED) {
+        note_failed_shutdowns(call, answer);
     }
 
     if (waits && !call->json) {

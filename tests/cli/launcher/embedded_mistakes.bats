@@ -125,8 +125,13 @@ has_event() { [[ $(raftctl events) == *"$1"* ]]; }
 
 @test "embedded: a shutdown that fails is reported" {
   serve 1 farewell grumpy
-  raftctl stop n1
+  build farewell
+  run -0 raftctl restart n1
+  assert_output --partial 'failed while it shut down'
   has_event 'exit code 3'
+
+  run -0 raftctl stop n1
+  refute_output --partial failed
 }
 
 @test "embedded: calls that cannot commit do not hold up a shutdown" {
