@@ -8,6 +8,7 @@
 #include "cluster/cluster_file.h"
 #include "common/ignored_options.h"
 #include "common/test_warnings.h"
+#include "spec/recipe.h"
 
 /* Returns whether the command line says what to test, and then notes that -c is ignored. */
 static bool has_own_subject(const struct call *call)
@@ -40,16 +41,23 @@ static void take_spec(struct call *call, const struct raft_spec *spec, const cha
         return;
     case RAFT_KIND_STDIO:
     case RAFT_KIND_SERVER:
-        say(call, "testing the program of %s", source);
-        options_set(&call->options, "file", path);
-        return;
+        break;
     case RAFT_KIND_EMBEDDED:
-        why =
-            "it has embedded nodes; use raftctl chaos, or describe the program as a socket server";
+        /* Only nodes without a put step take raw commands, which sim cannot send. */
+        if ((raft_recipe_lacks(spec) & RAFT_CAN_TAKE_COMMANDS) == 0) {
+            why = "its embedded nodes have no put step; add one to the cluster file (see raftctl "
+                  "help raftctl-node), or use raftctl chaos";
+        }
         break;
     case RAFT_KIND_CONNECTED:
         why = "its nodes run elsewhere; pass their recipe with -f or --like";
         break;
+    }
+
+    if (why == NULL) {
+        say(call, "testing the program of %s", source);
+        options_set(&call->options, "file", path);
+        return;
     }
 
     if (options_typed(&call->options, "cluster")) {
