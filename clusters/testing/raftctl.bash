@@ -92,12 +92,19 @@ cluster_processes() {
 
 # Ends the commands that a test has left in the background, such as `raftctl load &`.
 _raftctl_end_commands() {
-  local pid
+  local pid words
   for pid in $(cluster_processes); do
     [[ $(readlink "/proc/$pid/exe") == */raftctl ]] || continue
-    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    words=$(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline") || continue
+    case " $words" in
     *' supervise '* | ' raftctl -c '*' restore '* | ' raftctl -c '*' discard '*) continue ;;
     esac
+
+    if [[ ${words#*raftctl } =~ ^(-q |-c [^ ]+ )*(wait|assert)\  ]]; then
+      echo "cluster_down: raftctl ${words#*raftctl }was still running, so it has checked nothing; add: wait \$!" \
+        >> "$CLUSTER_HOME/.test-warnings.notes"
+    fi
+
     { kill "$pid" && kill -CONT "$pid"; } 2> /dev/null || continue
     timeout 30 tail --pid="$pid" -s 0.01 -f /dev/null || true # cluster_down reports one that stays.
   done

@@ -11,6 +11,7 @@
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
 #include "chaos/summary.h"
+#include "common/test_warnings.h"
 #include "inject/fault_make.h"
 #include "status/status_json.h"
 
@@ -320,8 +321,26 @@ static void report_only_situations(const struct chaos *chaos, struct raft_json *
     raft_json_free(&json);
 }
 
+/* A service with a put step does not get the command of `up --write`, which might change the keys
+ * that the clients check. */
+static bool has_unsent_command(const struct chaos *chaos)
+{
+    static struct raft_spec spec;
+    if (chaos->kind != RAFT_KIND_EMBEDDED || chaos->recipe == NULL) {
+        return false;
+    }
+
+    return chaos->puts.own_command[0] == 0 && call_spec(chaos->call, &spec) == EXIT_DONE &&
+           spec.write[0] != 0;
+}
+
 void chaos_report(struct chaos *chaos)
 {
+    /* A test does not see the verdict of a run in the background. */
+    if (chaos->verdict.code > EXIT_SIGNAL && chaos_count_faults(chaos) == 0) {
+        test_record(TEST_NOTES, "raftctl: chaos: note: it was stopped before its first fault");
+    }
+
     int code = chaos->verdict.code;
 
     /* Each bad link is counted as RAFT_FAULT_LINK, whatever its qualities are. */
@@ -389,6 +408,12 @@ void chaos_report(struct chaos *chaos)
                     chaos->kind == RAFT_KIND_SERVER
                         ? "the recipe lacks put or get"
                         : "no requests were sent (use --clients 3 to send some)");
+    }
+
+    if (has_unsent_command(chaos)) {
+        report_fact(chaos, not_checked, "not checked:", "write",
+                    "the put step was used instead of this command; to send it, run raftctl call "
+                    "in a loop during chaos");
     }
 
     const char *uncompared = chaos_explain_uncompared(chaos);

@@ -25,6 +25,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "common/test_warnings.h"
 #include "data/history.h"
 #include "data/history_read.h"
 
@@ -459,6 +460,11 @@ static int print_verdict(const struct call *call, struct totals totals)
     }
     if (is_unknown) {
         return EXIT_INCONCLUSIVE;
+    }
+
+    if (totals.observed == 0) {
+        test_record(TEST_NOTES, "raftctl: check: note: the history contains no completed read, so "
+                                "it cannot show a lost write; set RAFTCTL_HISTORY for reads too");
     }
     return EXIT_DONE;
 }

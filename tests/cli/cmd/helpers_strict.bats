@@ -80,3 +80,16 @@ END
   assert_equal "$(results)" "not ok 1 fails,ok 2 passes,not ok 3 teardown_file failed"
   assert [ -e cleaned-file -a -e cleaned-test ]
 }
+
+@test "a wait that is left in the background is shown after the test" {
+  write_tests my.bats << 'END'
+setup() { cluster_up 1; }
+teardown() { cluster_down --strict; }
+ATtest "forgets" {
+  env "${RAFTCTL_BIN:-raftctl}" wait 'term>=1000' --timeout 10m 3>&- &
+  until [[ $(readlink /proc/$!/exe) == */raftctl ]]; do kill -0 $!; done
+}
+END
+  run -0 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --regexp '^# .*wait term>=1000 .* still running'
+}

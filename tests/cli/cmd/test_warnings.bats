@@ -96,3 +96,25 @@ assert_recorded() {
     assert_output --partial "$text"
   done
 }
+
+@test "a history without a read is noted" {
+  raftctl thaw
+  export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
+  raftctl put colour blue
+  raftctl check --history "$RAFTCTL_HISTORY"
+  grep 'no completed read' "$RAFTCTL_TEST_WARNINGS.notes"
+
+  rm "$RAFTCTL_TEST_WARNINGS.notes"
+  raftctl get colour
+  raftctl check --history "$RAFTCTL_HISTORY"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS.notes" ]
+}
+
+@test "chaos that is stopped before its first fault is noted" {
+  raftctl thaw
+  "$RAFTCTL_BIN" chaos --faults none --for 2m &> "$RAFTCTL_HOME/out" 3>&- &
+  until grep -qs seed "$RAFTCTL_HOME/out"; do kill -0 $!; poll_pause; done
+  kill $!
+  wait $! || true
+  grep 'before its first fault' "$RAFTCTL_TEST_WARNINGS.notes"
+}

@@ -67,10 +67,11 @@ describe() {
 }
 
 @test "service: chaos finds a response that is sent before the commit" {
-  describe hasty
+  describe hasty 'write: tick'
   cluster_up 3 -f store.yaml
   run -10 raftctl chaos --seed 1
   assert_output --partial commit
+  assert_line --partial 'not checked: write'
 }
 
 # play CODE TRAITS STEP...
@@ -102,6 +103,14 @@ play() {
 
 @test "service: in sim, a node that has missed the first election can vote" {
   play 0 '' 'start n1,n2' 'verify' 'kill n1' 'start n3' 'verify'
+}
+
+@test "service: sim -c tests the program of a cluster that has a put step" {
+  play 0 clock 'start n1'
+  cluster_up 3 -f store.yaml
+  raftctl down
+  run -10 raftctl sim -c default --seed 1
+  assert_output --partial 'reads a clock'
 }
 
 @test "service: a probe is refused, and so is get without put" {
