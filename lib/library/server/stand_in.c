@@ -115,7 +115,7 @@ struct raft_stand_in *raft_stand_in_create(struct raft_server_loop *loop, uint64
     *stand_in = (struct raft_stand_in){
         .loop = loop,
         .patience_ns = patience_ns,
-        .is_forced = secure_getenv("RAFTCTL_FORCE_TAKEOVERS") != NULL,
+        .is_forced = raft_stand_in_is_forced(),
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
         .recall_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
         .mutex = PTHREAD_MUTEX_INITIALIZER,
@@ -208,6 +208,11 @@ void raft_stand_in_return(struct raft_stand_in *stand_in)
 }
 
 /* -- on any thread ------------------------------------------------------------------------------*/
+
+bool raft_stand_in_is_forced(void)
+{
+    return secure_getenv("RAFTCTL_FORCE_TAKEOVERS") != NULL;
+}
 
 bool raft_stand_in_is_caller(void)
 {

@@ -22,8 +22,6 @@
  * - The stand-in never writes to the log, so it needs no stand-in itself.
  *
  * Callbacks run on both threads, so a server has a stand-in only if its program allows that.
- *
- * For tests, RAFTCTL_FORCE_TAKEOVERS in the environment makes each leave wait for the stand-in.
  */
 #ifndef RAFT_SERVER_STAND_IN_H
 #define RAFT_SERVER_STAND_IN_H
@@ -45,6 +43,10 @@ void raft_stand_in_free(struct raft_stand_in **stand_in);
 /* The owner calls these around a write. Return waits until the stand-in has left the loop. */
 void raft_stand_in_leave(struct raft_stand_in *stand_in);
 void raft_stand_in_return(struct raft_stand_in *stand_in);
+
+/* For tests: with RAFTCTL_FORCE_TAKEOVERS in the environment, each leave waits until the stand-in
+ * has taken over, and the owner also writes to a disk that is known to be slow. */
+bool raft_stand_in_is_forced(void);
 
 /* Returns whether the calling thread is a stand-in. */
 bool raft_stand_in_is_caller(void);
