@@ -84,23 +84,23 @@ static void test_an_image_is_stored_beside_the_writes(void **state)
 /* A user's log may be built for an older version of the port. Version 3 added prepare. */
 static void test_only_a_log_from_version_3_on_prepares_images(void **state)
 {
-    static struct raft_log_ops ops[2];
+    static struct raft_log_ops ops;
     struct raft_writer *writer = raft_server_log_writer(thread);
     (void)state;
+    ops = preparing_ops;
+    gate.log.ops = &ops;
     raft_server_log_start(thread);
     for (int i = 0; i < 10; i++) {
         allow();
     }
     for (uint32_t i = 0; i < 2; i++) {
         int parts = -1;
-        ops[i] = preparing_ops;
-        ops[i].version = 2 + i;
-        gate.log.ops = &ops[i];
+        ops.version = 2 + i;
         told_count = 0;
         writer->ops->store(writer, &five, "image", 3);
         wait_for('s', RAFT_OK);
         assert_int_equal(ioctl(gate.asked[0], FIONREAD, &parts), 0);
-        assert_int_equal(parts, ops[i].version == 3 ? five.bytes : 0);
+        assert_int_equal(parts, ops.version == 3 ? five.bytes : 0);
     }
 }
 

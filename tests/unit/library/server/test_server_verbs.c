@@ -280,6 +280,12 @@ static void a_result_fills_its_buffer_and_a_late_one_does_not_touch_it(void **st
     check_calls("submit; query; submit; ");
 }
 
+static void become_leader(void *context, struct raft_node *node)
+{
+    (void)context, (void)node;
+    stub.status.core.role = RAFT_ROLE_LEADER;
+}
+
 static void each_refusal_of_a_removal_has_its_code(void **state)
 {
     static const int rows[][2] = {
@@ -292,7 +298,7 @@ static void each_refusal_of_a_removal_has_its_code(void **state)
     (void)state;
     stub.refusal = RAFT_REFUSAL_ALREADY;
     assert_int_equal(raftctl_remove(&node, 7), RAFTCTL_NO_LEADER);
-    stub.status.core.role = RAFT_ROLE_LEADER;
+    assert_int_equal(raft_server_post(world.server, become_leader, NULL), RAFT_OK);
     for (size_t i = 0; i < COUNT(rows); i++) {
         stub.refusal = (enum raft_refusal)rows[i][0];
         assert_int_equal(raftctl_remove(&node, 9), rows[i][1]);
