@@ -19,7 +19,7 @@ static const struct option_row step_options[] = {
     COUNT_OPTION('n', "count", "N", 1, 1000000,
                  "process N inputs (default: 1, or at most 500 with --all or --until)"),
     FLAG_OPTION('a', "all", "process all pending inputs without firing a timer"),
-    FLAG_OPTION('m', "message", "process pending client requests, then one more input"),
+    FLAG_OPTION('m', "message", "step to the next input that is not a client request"),
     {.kind = OPTION_FLAG,
      .name = "change",
      .since = 9,
@@ -38,8 +38,9 @@ const struct command command_step = {
                "oldest pending input in the cluster, or at TARGET. If no input is pending, time\n"
                "advances to the next timer.\n"
                "\n"
-               "`--change` skips up to 500 timers that change nothing and reach no other node,\n"
-               "and prints their number. It stops at a timer that hits a breakpoint.\n"
+               "`--change` skips up to 500 timers that neither change their node's state nor\n"
+               "send a message that reaches another node, and prints how many it skipped. It\n"
+               "stops at a timer that hits a breakpoint.\n"
                "\n"
                "`--all` exits with 1 if inputs are still pending after `--count` steps.\n"
                "\n"
