@@ -312,6 +312,22 @@ static void draw_unfinished(const struct top_model *model, const char *command, 
                    model->queued[0] != '\0' ? " and the queued command: " : "", model->queued);
 }
 
+static void draw_finished(const struct top_prompt *prompt, struct top_pen *pen)
+{
+    const char *result = prompt->result[0] != '\0' ? prompt->result : "ok";
+    const char *command = prompt->command;
+
+    /* The sentence of a step ends with its reason, which matters more than the command. */
+    int room = pen->end - (int)(strlen(command) + strlen(":  "));
+    bool is_step = strcmp(command, TOP_STEP_COMMAND) == 0;
+    if (is_step && top_frame_measure(pen->frame, result, strlen(result)) > room) {
+        command = "";
+    }
+
+    top_pen_format(pen, TOP_BOLD, command[0] != '\0' ? ":%s  " : " %s", command);
+    top_pen_text(pen, prompt->state == TOP_RUN_FAILED ? TOP_RED : TOP_PLAIN, result);
+}
+
 bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int y)
 {
     const struct top_prompt *prompt = &model->prompt;
@@ -331,10 +347,7 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     } else if (prompt->state == TOP_RUN_RUNNING) {
         draw_unfinished(model, prompt->command, "running", &pen);
     } else if (prompt->state != TOP_RUN_NONE) {
-        const char *result = prompt->result[0] != '\0' ? prompt->result : "ok";
-        top_pen_format(&pen, TOP_BOLD, prompt->command[0] != '\0' ? ":%s  " : " %s",
-                       prompt->command);
-        top_pen_text(&pen, prompt->state == TOP_RUN_FAILED ? TOP_RED : TOP_PLAIN, result);
+        draw_finished(prompt, &pen);
     } else if (model->waiting[0] != '\0') {
         draw_unfinished(model, model->waiting, "waiting for a response", &pen);
     }

@@ -170,6 +170,15 @@ static void test_result_of_a_step(void **state)
     top_model_result(&tf_model, TF_NOW, 0, false, "time passed\nn4 ran a timer\n  term 1 -> 2\n",
                      "");
     assert_string_equal(tf_model.prompt.result, "n4 ran a timer (time passed)");
+
+    /* The command gives way to the reason at the end of a long sentence. */
+    const char *refusal = "n3 refuses n1's pre-vote for term 3: it heard from its leader 35 ms ago";
+    tf_update();
+    top_model_ran(&tf_model, TF_NOW, "step --change");
+    top_model_result(&tf_model, TF_NOW, 0, false, refusal, "");
+    char *text = tf_draw(80, 24);
+    assert_non_null(strstr(text, refusal));
+    free(text);
 }
 
 /* The list of messages ends with the freeze, wherever the thaw comes from. */
