@@ -110,7 +110,7 @@ static void note_outcome(struct raft_step *step, const struct raft_publish_trace
                 trace->first);
         break;
     case RAFT_TRACE_VOTE_DENIED:
-        OUTCOME("learns that n%u has refused its %svote", trace->peer, pre);
+        OUTCOME("learns that n%u has refused it a %svote", trace->peer, pre);
         break;
     case RAFT_TRACE_WON:
         OUTCOME("becomes the leader");
