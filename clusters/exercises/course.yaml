@@ -45,9 +45,9 @@
       - events --type process
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*stopping.*)?[[:space:]].*process +(killed|exit|stopped)"'
     After a node went down, a write has waited at the leader without a majority, and all nodes are up again. Write x=3 while only the leader is up.:
-      # A leader probes a follower that lacks new entries; while time is frozen, only when that follower is back. It had index 3,
+      # A leader probes a follower that lacks new entries; while time is frozen, only when that follower is back. It had entry 3,
       # which is x=2. If the probe comes after a start, both nodes must have started together, and no follower may have caught
-      # up to less than index 4 before.
+      # up to less than entry 4 before.
       - assert "up all"
       - events --type trace,process
       - 'expect ~"process +(killed|exit|stopped).*([[:space:]].*( trace |stopping).*)*[[:space:]].*process +(killed|exit|stopped).*([[:space:]].* trace .*)*([[:space:]].* starting([[:space:]].* process .*)*[[:space:]].* starting([[:space:]].*( process | trace +([^p ]|pr|peer is [^r])|up to entry ([4-9]|[1-9][0-9])).*)*)?[[:space:]].*probed: n[1-3] from entry ([4-9]|[1-9][0-9]+)"'
@@ -159,7 +159,7 @@
     - freeze
     - step --all
   now: >-
-    n1 leads. All three nodes have applied x=1, the entry at index 1.
+    n1 leads. All three nodes have applied entry 1, which sets x=1.
     The election timeout is 2 to 4 minutes here, so that the leader stays. If no
     leader is left (after kill, or down and up), raftctl campaign NODE begins an election at once. Repeat it if the
     node does not win, or try another node.
@@ -222,7 +222,7 @@
     A follower deletes the first entry that conflicts with the log of the leader, and all entries after it.
   questions:
     Which entries of n3 stay?: >-
-      Those at indexes 1 and 2, which the leader has with the same terms. The first entry with another term is deleted, with all
+      Entries 1 and 2, which the leader has with the same terms. The first entry with another term is deleted, with all
       entries after it.
     Had a client been told that the deleted writes are safe?: >-
       No. They were on one node only, so they were never committed, and n3 never answered these clients with ok.
@@ -249,7 +249,7 @@
     - campaign n1
     - step --until leader=n1
     - step n1,n3 --until "event n3 has up to entry 2"
-  now: This is part (c) of the figure. n1 leads term 4, and its entry at index 2 (term 2) is on n1, n2 and n3. n5 is down.
+  now: This is part (c) of the figure. n1 leads term 4, and entry 2 of term 2 is on n1, n2 and n3. n5 is down.
   task: Make the cluster lose the entry of term 2.
   try:
     - "log  # three copies, and nothing is committed"
@@ -267,7 +267,7 @@
     n5 has won an election again, after term 4.:
       - events --type leader
       - 'expect ~"n5 +leader +leads term ([5-9]|[1-9][0-9])"'
-    A node knows that the entry of term 3 is committed at index 2, in the place of the entry of term 2.:
+    A node knows that entry 2 of term 3 is committed, in place of entry 2 of term 2.:
       [log, 'expect ~"^n[1-5] +([2-9]|[1-9][0-9]+) +1 3"']
   lesson: >-
     An entry of an older term is not safe just because a majority has it.
@@ -298,11 +298,11 @@
     - campaign n1
     - step --until leader=n1
     - step n1,n3 --until "event n3 has up to entry 2"
-  now: This is part (c) of the figure. n1 leads term 4, and its entry at index 2 (term 2) is on n1, n2 and n3. n5 is down.
+  now: This is part (c) of the figure. n1 leads term 4, and entry 2 of term 2 is on n1, n2 and n3. n5 is down.
   task: Let n1 commit, and then kill it. Then let n5 ask for votes in a new term.
   try:
     - step --until "commit>=3"
-    - "log  # index 3 (term 4) is on a majority"
+    - "log  # entry 3 of term 4 is on a majority"
     - kill n1
     - held drop all
     - start n5

@@ -88,8 +88,8 @@ function tabulate(film, place) {
     // A recording may lack a vote, such as one that a program has not sent.
     const vote = node.vote ? film.nodes[node.vote - 1] : "no vote seen";
     return [[node.name, film.names?.[i]].filter(Boolean).join(" "), roleText(world, node, i), node.term === null ? "-" : node.term || "", vote,
-      `${before > 0 ? `after index ${before}: ` : ""}${terms}${node.isLate ? " (may be longer)" : ""}` || (node.commit === 0 && !node.source ? "" : "-"),
-      (node.commit ? `up to index ${node.commit}` : none("nothing")) + note].map((text) => ["td", text]);
+      `${before > 0 ? `after entry ${before}: ` : ""}${terms}${node.isLate ? " (may be longer)" : ""}` || (node.commit === 0 && !node.source ? "" : "-"),
+      (node.commit ? `up to entry ${node.commit}` : none("nothing")) + note].map((text) => ["td", text]);
   });
   $("state").replaceChildren();
   if (sourceOf(world.nodes)) add($("state"), "p", `Inferred from the latest ${sourceOf(world.nodes)}. The real state of a node may differ. Indexes count from 1.`);
@@ -293,7 +293,7 @@ function showLegend() {
     [mini(entry(23, 23, 44, 2, 2) + entry(69, 23, 44, 3, 3), 92), "Log entries. The number and colour of a box show its term. The index is above the column."],
     [mini(entry(23, 23, 44, 3, 3, { isSolid: true })), "Solid: this node knows that it is committed. Every later leader must have it."],
     [mini(entry(23, 23, 44, 2, 2, { isDoomed: true })), "Struck out: it conflicts with the leader’s log. If it is also pale, it has just been deleted."],
-    [mini(entry(46, 23, 44, "1–9", 3, { isSolid: true, wide: 70, unit: "index" }), 92), "The entries at indexes 1 to 9, as one box."],
+    [mini(entry(46, 23, 44, "1–9", 3, { isSolid: true, wide: 70, unit: "index" }), 92), "Entries 1 to 9, as one box."],
     [mini(envelope(23, 23, 30, 3, false)), "A message: AppendEntries with entries. Its colour is the term of its sender."],
     [mini(envelope(23, 23, 30, 3, true)), "Dashed: the message is held and has not been delivered yet."],
     [mini(pill(46, 23, 15, "vote?", 3, false), 92), "Other messages. “vote?” is RequestVote, “would you?” a pre-vote, “commit 3” a heartbeat with the commit index 3. “has 3”, “yes” and “no” are replies."],

@@ -128,7 +128,7 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
     static const char *const lines[][2] = {
         {"election", "term {term}, voted for {voted_for}, leader {leader}"},
         {"", "time since the last heartbeat: {heartbeat_age_ms}"},
-        {"log", "indexes {log}, last entry in term {last_term}, on disk up to {durable}"},
+        {"log", "entries {log}, the last of term {last_term}, on disk up to {durable}"},
         {"", "commit index {commit}, applied {applied}, digest {digest}"},
         {"promised", "term {promised_term}, vote {promised_vote}, index {promised_index} (its last "
                      "vote or acknowledgement)"},

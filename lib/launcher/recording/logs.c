@@ -146,7 +146,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
         .first = first,
         .last = node->log.last,
         .copies = (uint64_t)__builtin_popcountll(raft_scene_holders(scene, first, term))};
-    (void)raft_scene_entries(&node->log, first, node->log.last, fact.text); /* "indexes 4 to 6" */
+    (void)raft_scene_entries(&node->log, first, node->log.last, fact.text); /* "entries 4 to 6" */
 
     info->deleted = 0;
     raft_steps_record(recording, &fact, &change);

@@ -166,8 +166,8 @@ struct raft_scene_group {
 };
 struct raft_scene_group raft_scene_group(const struct raft_scene *scene, uint64_t places);
 
-/* Writes "index 3 (term 5)" or "indexes 2 to 3 (terms 2 and 4)", and returns it. Terms that are not
- * known are left out. */
+/* Writes "entry 3 of term 5" or "entries 2 to 3 of terms 2 and 4", and returns it. Terms that are
+ * not known are left out. */
 enum { RAFT_SCENE_ENTRIES = 128 };
 const char *raft_scene_entries(const struct raft_terms *log, raft_index first, raft_index last,
                                char text[RAFT_SCENE_ENTRIES]);

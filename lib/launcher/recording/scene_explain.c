@@ -67,16 +67,16 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
     raft_term low = raft_terms_at(log, first);
     raft_term high = raft_terms_at(log, last);
     (void)snprintf(text, RAFT_SCENE_ENTRIES,
-                   first < last ? "indexes %" PRIu64 " to %" PRIu64 : "index %" PRIu64, first,
+                   first < last ? "entries %" PRIu64 " to %" PRIu64 : "entry %" PRIu64, first,
                    last);
 
     if (low != 0 && high != 0) {
         raft_index before_high = raft_terms_find(log, last, high - 1); /* last of an older term */
         bool are_two = raft_terms_at(log, before_high) == low;
         if (low == high) {
-            raft_text_append(text, RAFT_SCENE_ENTRIES, " (term %" PRIu64 ")", low);
+            raft_text_append(text, RAFT_SCENE_ENTRIES, " of term %" PRIu64, low);
         } else {
-            raft_text_append(text, RAFT_SCENE_ENTRIES, " (terms %" PRIu64 " %s %" PRIu64 ")", low,
+            raft_text_append(text, RAFT_SCENE_ENTRIES, " of terms %" PRIu64 " %s %" PRIu64, low,
                              are_two ? "and" : "to", high);
         }
     }
@@ -182,7 +182,7 @@ bool raft_scene_explain_entry(const struct raft_scene *scene, const struct raft_
     }
 
     sentence->focus = (struct raft_scene_focus){.index = index, .term = term};
-    WRITE("I%s ", raft_scene_entries(&leader->log, index, index, entry) + 1); /* "Index 3 .." */
+    WRITE("E%s ", raft_scene_entries(&leader->log, index, index, entry) + 1); /* "Entry 3 .." */
     if (index <= leader->commit) {
         sentence->claim = RAFT_CLAIM_COMMITTED;
         WRITE("is already committed.");
@@ -274,7 +274,7 @@ bool raft_scene_explain_conflict(const struct raft_scene *scene,
     sentence->places = conflicting;
     if (is_same) {
         sentence->focus = conflict;
-        WRITE("%s %s a conflict at index %" PRIu64 " (term %" PRIu64 "): ", group.names,
+        WRITE("%s %s a conflict at entry %" PRIu64 " of term %" PRIu64 ": ", group.names,
               group.count == 1 ? "has" : "have", conflict.index, conflict.term);
     } else {
         WRITE("%s have conflicting entries: ", group.names);
@@ -329,13 +329,13 @@ static bool explain_behind(const struct raft_scene *scene, const struct raft_sce
     struct raft_scene_group group = raft_scene_group(scene, places);
     bool is_one = group.count == 1;
     if (cut_off != 0) {
-        WRITE("%s %s cut off, and %s not know that index %" PRIu64 " is committed.", group.names,
+        WRITE("%s %s cut off, and %s not know that entry %" PRIu64 " is committed.", group.names,
               is_one ? "is" : "are", is_one ? "does" : "do", leader->commit);
     } else if (lacking != 0) {
-        WRITE("%s still %s committed entries. The last one has index %" PRIu64 ".", group.names,
+        WRITE("%s still %s committed entries. The last one is entry %" PRIu64 ".", group.names,
               is_one ? "lacks" : "lack", leader->commit);
     } else if (behind != 0) {
-        WRITE("%s %s not know yet that index %" PRIu64 " is committed. A heartbeat announces it.",
+        WRITE("%s %s not know yet that entry %" PRIu64 " is committed. A heartbeat announces it.",
               group.names, is_one ? "does" : "do", leader->commit);
     }
     return places != 0;

@@ -27,9 +27,9 @@ browse() {
   write_reports
   "$pages/make" play "$RAFTCTL_HOME/report.html" "$RAFTCTL_HOME/figure8.html" > "$RAFTCTL_HOME/page.html"
   run -0 browse "page.html#1.24"
-  assert_output --partial '<p class="say">n3 stores the entry at index 2 (term 2).</p>'
+  assert_output --partial '<p class="say">n3 stores entry 2 of term 2.</p>'
   assert_output --partial '<p class="place">Step 24 of 49 · Term 4: n1 leads</p>'
-  assert_output --partial 'Index 2 (term 2) is on 3 of 5 nodes and not committed'
+  assert_output --partial 'Entry 2 of term 2 is on 3 of 5 nodes and not committed'
   assert_output --partial '<tr><td>n3</td><td>follower</td><td>4</td><td>n1</td><td>1 2</td><td>nothing</td></tr>'
   assert_output --partial 'Split vote: term 1 got no leader'
   run -0 browse figure8.html
@@ -139,7 +139,7 @@ fails() {
   assert_output --partial '<details><summary>When does the client get its answer?</summary>'
   assert_output --partial '>7. Figure 8 (e): the entry is safe</a>'
   run -0 browse "course.html#2.18" --window-size=1366,768
-  assert_output --regexp '<td>n1</td><td>down</td>(<td>[^<]*</td>){3}<td>up to index 1</td>'
+  assert_output --regexp '<td>n1</td><td>down</td>(<td>[^<]*</td>){3}<td>up to entry 1</td>'
   run -0 browse "course.html#9.14" --window-size=1366,768
   assert_output --partial '<td>n4</td><td>learner</td>'
   assert_output --partial '>M</text>'

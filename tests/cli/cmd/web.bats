@@ -160,7 +160,7 @@ PYTHON
   run -0 curl -s -H "Authorization: Bearer $key" "${url}now?run=0&from=0"
   assert_output --partial "n1, n2, n3 and n4 vote"
   assert_output --partial "n4 is a voter"
-  refute_output --regexp 'its log up to index 4.*(membership change at|member list at) index [34]'
+  refute_output --regexp 'its log up to entry 4.*(membership change with|member list in) entry [34]'
 }
 
 @test "messages that wait in a frozen cluster are dropped by their number" {

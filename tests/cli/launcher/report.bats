@@ -100,21 +100,21 @@ tell() {
 
 @test "a story's page tells lost entries, and does not deny their commit" {
   run -0 tell 'isolate n3' 'put a 1' 'run for 20ms' 'kill n1' 'wipe n2' heal 'start n2' 'run for 600ms' 'start n1' 'run for 300ms'
-  assert_output --partial "n2 has lost its entries at indexes 1 to 2"
-  assert_output --partial "Index 2 was committed."
+  assert_output --partial "n2 has lost entries 1 to 2"
+  assert_output --partial "Entry 2 was committed."
   assert_output --partial "log is empty, so it is less up-to-date."
   refute_output --partial "never committed"
   refute_output --partial "2 of 3 voters are up"
   run -0 tell 'disk n2 hold' 'disk n3 full' 'put a 1' 'run for 100ms' 'kill n2' 'start n2' 'run for 10ms'
-  assert_output --regexp "n2 and n3 append the entry at index 2 [^ ]+ [^ ]+The disk of n2 hangs. The disk of n3 is full."
-  assert_output --partial "n2 has lost its entry at index 2"
+  assert_output --regexp "n2 and n3 append entry 2 of term [^ ]+The disk of n2 hangs. The disk of n3 is full."
+  assert_output --partial "n2 has lost entry 2"
 }
 
 @test "a story's page calls a disk slow until its earlier writes have ended" {
   run -0 tell 'disk n2 200ms' 'disk n3 200ms' 'put a 1' 'run for 20ms' 'disk n2 1ms' 'disk n3 1ms' 'put a 2' \
     'run for 220ms' 'put a 3' 'run for 20ms'
-  assert_output --regexp "n2 and n3 append the entry at index 3 [^ ]+ [^ ]+The disk of n2 is slow."
-  assert_output --partial "n2 and n3 store the entry at index 4"
+  assert_output --regexp "n2 and n3 append entry 3 of term [^ ]+The disk of n2 is slow."
+  assert_output --partial "n2 and n3 store entry 4"
 }
 
 @test "a story's page does not call a network whole that loses or holds messages" {
@@ -247,7 +247,7 @@ await_polls() {
   run -0 cat "$RAFTCTL_HOME/events"
   assert_output --partial "'$old is killed.'"
   assert_output --partial " out and ask"
-  assert_output --regexp "'$old is killed.*'n[1-3] becomes the leader of term.*A client writes: n[1-3] appends an entry at index"
+  assert_output --regexp "'$old is killed.*'n[1-3] becomes the leader of term.*A client writes: n[1-3] appends entry"
 }
 
 @test "a fault that the picture does not show has a step at its beginning and one at its end" {
@@ -383,7 +383,7 @@ EOF
   raftctl report "$RAFTCTL_HOME/page.html"
   run -0 "$CHECKOUT/tests/stories/recordings/chaos" logs "$RAFTCTL_HOME/page.html"
   run -0 data "$RAFTCTL_HOME/page.html" '["recordings"][0]["events"]'
-  assert_output --partial "n2 has lost its entries at indexes 1 to "
+  assert_output --partial "n2 has lost entries 1 to "
 }
 
 @test "the retries of a node that is alone do not overwrite the records of its log" {

@@ -62,7 +62,7 @@ log_of() { raftctl status --json | json "[\"nodes\"][int(\"${1#n}\") - 1]$2"; }
   run -0 raftctl wait "event $away .*snapshot installed" --after "$seq"
   assert_regex "$(log_of "$away" '["snapshot"]["index"]')" "^(${taken[0]}|${taken[1]})$"
   run -0 raftctl report -
-  assert_output --partial "$away gets a snapshot of everything up to index"
+  assert_output --partial "$away gets a snapshot of everything up to entry"
   # It can go on from there, also after another end.
   raftctl kill "$away"
   must_put k7 v7

@@ -111,7 +111,7 @@
     check("a node that is cut off", $("stage").textContent.includes("follower, cut off"), true);
     check("a pre-candidate", $("state").textContent.includes("n3pre-candidate"), true);
     check("a paused node", $("stage").textContent.includes("paused"), true);
-    check("a snapshot", $("state").textContent.includes("after index 40: 2 3"), true);
+    check("a snapshot", $("state").textContent.includes("after entry 40: 2 3"), true);
     check("a learner and a removed node", /learner.*no member/.test($("state").textContent), true);
     const outsider = (source) => roleText({ voters: [2], learners: [], nodes: [], still: [] }, { role: "follower", source }, 0);
     check("a server without a vote", [outsider("probes"), outsider("messages")].join(), "no vote,no member");

@@ -115,7 +115,7 @@ up_with_failing_etcd() {
   raftctl wait event "$node has left" --after 0 -t 60
   raftctl kill all
   raftctl report "$BATS_TEST_TMPDIR/run.html"
-  run -1 grep -Eo "$node has lost its|No voter is running" "$BATS_TEST_TMPDIR/run.html"
+  run -1 grep -Eo "$node has lost entr(y|ies) [0-9]|No voter is running" "$BATS_TEST_TMPDIR/run.html"
 }
 
 @test "etcd: a change of members ends the rules until the cluster is deleted" {

@@ -252,13 +252,13 @@ void raft_describe_members(const struct raft_recording *recording, struct raft_d
     }
 
     if (recording->past.hides_majorities) {
-        SAY("n%u begins a membership change at index %" PRIu64 ".", fact->node, fact->first);
+        SAY("n%u begins a membership change with entry %" PRIu64 ".", fact->node, fact->first);
         WHY("Until it is complete, an election or a commit needs two majorities: a majority of the "
             "old voters and a majority of the new voters.");
         return;
     }
 
-    SAY("n%u uses the member list at index %" PRIu64 ": %s %s.", fact->node, fact->first,
+    SAY("n%u uses the member list in entry %" PRIu64 ": %s %s.", fact->node, fact->first,
         voters.names, voters.count == 1 ? "votes" : "vote");
     if (learners.count > 0) {
         SAY(" %s only receive%s the log.", learners.names, learners.count == 1 ? "s" : "");

@@ -53,18 +53,17 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
 
     bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP; /* 0 = the type is not known */
-    const char *what = "an entry";
-    if (fact->first < fact->last) {
-        what = "entries";
-    } else if (is_empty) {
-        what = "an empty entry";
-    } else if (fact->entry_type == 1 + RAFT_ENTRY_CONFIG) {
-        what = "a member list";
+    bool is_one = fact->first == fact->last;
+    const char *content = "";
+    if (is_one && is_empty) {
+        content = ", which is empty";
+    } else if (is_one && fact->entry_type == 1 + RAFT_ENTRY_CONFIG) {
+        content = ", which is a member list";
     }
 
-    SAY("%sn%u appends %s at %s.",
-        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node, what,
-        raft_scene_entries(&node->log, fact->first, fact->last, text));
+    SAY("%sn%u appends %s%s.",
+        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
+        raft_scene_entries(&node->log, fact->first, fact->last, text), content);
 
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &out->why)) {
@@ -88,14 +87,14 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
 
     /* The term of the missing entry is known only from the log of the sender. */
     if (leader == NULL || leader->id != fact->peer) {
-        WHY("The message says that its new entries follow index %" PRIu64 ".", fact->first);
+        WHY("The message says that its new entries follow entry %" PRIu64 ".", fact->first);
         return;
     }
 
     out->why.focus = (struct raft_scene_focus){.index = fact->first,
                                                .term = raft_terms_at(&leader->log, fact->first)};
     WHY("A follower must have the entry before the new ones: %s. %s it, so n%u must try an "
-        "earlier index.",
+        "earlier entry.",
         raft_scene_entries(&leader->log, fact->first, fact->first, text),
         group.count == 1 ? "This follower lacks" : "These followers lack", fact->peer);
 }
@@ -108,19 +107,19 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     raft_term leader_term = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
 
-    SAY("n%u deletes its %s at %s.", fact->node, is_one ? "entry" : "entries", fact->text);
+    SAY("n%u deletes %s.", fact->node, fact->text);
     out->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
 
     /* The loss of a committed entry breaks Raft's guarantee, so no usual reason is given for it. */
     if (fact->was_committed == RAFT_SCENE_YES) {
         out->why.claim = RAFT_CLAIM_COMMITTED;
-        WHY("Index %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
+        WHY("Entry %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
         return;
     }
 
     if (leader_term != 0 && leader_term != fact->term) {
-        WHY("The leader has an entry of term %" PRIu64 " at index %" PRIu64 ". ", leader_term,
-            fact->first);
+        WHY("The leader has entry %" PRIu64 " of term %" PRIu64 " instead. ", fact->first,
+            leader_term);
     }
 
     if (fact->was_committed == RAFT_SCENE_NO) {
@@ -136,8 +135,7 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
 void raft_describe_loss(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    SAY("n%u has lost its %s at %s.", fact->node, fact->first == fact->last ? "entry" : "entries",
-        fact->text);
+    SAY("n%u has lost %s.", fact->node, fact->text);
     WHY("The disk lacks part of the log: a write had not finished, or the data was removed or "
         "damaged. A node may acknowledge only entries that are on its disk.");
 }
@@ -159,8 +157,8 @@ static void say_further(const struct raft_recording *recording, raft_index last,
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         if (fact->last > last) {
-            SAY(" n%u also %s up to index %" PRIu64 ".", fact->node,
-                fact->kind == RAFT_FACT_LEARN ? "learns of commits" : "receives the entries",
+            SAY(" n%u also %s up to entry %" PRIu64 ".", fact->node,
+                fact->kind == RAFT_FACT_LEARN ? "learns of commits" : "receives the log",
                 fact->last);
         }
     }
@@ -183,9 +181,8 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
             info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0;
     }
 
-    SAY("%s %s%s the %s at %s.", group.names, may_be_in_memory ? "append" : "store",
-        group.count == 1 ? "s" : "", fact->first < last ? "entries" : "entry",
-        raft_scene_entries(&node->log, fact->first, last, text));
+    SAY("%s %s%s %s.", group.names, may_be_in_memory ? "append" : "store",
+        group.count == 1 ? "s" : "", raft_scene_entries(&node->log, fact->first, last, text));
     say_further(recording, last, out);
 
     /* Copies are counted only if the follower has the same entries as the leader. */
@@ -235,7 +232,7 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
 void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
-    SAY("%s %s%s that the log is committed up to index %" PRIu64 ".", group.names,
+    SAY("%s %s%s that the log is committed up to entry %" PRIu64 ".", group.names,
         may_be_from_disk(recording) ? "know" : "learn", group.count == 1 ? "s" : "",
         find_lowest_last(recording));
     say_further(recording, find_lowest_last(recording), out);
@@ -250,7 +247,7 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
 void raft_describe_snapshot(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
-    SAY("%s get%s a snapshot of everything up to index %" PRIu64 ".", group.names,
+    SAY("%s get%s a snapshot of everything up to entry %" PRIu64 ".", group.names,
         group.count == 1 ? "s" : "", find_lowest_last(recording));
     WHY("A leader sends InstallSnapshot if it no longer has the entries that a follower needs.");
 }

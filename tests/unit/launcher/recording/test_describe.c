@@ -100,7 +100,7 @@ static void a_change_of_the_members_counts_only_voters(void **state)
     nodes[3].votes = false;
     nodes[3].learns = true;
     expect(FACT(MEMBERS, 2, .first = 7),
-           "n2 uses the member list at index 7: n2, n4 and n6 vote. n8 only receives the log.",
+           "n2 uses the member list in entry 7: n2, n4 and n6 vote. n8 only receives the log.",
            "latest");
     add(FACT(MEMBERS, 6, .member = 1 + RAFT_RECORDING_VOTER));
     expect(FACT(MEMBERS, 8, .member = 1 + RAFT_RECORDING_LEARNER),
@@ -141,12 +141,12 @@ static void an_election_has_the_reasons_that_were_seen(void **state)
 static void a_commit_is_explained_only_if_the_copies_are_seen(void **state)
 {
     const struct raft_fact commit = FACT(COMMIT, 2, .first = 1, .last = 1);
-    const char *commits = "n2 commits its log up to index 1 (term 3).";
+    const char *commits = "n2 commits its log up to entry 1 of term 3.";
     (void)state;
     nodes[0].role = RAFT_SCENE_LEADER;
     raft_scene_truncate(&nodes[3], 1);
     expect(commit, commits, "A majority has that entry");
-    expect(FACT(STORE, 4, .first = 1, .last = 1), "n4 appends the entry at index 1 (term 3).",
+    expect(FACT(STORE, 4, .first = 1, .last = 1), "n4 appends entry 1 of term 3.",
            "is on 3 of 4 nodes");
     nodes[0].term = 4;
     expect(commit, commits, "");

@@ -60,9 +60,9 @@ static void the_first_commit_index_of_a_server_is_no_new_commit(void **state)
     raft_recording_commit(recording, 1, 12, ++now);
     expect("According to the probes, n1 has the commit index 12.", PROBED);
     raft_recording_commit(recording, 2, 12, ++now);
-    expect("According to the probes, n2 knows that the log is committed up to index 12.", PROBED);
+    expect("According to the probes, n2 knows that the log is committed up to entry 12.", PROBED);
     raft_recording_commit(recording, 1, 13, ++now);
-    expect("According to the probes, n1 commits its log up to index 13.", PROBED);
+    expect("According to the probes, n1 commits its log up to entry 13.", PROBED);
 }
 
 /* n1 commits, and sends a message after this time. Returns how late the commit's step is. */

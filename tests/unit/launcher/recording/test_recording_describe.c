@@ -115,7 +115,7 @@ static void a_state_without_messages_has_no_reason(void **state)
     expect("n2 is a leader.", "");
     raft_recording_unknown(recording, 2, RAFT_KNOWN_ALL | RAFT_SHM_POLLED);
     raft_recording_commit(recording, 2, 5, ++now);
-    expect("According to the probes, n2 commits its log up to index 5.", PROBED);
+    expect("According to the probes, n2 commits its log up to entry 5.", PROBED);
     begin_read(RAFT_KNOWN_TERM);
     pass((struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER, .node = 3, .leader.term = 4});
     expect("n3 is in term 4.", "");
@@ -127,7 +127,7 @@ static void copies_are_not_counted_while_a_log_is_unknown(void **state)
     begin(0);
     raft_recording_unknown(recording, 3, RAFT_KNOWN_LOG);
     append(1, 2, 1);
-    expect("A client writes: n1 appends an entry at index 2 (term 1).",
+    expect("A client writes: n1 appends entry 2 of term 1.",
            "AppendEntries carries new entries to the followers.");
 }
 
@@ -168,8 +168,8 @@ static void a_leader_still_leads_after_a_pause(void **state)
     process(1, RAFT_SHM_PROCESS_PAUSED);
     process(1, RAFT_SHM_PROCESS_UP);
     append(1, 2, 1);
-    expect("A client writes: n1 appends an entry at index 2 (term 1).",
-           "AppendEntries carries new entries to the followers. Index 2 (term 1) is on 1 of 3 "
+    expect("A client writes: n1 appends entry 2 of term 1.",
+           "AppendEntries carries new entries to the followers. Entry 2 of term 1 is on 1 of 3 "
            "nodes: a commit needs 2.");
 }
 
@@ -192,13 +192,13 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
     begin(RAFT_KNOWN_TIMER);
     append(1, 2, 1);
     raft_recording_truncate(recording, 1, 2, ++now); /* a gap in its messages */
-    expect(INFERRED "n1 appends an entry at index 2 (term 1).",
+    expect(INFERRED "n1 appends entry 2 of term 1.",
            UNSEEN " AppendEntries carries new entries to the followers.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 2, 2);
     raft_recording_truncate(recording, 1, 2, ++now);
-    expect(INFERRED "n1 deletes its entry at index 2 (term 1).", UNSEEN);
+    expect(INFERRED "n1 deletes entry 2 of term 1.", UNSEEN);
     append(3, 1, 1);
-    expect(INFERRED "n3 stores the entry at index 1 (term 1).", UNSEEN);
+    expect(INFERRED "n3 stores entry 1 of term 1.", UNSEEN);
     trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 2, 0);
     expect("n3 begins an election for term 2.",
            "A candidate votes for itself and asks the others with RequestVote. It needs 2 of 3 "
@@ -211,8 +211,8 @@ static void a_program_gets_no_reason_that_was_not_seen(void **state)
     expect("n3 becomes the leader of term 2.", "Only 1 of 3 votes for it were seen.");
     trace(1, RAFT_TRACE_TRUNCATED, 0, 1, 1);
     raft_recording_truncate(recording, 1, 1, ++now);
-    expect(INFERRED "n1 deletes its entry at index 1 (term 1).",
-           UNSEEN " Index 1 was committed. Raft must never delete such an entry.");
+    expect(INFERRED "n1 deletes entry 1 of term 1.",
+           UNSEEN " Entry 1 was committed. Raft must never delete such an entry.");
 }
 
 static void the_log_of_a_program_follows_its_requests(void **state)
@@ -301,14 +301,14 @@ static void a_node_that_has_got_further_than_the_others_is_named(void **state)
     append(2, 2, 1);
     append(3, 2, 1);
     append(2, 3, 1);
-    expect(INFERRED "n2 and n3 store the entry at index 2 (term 1). n2 also receives the entries "
-                    "up to index 3.",
+    expect(INFERRED "n2 and n3 store entry 2 of term 1. n2 also receives the log "
+                    "up to entry 3.",
            UNSEEN);
     raft_recording_commit(recording, 2, 1, ++now);
     raft_recording_commit(recording, 3, 1, ++now);
     raft_recording_commit(recording, 3, 2, ++now);
-    expect(INFERRED "n2 and n3 learn that the log is committed up to index 1. n3 also learns of "
-                    "commits up to index 2.",
+    expect(INFERRED "n2 and n3 learn that the log is committed up to entry 1. n3 also learns of "
+                    "commits up to entry 2.",
            UNSEEN);
 }
 
@@ -409,17 +409,17 @@ static void the_commit_of_a_program_is_told_as_its_message(void **state)
     append(1, 2, 1);
     append(2, 2, 1);
     raft_recording_commit(recording, 1, 2, ++now);
-    expect(INFERRED "n1 commits its log up to index 2 (term 1).", UNSEEN);
+    expect(INFERRED "n1 commits its log up to entry 2 of term 1.", UNSEEN);
     struct raft_scene_sentence sentence;
     raft_scene_explain(&recording->past, &sentence);
     assert_string_equal(sentence.text, "");
     raft_recording_commit(recording, 2, 2, ++now);
-    expect(INFERRED "n2 learns that the log is committed up to index 2.", UNSEEN);
+    expect(INFERRED "n2 learns that the log is committed up to entry 2.", UNSEEN);
     for (raft_index index = 3; index <= 30; index++) {
         append(1, index, 1);
         append(2, index, 1);
     }
-    expect(INFERRED "the log of n1 grows to index 30 (term 1).", UNSEEN
+    expect(INFERRED "the log of n1 grows to entry 30 of term 1.", UNSEEN
            " This step shows the result of one or more entries. Their messages are not shown.");
     trace(1, RAFT_TRACE_TERM_SEEN, 0, 2, 0);
     expect("n1 has stopped leading term 1.",
@@ -454,7 +454,7 @@ static void entries_that_a_program_gets_again_keep_its_later_ones(void **state)
     append(2, 3, 2);
     raft_recording_end(recording, ++now);
     read_step(recording, steps, &said[0], &said[1]);
-    assert_string_equal(said[0], INFERRED "n2 deletes its entries at indexes 3 to 4 (term 1).");
+    assert_string_equal(said[0], INFERRED "n2 deletes entries 3 to 4 of term 1.");
     assert_int_equal(recording->past.nodes[1].log.last, 3);
 }
 

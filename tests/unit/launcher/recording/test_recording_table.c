@@ -148,8 +148,8 @@ static void start_led(void)
     NOTE(LOG, 4, .first = 1, .last = 1, .term = 2);
     NOTE(LOG, 4, .first = 2, .last = 3, .term = 2);
     expect("3 nodes start with empty logs. / n4 begins an election for term 2. / n4 becomes the "
-           "leader of term 2. / n4 appends an empty entry at index 1 (term 2). / A client writes: "
-           "n4 appends entries at indexes 2 to 3 (term 2).");
+           "leader of term 2. / n4 appends entry 1 of term 2, which is empty. / A client writes: "
+           "n4 appends entries 2 to 3 of term 2.");
 }
 
 static void a_node_starts_with_what_it_has_loaded(void **state)
@@ -164,14 +164,14 @@ static void a_node_starts_with_what_it_has_loaded(void **state)
     expect_node(2, "follower, term 7, vote 6, commit 2, log 11333");
     NOTE(KEPT, 2, .first = 1, .last = 2, .term = 1);
     NOTE(LOADED, 2, .first = 4, .last = 4, .term = 3, .commit = 1, .own_term = 9);
-    expect("n2 has lost its entry at index 5 (term 3).");
+    expect("n2 has lost entry 5 of term 3.");
     expect_node(2, "follower, term 7, vote 6, commit 1, log 1133");
     NOTE(LOADED, 2, .first = 4, .last = 4, .term = 5, .own_term = 7, .has_vote = true,
          .is_late = true);
-    expect("n2 has lost its entry at index 4 (term 3).");
+    expect("n2 has lost entry 4 of term 3.");
     expect_node(2, "follower, term 7, vote 0, commit 0, log 1135, late");
     NOTE(LOADED, 2, .has_vote = true);
-    expect("n2 has lost its entries at indexes 1 to 4 (terms 1 to 5).");
+    expect("n2 has lost entries 1 to 4 of terms 1 to 5.");
     expect_node(2, "follower, term 0, vote 0, commit 0, log ");
     assert_true(has_json("\"late\",1,true]") && has_json("\"late\",1,false]"));
 }
@@ -182,27 +182,26 @@ static void each_kind_of_record_changes_the_log(void **state)
     start_led();
     NOTE(LOG, 6, .first = 1, .last = 3, .term = 1);
     NOTE(LOG, 6, .first = 2, .last = 1, .commit = 1);
-    expect("n6 appends the entries at indexes 1 to 3 (term 1). / n6 deletes its entries at indexes "
-           "2 to 3 (term 1). / n6 learns that the log is committed up to index 1.");
+    expect("n6 appends entries 1 to 3 of term 1. / n6 deletes entries "
+           "2 to 3 of term 1. / n6 learns that the log is committed up to entry 1.");
     expect_node(6, "follower, term 0, vote 0, commit 1, log 1");
     NOTE(LOG, 2, .first = 3, .last = 3, .term = 2, .is_snapshot = true);
-    expect("n2 gets a snapshot of everything up to index 3.");
+    expect("n2 gets a snapshot of everything up to entry 3.");
     expect_node(2, "follower, term 0, vote 0, commit 3, log 002");
     numbers[2]++; /* A record is lost. */
     note((struct raft_shm_message){.kind = RAFT_SHM_RECEIVED, .node = 2, .message.to = 2});
     expect("");
     expect_node(2, "follower, term 0, vote 0, commit 3, log 002, late");
     NOTE(LOG, 4, .first = 4, .last = 4, .term = 2);
-    expect_why(
-        "A client writes: n4 appends an entry at index 4 (term 2). (The marked logs may be longer "
-        "than shown, because some changes may not be recorded. AppendEntries carries new "
-        "entries to the followers.)");
+    expect_why("A client writes: n4 appends entry 4 of term 2. (The marked logs may be longer "
+               "than shown, because some changes may not be recorded. AppendEntries carries new "
+               "entries to the followers.)");
     NOTE(LOG, 4, .first = 5, .last = 5, .term = 2, .is_late = true); /* It is still on time. */
-    expect("A client writes: n4 appends an entry at index 5 (term 2).");
+    expect("A client writes: n4 appends entry 5 of term 2.");
     NOTE(LOG, 4, .first = 6, .last = 6, .term = 2, .commit = 3);
     NOTE(LOG, 2, .first = 4, .last = 4, .term = 2);
     NOTE(LOG, 2, .first = 5, .last = 4, .commit = 4);
-    expect("The log of n4 has reached index 6 (term 2).");
+    expect("The log of n4 has reached entry 6 of term 2.");
 }
 
 static void the_end_of_a_process_has_its_words(void **state)
@@ -234,7 +233,7 @@ static void the_end_of_a_process_has_its_words(void **state)
     TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_PAUSED);
     TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_PAUSED);
     NOTE(LOG, 4, .first = 4, .last = 3, .commit = 1); /* It acts before it is seen to run. */
-    expect("n4 is paused. / n4 resumes. / n4 commits its log up to index 1 (term 2).");
+    expect("n4 is paused. / n4 resumes. / n4 commits its log up to entry 1 of term 2.");
     TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_DOWN, .process.pid = 9);
     TELL(PROCESS, 4, .process.state = RAFT_SHM_PROCESS_UP);
     expect("n4 goes down. / n4 starts again.");
@@ -297,7 +296,7 @@ static void probes_and_edits_replace_what_was_seen(void **state)
     view.nodes[1].node.unknown = RAFT_KNOWN_ALL | RAFT_SHM_POLLED;
     NOTE(LOG, 4, .first = 4, .last = 4, .term = 2, .is_late = true);
     TELL(CLUSTER, 4, .data.change = RAFT_SHM_CHANGE_PROBED);
-    expect("A client writes: n4 appends an entry at index 4 (term 2). / From here on, only probes "
+    expect("A client writes: n4 appends entry 4 of term 2. / From here on, only probes "
            "show the state of n4.");
     expect_node(4, "leader, term 2, vote 4, commit 0, log ");
     TELL(CLUSTER, 6, .data = {.change = RAFT_SHM_CHANGE_MEMBER, .member_was = RAFT_MEMBER_VOTER});
@@ -433,7 +432,7 @@ static void the_first_members_are_found_by_undoing_the_changes(void **state)
     view.leader = 4;
     view.config_index = 6;
     raft_recording_table_read(&table, &view, true);
-    expect("n4 uses the member list at index 6: n4 and n6 vote.");
+    expect("n4 uses the member list in entry 6: n4 and n6 vote.");
 }
 
 static void each_failed_check_is_one_step_at_its_place(void **state)

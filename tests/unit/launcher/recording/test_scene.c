@@ -55,13 +55,13 @@ static void test_figure_8(void **state)
     (void)state;
     set(1, RAFT_SCENE_LEADER, 2);
     append(1, 2, 2);
-    expect("Index 2 (term 2) is on 1 of 5 nodes: a commit needs 3.", 2, false);
+    expect("Entry 2 of term 2 is on 1 of 5 nodes: a commit needs 3.", 2, false);
     set(2, RAFT_SCENE_FOLLOWER, 2);
     append(2, 2, 2);
     set(1, RAFT_SCENE_DOWN, 2);
     set(5, RAFT_SCENE_LEADER, 3);
     append(5, 2, 3);
-    expect("n2 has a conflict at index 2 (term 2): n5 replaces that entry if its AppendEntries "
+    expect("n2 has a conflict at entry 2 of term 2: n5 replaces that entry if its AppendEntries "
            "arrive.",
            2, true);
     set(5, RAFT_SCENE_DOWN, 3);
@@ -70,13 +70,13 @@ static void test_figure_8(void **state)
     set(3, RAFT_SCENE_FOLLOWER, 4);
     append(3, 2, 2);
     assert_int_equal(raft_scene_is_committed(&scene, raft_scene_find(&scene, 1), 2), RAFT_SCENE_NO);
-    expect("Index 2 (term 2) is on 3 of 5 nodes and not committed: n1 may count copies only for "
+    expect("Entry 2 of term 2 is on 3 of 5 nodes and not committed: n1 may count copies only for "
            "entries from its own term, 4.",
            2, false);
     set(1, RAFT_SCENE_DOWN, 4);
     set(5, RAFT_SCENE_LEADER, 5);
     append(5, 3, 5);
-    expect("n2 and n3 have a conflict at index 2 (term 2): n5 replaces that entry if its "
+    expect("n2 and n3 have a conflict at entry 2 of term 2: n5 replaces that entry if its "
            "AppendEntries arrive.",
            2, true);
     struct raft_scene_sentence old = {.text = ""};
@@ -101,10 +101,10 @@ static void test_own_term_commits(void **state)
     }
     assert_int_equal(raft_scene_is_committed(&scene, raft_scene_find(&scene, 1), 3),
                      RAFT_SCENE_YES);
-    expect("Index 3 (term 4) is on 3 of 5 nodes: n1 may commit it once the replies confirm this.",
+    expect("Entry 3 of term 4 is on 3 of 5 nodes: n1 may commit it once the replies confirm this.",
            3, false);
     raft_scene_find(&scene, 1)->commit = 3;
-    expect("n4 and n5 still lack committed entries. The last one has index 3.", 0, false);
+    expect("n4 and n5 still lack committed entries. The last one is entry 3.", 0, false);
 }
 
 /* A new leader does not know yet what the old one has committed. */
@@ -116,9 +116,10 @@ static void test_committed_before(void **state)
         append(id, 2, 1);
     }
     set(2, RAFT_SCENE_LEADER, 2);
-    expect("Index 2 (term 1) is on 3 of 5 nodes: but n2 may count copies only for entries from its "
-           "own term, 2.",
-           2, false);
+    expect(
+        "Entry 2 of term 1 is on 3 of 5 nodes: but n2 may count copies only for entries from its "
+        "own term, 2.",
+        2, false);
 }
 
 /* Who has stored an entry in which term is not known for logs from before the recording. */
@@ -130,9 +131,10 @@ static void test_unknown(void **state)
         raft_scene_forget_terms(raft_scene_find(&scene, id));
     }
     set(1, RAFT_SCENE_LEADER, 2);
-    expect("Index 1 (term 1) is on 5 of 5 nodes: but n1 may count copies only for entries from its "
-           "own term, 2.",
-           1, false);
+    expect(
+        "Entry 1 of term 1 is on 5 of 5 nodes: but n1 may count copies only for entries from its "
+        "own term, 2.",
+        1, false);
 }
 
 static void test_no_leader(void **state)
@@ -158,11 +160,11 @@ static void test_names_of_entries(void **state)
     append(1, 2, 2);
     append(1, 3, 4);
     append(1, 4, 4);
-    assert_string_equal(raft_scene_entries(log, 3, 3, text), "index 3 (term 4)");
-    assert_string_equal(raft_scene_entries(log, 3, 4, text), "indexes 3 to 4 (term 4)");
-    assert_string_equal(raft_scene_entries(log, 2, 4, text), "indexes 2 to 4 (terms 2 and 4)");
-    assert_string_equal(raft_scene_entries(log, 1, 4, text), "indexes 1 to 4 (terms 1 to 4)");
-    assert_string_equal(raft_scene_entries(log, 5, 5, text), "index 5");
+    assert_string_equal(raft_scene_entries(log, 3, 3, text), "entry 3 of term 4");
+    assert_string_equal(raft_scene_entries(log, 3, 4, text), "entries 3 to 4 of term 4");
+    assert_string_equal(raft_scene_entries(log, 2, 4, text), "entries 2 to 4 of terms 2 and 4");
+    assert_string_equal(raft_scene_entries(log, 1, 4, text), "entries 1 to 4 of terms 1 to 4");
+    assert_string_equal(raft_scene_entries(log, 5, 5, text), "entry 5");
 }
 
 /* More runs of terms than are kept, gaps and snapshots: old entries become unknown. */
@@ -213,14 +215,14 @@ static void test_nodes_that_are_behind(void **state)
     raft_scene_find(&scene, 1)->commit = raft_scene_find(&scene, 2)->commit = 2;
     set(3, RAFT_SCENE_PAUSED, 1);
     raft_scene_find(&scene, 5)->votes = false;
-    expect("n4 does not know yet that index 2 is committed. A heartbeat announces it.", 0, false);
+    expect("n4 does not know yet that entry 2 is committed. A heartbeat announces it.", 0, false);
     raft_scene_find(&scene, 5)->learns = true;
-    expect("n4 and n5 do not know yet that index 2 is committed. A heartbeat announces it.", 0,
+    expect("n4 and n5 do not know yet that entry 2 is committed. A heartbeat announces it.", 0,
            false);
     raft_scene_truncate(raft_scene_find(&scene, 5), 2);
-    expect("n5 still lacks committed entries. The last one has index 2.", 0, false);
+    expect("n5 still lacks committed entries. The last one is entry 2.", 0, false);
     raft_scene_find(&scene, 4)->side = 1;
-    expect("n4 is cut off, and does not know that index 2 is committed.", 0, false);
+    expect("n4 is cut off, and does not know that entry 2 is committed.", 0, false);
     scene.hides_majorities = true;
     expect("", 0, false);
 }
@@ -235,9 +237,9 @@ static void test_the_leader_of_the_highest_term_counts(void **state)
     append(3, 2, 4);
     set(5, RAFT_SCENE_FOLLOWER, 5); /* Its entry may be the one that stays. */
     append(5, 2, 5);
-    expect("Index 2 (term 4) is on 1 of 5 nodes: a commit needs 3.", 2, false);
+    expect("Entry 2 of term 4 is on 1 of 5 nodes: a commit needs 3.", 2, false);
     raft_scene_find(&scene, 5)->votes = false;
-    expect("Index 2 (term 4) is on 1 of 4 voters: a commit needs 3.", 2, false);
+    expect("Entry 2 of term 4 is on 1 of 4 voters: a commit needs 3.", 2, false);
     raft_scene_find(&scene, 1)->is_late = true; /* It may have the entry. */
     expect("", 0, false);
 }

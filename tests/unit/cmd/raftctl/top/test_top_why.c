@@ -167,7 +167,7 @@ static void test_sides(void **state)
     tf_node(3)->node.last--;
     tf_node(1)->node.commit--;
     tf_logs(80, 24);
-    expect_leader("n1 is cut off, and does not know that index 48213 is committed.");
+    expect_leader("n1 is cut off, and does not know that entry 48213 is committed.");
     tf_model.view.faults.list[0] = (struct raft_fault){.id = 0};
     tf_model.view.faults.used = 2;
     expect_leader("Some links are cut. 3 of 3 voters are up. An election or a commit needs 2.");
@@ -346,7 +346,7 @@ static void test_entries_that_go(void **state)
     }
     tf_node(1)->node.last_term = 6;
     tf_node(1)->node.commit--;
-    expect_leader("n1 has a conflict at index 48213 (term 6): n3 replaces that entry if "
+    expect_leader("n1 has a conflict at entry 48213 of term 6: n3 replaces that entry if "
                   "its AppendEntries arrive. Time is frozen: messages and writes are held.");
 }
 
