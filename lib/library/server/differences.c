@@ -220,10 +220,12 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
         return false;
     }
 
+    /* Programs commonly give raftctl_open 256 bytes for this message. */
     raft_text_format(message, message_bytes,
                      "restore did not rebuild the state that snapshot saved at entry %" PRIu64
-                     ": the digest differs. Fix these callbacks. If digest itself has changed, as "
-                     "for an older backup, first run a version whose digest returns 0",
+                     ". Fix restore, or fix snapshot and replace this node. If digest has changed, "
+                     "first run a version where it returns 0, which also accepts a state with "
+                     "missing data",
                      index);
 
     char note[RAFT_SHM_DETAIL];
