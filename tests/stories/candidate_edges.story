@@ -61,10 +61,10 @@ run for 6ms
 [    2.000] n4 vote refused to n1: its log is behind
 [    2.000] n5 higher term seen from n1 -> term 2
 [    2.000] n5 vote refused to n1: its log is behind
-[    4.000] n1 vote denied by n2 of term 2
-[    4.000] n1 vote denied by n3 of term 2
-[    4.000] n1 vote denied by n4 of term 2
-[    4.000] n1 vote denied by n5 of term 2
+[    4.000] n1 vote was refused by n2, which is in term 2
+[    4.000] n1 vote was refused by n3, which is in term 2
+[    4.000] n1 vote was refused by n4, which is in term 2
+[    4.000] n1 vote was refused by n5, which is in term 2
 expect n1 candidate term=2 vote=n1
 run until n1 leader=n2
 [  100.000] n1 election timeout: no leader was heard
@@ -77,10 +77,10 @@ run until n1 leader=n2
 [  102.000] n4 vote refused to n1: its log is behind
 [  102.000] n5 higher term seen from n1 -> term 3
 [  102.000] n5 vote refused to n1: its log is behind
-[  104.000] n1 vote denied by n2 of term 3
-[  104.000] n1 vote denied by n3 of term 3
-[  104.000] n1 vote denied by n4 of term 3
-[  104.000] n1 vote denied by n5 of term 3
+[  104.000] n1 vote was refused by n2, which is in term 3
+[  104.000] n1 vote was refused by n3, which is in term 3
+[  104.000] n1 vote was refused by n4, which is in term 3
+[  104.000] n1 vote was refused by n5, which is in term 3
 [  120.000] n2 election timeout: no leader was heard
 [  120.000] n2 follower -> candidate (term 3)
 [  120.000] n2 election started for term 4

@@ -9,8 +9,8 @@ run until n1 term=1
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 cut n2,n3>n1
@@ -39,18 +39,18 @@ run until n2 leader within=200ms
 [  193.000] n3 vote granted to n1 in term 1
 [  202.000] n1 election timeout: no leader was heard
 [  202.000] n1 pre-vote started for term 2
-[  203.000] n2 pre-vote granted to n1 in term 2
-[  203.000] n3 pre-vote granted to n1 in term 2
-[  213.000] n2 pre-vote granted to n1 in term 2
-[  213.000] n3 pre-vote granted to n1 in term 2
-[  223.000] n2 pre-vote granted to n1 in term 2
-[  223.000] n3 pre-vote granted to n1 in term 2
-[  233.000] n2 pre-vote granted to n1 in term 2
-[  233.000] n3 pre-vote granted to n1 in term 2
+[  203.000] n2 pre-vote granted to n1 for term 2
+[  203.000] n3 pre-vote granted to n1 for term 2
+[  213.000] n2 pre-vote granted to n1 for term 2
+[  213.000] n3 pre-vote granted to n1 for term 2
+[  223.000] n2 pre-vote granted to n1 for term 2
+[  223.000] n3 pre-vote granted to n1 for term 2
+[  233.000] n2 pre-vote granted to n1 for term 2
+[  233.000] n3 pre-vote granted to n1 for term 2
 [  237.333] n2 election timeout: no leader was heard
 [  237.333] n2 follower -> candidate (term 1)
 [  237.333] n2 pre-vote started for term 2
-[  238.333] n3 pre-vote granted to n2 in term 2
+[  238.333] n3 pre-vote granted to n2 for term 2
 [  239.333] n2 pre-vote received from n3 -> 2 so far
 [  239.333] n2 election started for term 2
 [  241.333] n3 higher term seen from n2 -> term 2
@@ -65,7 +65,7 @@ heal
 run until converged
 [  244.333] n3 appends 1 of term 2 (noop)
 [  244.333] n3 follows n2 (term 2)
-[  246.333] n2 peer is replicated to: n3 has up to entry 1
+[  246.333] n2 logs match: n3 has up to entry 1
 [  246.333] n2 commit index moved to 1
 [  246.333] n2 commit 0 -> 1, applied 1
 [  247.333] n3 commit index moved to 1

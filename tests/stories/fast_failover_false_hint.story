@@ -11,8 +11,8 @@ run for 5ms
 [ 1012.000] n2 pre-vote started for term 2
 [ 1013.000] n1 pre-vote refused to n2: a leader is alive
 [ 1013.000] n3 pre-vote refused to n2: a leader is alive
-[ 1014.000] n2 pre-vote denied by n1 of term 1
-[ 1014.000] n2 pre-vote denied by n3 of term 1
+[ 1014.000] n2 pre-vote was refused by n1, which is in term 1
+[ 1014.000] n2 pre-vote was refused by n3, which is in term 1
 trace off
 expect n2 candidate
 run for 300ms

@@ -36,8 +36,8 @@ run until n1 leader
 [  102.000] n7 vote granted to n1 in term 8
 [  104.000] n1 vote received from n2 -> 2 so far
 [  104.000] n1 vote received from n3 -> 3 so far
-[  104.000] n1 vote denied by n4 of term 8
-[  104.000] n1 vote denied by n5 of term 8
+[  104.000] n1 vote was refused by n4, which is in term 8
+[  104.000] n1 vote was refused by n5, which is in term 8
 [  104.000] n1 vote received from n6 -> 4 so far
 [  104.000] n1 election won with 4 of 7 votes
 [  104.000] n1 candidate -> leader (term 8)
@@ -61,12 +61,12 @@ run until converged
 [  105.000] n6 follows n1 (term 8)
 [  105.000] n7 append refused: no entry matches entry 10 of n1; the logs may agree at entry 10
 [  105.000] n7 follows n1 (term 8)
-[  106.000] n1 append denied by follower n2 at entry 10; the logs may agree at entry 9
-[  106.000] n1 append denied by follower n3 at entry 10; the logs may agree at entry 4
-[  106.000] n1 append denied by follower n6 at entry 10; the logs may agree at entry 7
-[  106.000] n1 append denied by follower n7 at entry 10; the logs may agree at entry 10
-[  107.000] n1 peer is replicated to: n4 has up to entry 11
-[  107.000] n1 peer is replicated to: n5 has up to entry 11
+[  106.000] n1 AppendEntries was refused by n2 at entry 10; the logs may agree at entry 9
+[  106.000] n1 AppendEntries was refused by n3 at entry 10; the logs may agree at entry 4
+[  106.000] n1 AppendEntries was refused by n6 at entry 10; the logs may agree at entry 7
+[  106.000] n1 AppendEntries was refused by n7 at entry 10; the logs may agree at entry 10
+[  107.000] n1 logs match: n4 has up to entry 11
+[  107.000] n1 logs match: n5 has up to entry 11
 [  108.000] n2 appends 10 of term 6 (noop)
 [  108.000] n2 appends 11 of term 8 (noop)
 [  109.000] n3 appends 5 of term 4 (noop)
@@ -84,7 +84,7 @@ run until converged
 [  110.000] n6 appends 9 of term 6 (noop)
 [  110.000] n6 appends 10 of term 6 (noop)
 [  110.000] n6 appends 11 of term 8 (noop)
-[  110.000] n1 peer is replicated to: n2 has up to entry 11
+[  110.000] n1 logs match: n2 has up to entry 11
 [  110.000] n1 commit index moved to 11
 [  110.000] n1 commit 0 -> 11, applied 0
 [  111.000] n7 log truncated: entries 4..11 removed
@@ -97,17 +97,17 @@ run until converged
 [  111.000] n7 appends 9 of term 6 (noop)
 [  111.000] n7 appends 10 of term 6 (noop)
 [  111.000] n7 appends 11 of term 8 (noop)
-[  111.000] n1 peer is replicated to: n3 has up to entry 11
+[  111.000] n1 logs match: n3 has up to entry 11
 [  111.000] n2 commit index moved to 11
 [  111.000] n2 commit 0 -> 11, applied 0
 [  111.000] n4 commit index moved to 11
 [  111.000] n4 commit 0 -> 11, applied 0
 [  111.000] n5 commit index moved to 11
 [  111.000] n5 commit 0 -> 11, applied 0
-[  112.000] n1 peer is replicated to: n6 has up to entry 11
+[  112.000] n1 logs match: n6 has up to entry 11
 [  112.000] n3 commit index moved to 11
 [  112.000] n3 commit 0 -> 11, applied 0
-[  113.000] n1 peer is replicated to: n7 has up to entry 11
+[  113.000] n1 logs match: n7 has up to entry 11
 [  113.000] n6 commit index moved to 11
 [  113.000] n6 commit 0 -> 11, applied 0
 [  114.000] n7 commit index moved to 11

@@ -54,7 +54,7 @@ run until n5 leader durable=2
 [  107.000] n3 vote granted to n5 in term 3
 [  107.000] n4 higher term seen from n5 -> term 3
 [  107.000] n4 vote granted to n5 in term 3
-[  109.000] n5 vote denied by n2 of term 3
+[  109.000] n5 vote was refused by n2, which is in term 3
 [  109.000] n5 vote received from n3 -> 2 so far
 [  109.000] n5 vote received from n4 -> 3 so far
 [  109.000] n5 election won with 3 of 5 votes
@@ -78,8 +78,8 @@ run until n1 leader durable=3
 [  112.000] n2 vote granted to n1 in term 3
 [  112.000] n3 vote refused to n1: voted for another
 [  112.000] n4 vote refused to n1: voted for another
-[  113.000] n1 vote denied by n3 of term 3
-[  113.000] n1 vote denied by n4 of term 3
+[  113.000] n1 vote was refused by n3, which is in term 3
+[  113.000] n1 vote was refused by n4, which is in term 3
 [  114.000] n1 vote received from n2 -> 2 so far
 [  210.000] n1 election timeout: no leader was heard
 [  210.000] n1 election started for term 4
@@ -100,12 +100,12 @@ deliver n1>n3
 [  215.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  215.000] n3 follows n1 (term 4)
 run for 3ms
-[  216.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
+[  216.000] n1 AppendEntries was refused by n3 at entry 2; the logs may agree at entry 1
 deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
 run for 3ms
-[  220.000] n1 peer is replicated to: n3 has up to entry 2
+[  220.000] n1 logs match: n3 has up to entry 2
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
@@ -119,7 +119,7 @@ deliver n1>n2
 [  224.000] n2 appends 3 of term 4 (noop)
 [  224.000] n2 follows n1 (term 4)
 run for 3ms
-[  226.000] n1 peer is replicated to: n2 has up to entry 3
+[  226.000] n1 logs match: n2 has up to entry 3
 [  226.000] n1 commit index moved to 3
 [  226.000] n1 commit 0 -> 3, applied 0
 expect n2 log=1,2,4
@@ -139,9 +139,9 @@ run for 90ms
 [  229.000] n2 vote refused to n5: voted for another
 [  229.000] n3 vote refused to n5: voted for another
 [  229.000] n4 vote refused to n5: voted for another
-[  230.000] n5 vote denied by n2 of term 4
-[  230.000] n5 vote denied by n3 of term 4
-[  230.000] n5 vote denied by n4 of term 4
+[  230.000] n5 vote was refused by n2, which is in term 4
+[  230.000] n5 vote was refused by n3, which is in term 4
+[  230.000] n5 vote was refused by n4, which is in term 4
 campaign n5
 [  317.000] n5 election timeout: no leader was heard
 [  317.000] n5 election started for term 5
@@ -152,8 +152,8 @@ run for 90ms
 [  319.000] n3 vote refused to n5: its log is behind
 [  319.000] n4 higher term seen from n5 -> term 5
 [  319.000] n4 vote granted to n5 in term 5
-[  321.000] n5 vote denied by n2 of term 5
-[  321.000] n5 vote denied by n3 of term 5
+[  321.000] n5 vote was refused by n2, which is in term 5
+[  321.000] n5 vote was refused by n3, which is in term 5
 [  321.000] n5 vote received from n4 -> 2 so far
 expect n5 candidate
 expect n2,n3 log=1,2,4
@@ -196,10 +196,10 @@ run until converged
 [  412.000] n4 follows n2 (term 6)
 [  412.000] n5 append refused: no entry matches entry 3 of n2; the logs may agree at entry 2
 [  412.000] n5 follows n2 (term 6)
-[  413.000] n2 append denied by follower n4 at entry 3; the logs may agree at entry 1
-[  413.000] n2 append denied by follower n5 at entry 3; the logs may agree at entry 2
-[  414.000] n2 peer is replicated to: n1 has up to entry 4
-[  414.000] n2 peer is replicated to: n3 has up to entry 4
+[  413.000] n2 AppendEntries was refused by n4 at entry 3; the logs may agree at entry 1
+[  413.000] n2 AppendEntries was refused by n5 at entry 3; the logs may agree at entry 2
+[  414.000] n2 logs match: n1 has up to entry 4
+[  414.000] n2 logs match: n3 has up to entry 4
 [  414.000] n2 commit index moved to 4
 [  414.000] n2 commit 0 -> 4, applied 0
 [  414.000] n4 appends 2 of term 2 (noop)
@@ -208,8 +208,8 @@ run until converged
 [  415.000] n1 commit 0 -> 4, applied 0
 [  415.000] n3 commit index moved to 4
 [  415.000] n3 commit 0 -> 4, applied 0
-[  415.000] n2 append denied by follower n5 at entry 2; the logs may agree at entry 1
-[  416.000] n2 peer is replicated to: n4 has up to entry 2
+[  415.000] n2 AppendEntries was refused by n5 at entry 2; the logs may agree at entry 1
+[  416.000] n2 logs match: n4 has up to entry 2
 [  416.000] n5 log truncated: entry 2 removed
 [  416.000] n5 commit index moved to 2
 [  416.000] n5 removes 2..2
@@ -221,7 +221,7 @@ run until converged
 [  417.000] n4 commit index moved to 4
 [  417.000] n4 appends 4 of term 6 (noop)
 [  417.000] n4 commit 3 -> 4, applied 0
-[  418.000] n2 peer is replicated to: n5 has up to entry 2
+[  418.000] n2 logs match: n5 has up to entry 2
 [  419.000] n5 commit index moved to 3
 [  419.000] n5 appends 3 of term 4 (noop)
 [  419.000] n5 commit 2 -> 3, applied 3

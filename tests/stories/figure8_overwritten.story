@@ -54,7 +54,7 @@ run until n5 leader durable=2
 [  107.000] n3 vote granted to n5 in term 3
 [  107.000] n4 higher term seen from n5 -> term 3
 [  107.000] n4 vote granted to n5 in term 3
-[  109.000] n5 vote denied by n2 of term 3
+[  109.000] n5 vote was refused by n2, which is in term 3
 [  109.000] n5 vote received from n3 -> 2 so far
 [  109.000] n5 vote received from n4 -> 3 so far
 [  109.000] n5 election won with 3 of 5 votes
@@ -78,8 +78,8 @@ run until n1 leader durable=3
 [  112.000] n2 vote granted to n1 in term 3
 [  112.000] n3 vote refused to n1: voted for another
 [  112.000] n4 vote refused to n1: voted for another
-[  113.000] n1 vote denied by n3 of term 3
-[  113.000] n1 vote denied by n4 of term 3
+[  113.000] n1 vote was refused by n3, which is in term 3
+[  113.000] n1 vote was refused by n4, which is in term 3
 [  114.000] n1 vote received from n2 -> 2 so far
 [  210.000] n1 election timeout: no leader was heard
 [  210.000] n1 election started for term 4
@@ -100,12 +100,12 @@ deliver n1>n3
 [  215.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  215.000] n3 follows n1 (term 4)
 run for 3ms
-[  216.000] n1 append denied by follower n3 at entry 2; the logs may agree at entry 1
+[  216.000] n1 AppendEntries was refused by n3 at entry 2; the logs may agree at entry 1
 deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
 run for 3ms
-[  220.000] n1 peer is replicated to: n3 has up to entry 2
+[  220.000] n1 logs match: n3 has up to entry 2
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
@@ -125,9 +125,9 @@ run until n5 leader within=1s
 [  223.000] n2 vote refused to n5: voted for another
 [  223.000] n3 vote refused to n5: voted for another
 [  223.000] n4 vote refused to n5: voted for another
-[  224.000] n5 vote denied by n2 of term 4
-[  224.000] n5 vote denied by n3 of term 4
-[  224.000] n5 vote denied by n4 of term 4
+[  224.000] n5 vote was refused by n2, which is in term 4
+[  224.000] n5 vote was refused by n3, which is in term 4
+[  224.000] n5 vote was refused by n4, which is in term 4
 [  321.000] n5 election timeout: no leader was heard
 [  321.000] n5 election started for term 5
 [  323.000] n2 higher term seen from n5 -> term 5
@@ -154,11 +154,11 @@ release n5>*
 [  325.000] n4 follows n5 (term 5)
 run until n2,n3,n4 log=1,3,5
 [  326.000] n5 impossible message dropped: append_reply from n2
-[  326.000] n5 append denied by follower n2 at entry 2; the logs may agree at entry 2
+[  326.000] n5 AppendEntries was refused by n2 at entry 2; the logs may agree at entry 2
 [  326.000] n5 impossible message dropped: append_reply from n3
-[  326.000] n5 append denied by follower n3 at entry 2; the logs may agree at entry 2
+[  326.000] n5 AppendEntries was refused by n3 at entry 2; the logs may agree at entry 2
 [  326.000] n5 impossible message dropped: append_reply from n4
-[  326.000] n5 append denied by follower n4 at entry 2; the logs may agree at entry 1
+[  326.000] n5 AppendEntries was refused by n4 at entry 2; the logs may agree at entry 1
 [  328.000] n2 log truncated: entry 2 removed
 [  328.000] n2 removes 2..2
 [  328.000] n2 appends 2 of term 3 (noop)
@@ -166,10 +166,10 @@ run until n2,n3,n4 log=1,3,5
 [  329.000] n3 removes 2..2
 [  329.000] n3 appends 2 of term 3 (noop)
 [  330.000] n4 appends 2 of term 3 (noop)
-[  330.000] n5 peer is replicated to: n2 has up to entry 2
-[  331.000] n5 peer is replicated to: n3 has up to entry 2
+[  330.000] n5 logs match: n2 has up to entry 2
+[  331.000] n5 logs match: n3 has up to entry 2
 [  331.000] n2 appends 3 of term 5 (noop)
-[  332.000] n5 peer is replicated to: n4 has up to entry 2
+[  332.000] n5 logs match: n4 has up to entry 2
 [  332.000] n3 appends 3 of term 5 (noop)
 [  333.000] n4 appends 3 of term 5 (noop)
 restart n1
@@ -189,13 +189,13 @@ run until converged
 [  336.000] n1 higher term seen from n5 -> term 5
 [  336.000] n1 append refused: no entry matches entry 2 of n5; the logs may agree at entry 2
 [  336.000] n1 follows n5 (term 5)
-[  338.000] n5 append denied by follower n1 at entry 2; the logs may agree at entry 2
+[  338.000] n5 AppendEntries was refused by n1 at entry 2; the logs may agree at entry 2
 [  340.000] n1 log truncated: entries 2..3 removed
 [  340.000] n1 commit index moved to 2
 [  340.000] n1 removes 2..3
 [  340.000] n1 appends 2 of term 3 (noop)
 [  340.000] n1 commit 0 -> 2, applied 0
-[  342.000] n5 peer is replicated to: n1 has up to entry 2
+[  342.000] n5 logs match: n1 has up to entry 2
 [  343.000] n1 commit index moved to 3
 [  343.000] n1 appends 3 of term 5 (noop)
 [  343.000] n1 commit 2 -> 3, applied 3

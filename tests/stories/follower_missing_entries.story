@@ -13,13 +13,13 @@ run until n2 applied=5
 [    1.000] n2 higher term seen from n1 -> term 6
 [    1.000] n2 append refused: no entry matches entry 5 of n1; the logs may agree at entry 0
 [    1.000] n2 follows n1 (term 6)
-[    3.000] n1 append denied by follower n2 at entry 5; the logs may agree at entry 0
+[    3.000] n1 AppendEntries was refused by n2 at entry 5; the logs may agree at entry 0
 [    5.000] n2 appends 1 of term 1 (noop)
 [    5.000] n2 appends 2 of term 1 (noop)
 [    5.000] n2 appends 3 of term 1 (noop)
 [    5.000] n2 appends 4 of term 4 (noop)
 [    5.000] n2 appends 5 of term 6 (noop)
-[    7.000] n1 peer is replicated to: n2 has up to entry 5
+[    7.000] n1 logs match: n2 has up to entry 5
 [    7.000] n1 commit index moved to 5
 [    7.000] n1 commit 0 -> 5, applied 0
 [    8.000] n2 commit index moved to 5

@@ -10,8 +10,8 @@ run until converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  102.000] n1 stale message dropped: vote_reply of term 1 from n3
@@ -28,10 +28,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 peer is replicated to: n3 has up to entry 1
+[  109.000] n1 logs match: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -64,13 +64,13 @@ run until converged
 [  213.000] n1 pre-vote started for term 2
 [  214.000] n2 pre-vote refused to n1: its log is behind
 [  214.000] n3 pre-vote refused to n1: its log is behind
-[  215.000] n1 pre-vote denied by n2 of term 1
-[  215.000] n1 pre-vote denied by n3 of term 1
+[  215.000] n1 pre-vote was refused by n2, which is in term 1
+[  215.000] n1 pre-vote was refused by n3, which is in term 1
 [  247.333] n2 election timeout: no leader heard for 133 ms
 [  247.333] n2 follower -> candidate (term 1)
 [  247.333] n2 pre-vote started for term 2
-[  248.333] n1 pre-vote granted to n2 in term 2
-[  248.333] n3 pre-vote granted to n2 in term 2
+[  248.333] n1 pre-vote granted to n2 for term 2
+[  248.333] n3 pre-vote granted to n2 for term 2
 [  249.333] n2 pre-vote received from n1 -> 2 so far
 [  249.333] n2 election started for term 2
 [  249.333] n2 stale message dropped: vote_reply of term 2 from n3
@@ -89,17 +89,17 @@ run until converged
 [  254.333] n1 follows n2 (term 2)
 [  254.333] n3 appends 3 of term 2 (noop)
 [  254.333] n3 follows n2 (term 2)
-[  255.333] n2 append denied by follower n1 at entry 2; the logs may agree at entry 1
+[  255.333] n2 AppendEntries was refused by n1 at entry 2; the logs may agree at entry 1
 [  256.333] n1 commit index moved to 2
 [  256.333] n1 appends 2 of term 1 (command)
 [  256.333] n1 appends 3 of term 2 (noop)
 [  256.333] n1 commit 0 -> 2, applied 0
-[  256.333] n2 peer is replicated to: n3 has up to entry 3
+[  256.333] n2 logs match: n3 has up to entry 3
 [  256.333] n2 commit index moved to 3
 [  256.333] n2 commit 2 -> 3, applied 3
 [  257.333] n3 commit index moved to 3
 [  257.333] n3 commit 2 -> 3, applied 3
-[  258.333] n2 peer is replicated to: n1 has up to entry 3
+[  258.333] n2 logs match: n1 has up to entry 3
 [  259.333] n1 commit index moved to 3
 [  259.333] n1 commit 2 -> 3, applied 3
 expect all log=1,1,2

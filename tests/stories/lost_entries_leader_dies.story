@@ -9,8 +9,8 @@ run until leader=n1 converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  102.000] n1 stale message dropped: vote_reply of term 1 from n3
@@ -27,10 +27,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 peer is replicated to: n3 has up to entry 1
+[  109.000] n1 logs match: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -82,7 +82,7 @@ run until n2,n3 applied=5
 [  282.666] n3 election timeout: no leader heard for 166 ms
 [  282.666] n3 follower -> candidate (term 1)
 [  282.666] n3 pre-vote started for term 2
-[  283.666] n2 pre-vote granted to n3 in term 2
+[  283.666] n2 pre-vote granted to n3 for term 2
 [  284.666] n3 pre-vote received from n2 -> 2 so far
 [  284.666] n3 election started for term 2
 [  286.666] n2 higher term seen from n3 -> term 2
@@ -93,13 +93,13 @@ run until n2,n3 applied=5
 [  288.666] n3 appends 5 of term 2 (noop)
 [  289.666] n2 append refused: no entry matches entry 4 of n3; the logs may agree at entry 3
 [  289.666] n2 follows n3 (term 2)
-[  290.666] n3 append denied by follower n2 at entry 4; the logs may agree at entry 3
+[  290.666] n3 AppendEntries was refused by n2 at entry 4; the logs may agree at entry 3
 [  291.666] n2 commit index moved to 4
 [  291.666] n2 appends 4 of term 1 (command)
 [  291.666] n2 appends 5 of term 2 (noop)
 [  291.666] n2 commit 1 -> 4, applied 1
 [  291.666] n2 lost entries received: up to 5 -> the node may campaign again
-[  293.666] n3 peer is replicated to: n2 has up to entry 5
+[  293.666] n3 logs match: n2 has up to entry 5
 [  293.666] n3 commit index moved to 5
 [  293.666] n3 commit 4 -> 5, applied 5
 [  294.666] n2 commit index moved to 5

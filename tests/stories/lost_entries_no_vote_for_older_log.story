@@ -9,8 +9,8 @@ run until leader=n1 converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  102.000] n1 stale message dropped: vote_reply of term 1 from n3
@@ -27,10 +27,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 peer is replicated to: n3 has up to entry 1
+[  109.000] n1 logs match: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -73,7 +73,7 @@ run for 300ms
 [  280.666] n3 follower -> candidate (term 1)
 [  280.666] n3 pre-vote started for term 2
 [  281.666] n2 pre-vote refused to n3: this node has lost newer entries
-[  282.666] n3 pre-vote denied by n2 of term 1
+[  282.666] n3 pre-vote was refused by n2, which is in term 1
 expect n2,n3 log=1,1
 expect no-leader
 start n1
@@ -82,18 +82,18 @@ start n1
 [  418.000] n1 commit 0 -> 2, applied 0
 run until converged
 [  421.666] n1 pre-vote refused to n3: its log is behind
-[  422.666] n3 pre-vote denied by n1 of term 1
+[  422.666] n3 pre-vote was refused by n1, which is in term 1
 [  447.332] n3 election timeout: no leader heard for 333 ms
 [  447.332] n3 pre-vote started for term 2
 [  448.332] n1 pre-vote refused to n3: its log is behind
 [  448.332] n2 pre-vote refused to n3: this node has lost newer entries
-[  449.332] n3 pre-vote denied by n1 of term 1
-[  449.332] n3 pre-vote denied by n2 of term 1
+[  449.332] n3 pre-vote was refused by n1, which is in term 1
+[  449.332] n3 pre-vote was refused by n2, which is in term 1
 [  518.000] n1 election timeout: no leader was heard
 [  518.000] n1 follower -> candidate (term 1)
 [  518.000] n1 pre-vote started for term 2
-[  519.000] n2 pre-vote granted to n1 in term 2
-[  519.000] n3 pre-vote granted to n1 in term 2
+[  519.000] n2 pre-vote granted to n1 for term 2
+[  519.000] n3 pre-vote granted to n1 for term 2
 [  520.000] n1 pre-vote received from n2 -> 2 so far
 [  520.000] n1 election started for term 2
 [  520.000] n1 stale message dropped: vote_reply of term 2 from n3
@@ -112,17 +112,17 @@ run until converged
 [  525.000] n2 follows n1 (term 2)
 [  525.000] n3 append refused: no entry matches entry 3 of n1; the logs may agree at entry 2
 [  525.000] n3 follows n1 (term 2)
-[  526.000] n1 append denied by follower n2 at entry 3; the logs may agree at entry 2
-[  526.000] n1 append denied by follower n3 at entry 3; the logs may agree at entry 2
+[  526.000] n1 AppendEntries was refused by n2 at entry 3; the logs may agree at entry 2
+[  526.000] n1 AppendEntries was refused by n3 at entry 3; the logs may agree at entry 2
 [  528.000] n2 appends 3 of term 1 (command)
 [  528.000] n2 appends 4 of term 2 (noop)
 [  528.000] n2 lost entries received: up to 4 -> the node may campaign again
 [  529.000] n3 appends 3 of term 1 (command)
 [  529.000] n3 appends 4 of term 2 (noop)
-[  530.000] n1 peer is replicated to: n2 has up to entry 4
+[  530.000] n1 logs match: n2 has up to entry 4
 [  530.000] n1 commit index moved to 4
 [  530.000] n1 commit 2 -> 4, applied 2
-[  531.000] n1 peer is replicated to: n3 has up to entry 4
+[  531.000] n1 logs match: n3 has up to entry 4
 [  531.000] n2 commit index moved to 4
 [  531.000] n2 commit 2 -> 4, applied 4
 [  532.000] n3 commit index moved to 4

@@ -8,7 +8,7 @@ run until leader=n1 converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  104.000] n2 higher term seen from n1 -> term 1
@@ -19,7 +19,7 @@ run until leader=n1 converged
 [  106.000] n1 appends 1 of term 1 (noop)
 [  107.000] n2 appends 1 of term 1 (noop)
 [  107.000] n2 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  110.000] n2 commit index moved to 1
@@ -67,7 +67,7 @@ run until converged
 [  216.000] n1 election timeout: no leader was heard
 [  216.000] n1 follower -> candidate (term 1)
 [  216.000] n1 pre-vote started for term 2
-[  217.000] n2 pre-vote granted to n1 in term 2
+[  217.000] n2 pre-vote granted to n1 for term 2
 [  218.000] n1 pre-vote received from n2 -> 2 so far
 [  218.000] n1 election started for term 2
 [  220.000] n2 higher term seen from n1 -> term 2
@@ -78,11 +78,11 @@ run until converged
 [  222.000] n1 appends 5 of term 2 (noop)
 [  223.000] n2 append refused: no entry matches entry 4 of n1; the logs may agree at entry 3
 [  223.000] n2 follows n1 (term 2)
-[  224.000] n1 append denied by follower n2 at entry 4; the logs may agree at entry 3
+[  224.000] n1 AppendEntries was refused by n2 at entry 4; the logs may agree at entry 3
 [  226.000] n2 appends 4 of term 1 (command)
 [  226.000] n2 appends 5 of term 2 (noop)
 [  226.000] n2 lost entries received: up to 5 -> the node may campaign again
-[  228.000] n1 peer is replicated to: n2 has up to entry 5
+[  228.000] n1 logs match: n2 has up to entry 5
 [  228.000] n1 commit index moved to 5
 [  228.000] n1 commit 1 -> 5, applied 1
 [  229.000] n2 commit index moved to 5

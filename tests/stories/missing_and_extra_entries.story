@@ -13,13 +13,13 @@ run until converged
 [    1.000] n2 higher term seen from n1 -> term 6
 [    1.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 6
 [    1.000] n2 follows n1 (term 6)
-[    3.000] n1 append denied by follower n2 at entry 6; the logs may agree at entry 6
+[    3.000] n1 AppendEntries was refused by n2 at entry 6; the logs may agree at entry 6
 [    5.000] n2 log truncated: entries 4..7 removed
 [    5.000] n2 removes 4..7
 [    5.000] n2 appends 4 of term 4 (noop)
 [    5.000] n2 appends 5 of term 4 (noop)
 [    5.000] n2 appends 6 of term 6 (noop)
-[    7.000] n1 peer is replicated to: n2 has up to entry 6
+[    7.000] n1 logs match: n2 has up to entry 6
 [    7.000] n1 commit index moved to 6
 [    7.000] n1 commit 0 -> 6, applied 0
 [    8.000] n2 commit index moved to 6

@@ -11,10 +11,10 @@ run until converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
-[  101.000] n4 pre-vote granted to n1 in term 1
-[  101.000] n5 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
+[  101.000] n4 pre-vote granted to n1 for term 1
+[  101.000] n5 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 pre-vote received from n3 -> 3 so far
 [  102.000] n1 election started for term 1
@@ -43,12 +43,12 @@ run until converged
 [  107.000] n4 follows n1 (term 1)
 [  107.000] n5 appends 1 of term 1 (noop)
 [  107.000] n5 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
-[  109.000] n1 peer is replicated to: n3 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 logs match: n3 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 peer is replicated to: n4 has up to entry 1
-[  109.000] n1 peer is replicated to: n5 has up to entry 1
+[  109.000] n1 logs match: n4 has up to entry 1
+[  109.000] n1 logs match: n5 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -82,25 +82,25 @@ run until n1,n2,n3 applied=3
 [  115.000] n3 commit index moved to 3
 [  115.000] n3 commit 2 -> 3, applied 3
 run for 400ms
-[  136.000] n1 peer is probed: n4 from entry 2
-[  136.000] n1 peer is probed: n5 from entry 2
+[  136.000] n1 looks for a matching entry on n4, before entry 2
+[  136.000] n1 looks for a matching entry on n5, before entry 2
 [  270.000] n4 election timeout: no leader heard for 160 ms
 [  270.000] n4 follower -> candidate (term 1)
 [  270.000] n4 pre-vote started for term 2
-[  271.000] n5 pre-vote granted to n4 in term 2
+[  271.000] n5 pre-vote granted to n4 for term 2
 [  272.000] n4 pre-vote received from n5 -> 2 so far
 [  290.000] n5 election timeout: no leader heard for 180 ms
 [  290.000] n5 follower -> candidate (term 1)
 [  290.000] n5 pre-vote started for term 2
-[  291.000] n4 pre-vote granted to n5 in term 2
+[  291.000] n4 pre-vote granted to n5 for term 2
 [  292.000] n5 pre-vote received from n4 -> 2 so far
 [  430.000] n4 election timeout: no leader heard for 320 ms
 [  430.000] n4 pre-vote started for term 2
-[  431.000] n5 pre-vote granted to n4 in term 2
+[  431.000] n5 pre-vote granted to n4 for term 2
 [  432.000] n4 pre-vote received from n5 -> 2 so far
 [  470.000] n5 election timeout: no leader heard for 360 ms
 [  470.000] n5 pre-vote started for term 2
-[  471.000] n4 pre-vote granted to n5 in term 2
+[  471.000] n4 pre-vote granted to n5 for term 2
 [  472.000] n5 pre-vote received from n4 -> 2 so far
 expect n4,n5 commit=1 term=1 candidate substate=pre_vote
 expect leader=n1

@@ -9,8 +9,8 @@ run until converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
-[  101.000] n3 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
+[  101.000] n3 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  102.000] n1 stale message dropped: vote_reply of term 1 from n3
@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 peer is replicated to: n3 has up to entry 1
+[  109.000] n1 logs match: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -79,8 +79,8 @@ run until converged
 [  215.000] n1 election timeout: no leader was heard
 [  215.000] n1 follower -> candidate (term 1)
 [  215.000] n1 pre-vote started for term 2
-[  216.000] n2 pre-vote granted to n1 in term 2
-[  216.000] n3 pre-vote granted to n1 in term 2
+[  216.000] n2 pre-vote granted to n1 for term 2
+[  216.000] n3 pre-vote granted to n1 for term 2
 [  217.000] n1 pre-vote received from n2 -> 2 so far
 [  217.000] n1 election started for term 2
 [  217.000] n1 stale message dropped: vote_reply of term 2 from n3
@@ -97,10 +97,10 @@ run until converged
 [  222.000] n2 follows n1 (term 2)
 [  222.000] n3 appends 4 of term 2 (noop)
 [  222.000] n3 follows n1 (term 2)
-[  224.000] n1 peer is replicated to: n2 has up to entry 4
+[  224.000] n1 logs match: n2 has up to entry 4
 [  224.000] n1 commit index moved to 4
 [  224.000] n1 commit 1 -> 4, applied 1
-[  224.000] n1 peer is replicated to: n3 has up to entry 4
+[  224.000] n1 logs match: n3 has up to entry 4
 [  225.000] n2 commit index moved to 4
 [  225.000] n2 commit 1 -> 4, applied 1
 [  225.000] n3 commit index moved to 4
@@ -124,7 +124,7 @@ run until n2 leader
 [  363.333] n2 election timeout: no leader heard for 133 ms
 [  363.333] n2 follower -> candidate (term 2)
 [  363.333] n2 pre-vote started for term 3
-[  364.333] n3 pre-vote granted to n2 in term 3
+[  364.333] n3 pre-vote granted to n2 for term 3
 [  365.333] n2 pre-vote received from n3 -> 2 so far
 [  365.333] n2 election started for term 3
 [  367.333] n3 higher term seen from n2 -> term 3
@@ -150,7 +150,7 @@ run until leader within=1s
 [  470.333] n1 election timeout: no leader heard for 100 ms
 [  470.333] n1 follower -> candidate (term 3)
 [  470.333] n1 pre-vote started for term 4
-[  471.333] n3 pre-vote granted to n1 in term 4
+[  471.333] n3 pre-vote granted to n1 for term 4
 [  472.333] n1 pre-vote received from n3 -> 2 so far
 [  472.333] n1 election started for term 4
 [  474.333] n3 higher term seen from n1 -> term 4
@@ -169,14 +169,14 @@ run until converged
 [  477.333] n2 follows n1 (term 4)
 [  477.333] n3 appends 7 of term 4 (noop)
 [  477.333] n3 follows n1 (term 4)
-[  479.333] n1 append denied by follower n2 at entry 6; the logs may agree at entry 5
-[  479.333] n1 peer is replicated to: n3 has up to entry 7
+[  479.333] n1 AppendEntries was refused by n2 at entry 6; the logs may agree at entry 5
+[  479.333] n1 logs match: n3 has up to entry 7
 [  479.333] n1 commit index moved to 7
 [  479.333] n1 commit 5 -> 7, applied 7
 [  480.333] n2 appends 6 of term 3 (noop)
 [  480.333] n2 appends 7 of term 4 (noop)
 [  480.333] n3 commit index moved to 7
 [  480.333] n3 commit 5 -> 7, applied 7
-[  482.333] n1 peer is replicated to: n2 has up to entry 7
+[  482.333] n1 logs match: n2 has up to entry 7
 [  483.333] n2 commit index moved to 7
 [  483.333] n2 commit 5 -> 7, applied 7

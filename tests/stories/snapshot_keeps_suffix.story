@@ -16,7 +16,7 @@ run until n1 leader
 [  100.000] n1 pre-vote started for term 2
 [  100.000] n1 sends vote to n2: term 2 pre, log ends with 6^1
 [  101.000] n2 gets vote from n1: term 2 pre, log ends with 6^1
-[  101.000] n2 pre-vote granted to n1 in term 2
+[  101.000] n2 pre-vote granted to n1 for term 2
 [  101.000] n2 sends vote_reply to n1: term 2 pre, granted
 [  102.000] n1 gets vote_reply from n2: term 2 pre, granted
 [  102.000] n1 pre-vote received from n2 -> 2 so far
@@ -44,7 +44,7 @@ run until converged
 [  107.000] n2 appends 7 of term 2 (noop)
 [  107.000] n2 commit 5 -> 6, applied 0
 [  107.000] n1 impossible message dropped: append_reply from n2
-[  109.000] n1 peer is replicated to: n2 has up to entry 7
+[  109.000] n1 logs match: n2 has up to entry 7
 [  109.000] n1 commit index moved to 7
 [  109.000] n1 commit 6 -> 7, applied 7
 [  110.000] n2 snapshot taken up to entry 6; the log begins at entry 6

@@ -11,8 +11,8 @@ campaign n1
 [    0.000] n1 follower -> candidate (term 0)
 [    0.000] n1 pre-vote started for term 1
 run until n1 leader
-[    1.000] n2 pre-vote granted to n1 in term 1
-[    1.000] n3 pre-vote granted to n1 in term 1
+[    1.000] n2 pre-vote granted to n1 for term 1
+[    1.000] n3 pre-vote granted to n1 for term 1
 [    2.000] n1 pre-vote received from n2 -> 2 so far
 [    2.000] n1 election started for term 1
 [    2.000] n1 stale message dropped: vote_reply of term 1 from n3

@@ -24,8 +24,8 @@ run for 50ms
 [  112.000] n1 vote refused to n2: voted for another
 [  112.000] n4 higher term seen from n2 -> term 1
 [  112.000] n4 vote granted to n2 in term 1
-[  113.000] n1 vote denied by n2 of term 1
-[  113.000] n2 vote denied by n1 of term 1
+[  113.000] n1 vote was refused by n2, which is in term 1
+[  113.000] n2 vote was refused by n1, which is in term 1
 [  114.000] n1 vote received from n3 -> 2 so far
 [  114.000] n2 vote received from n4 -> 2 so far
 expect n1 candidate term=1 vote=n1
@@ -39,8 +39,8 @@ release n2>n3
 run until leader=n1 within=1s
 [  171.000] n4 vote refused to n1: voted for another
 [  171.000] n3 vote refused to n2: voted for another
-[  172.000] n1 vote denied by n4 of term 1
-[  172.000] n2 vote denied by n3 of term 1
+[  172.000] n1 vote was refused by n4, which is in term 1
+[  172.000] n2 vote was refused by n3, which is in term 1
 [  210.000] n1 election timeout: no leader was heard
 [  210.000] n1 election started for term 2
 [  212.000] n2 higher term seen from n1 -> term 2
@@ -64,11 +64,11 @@ run until converged
 [  215.000] n3 follows n1 (term 2)
 [  215.000] n4 appends 1 of term 2 (noop)
 [  215.000] n4 follows n1 (term 2)
-[  217.000] n1 peer is replicated to: n2 has up to entry 1
-[  217.000] n1 peer is replicated to: n3 has up to entry 1
+[  217.000] n1 logs match: n2 has up to entry 1
+[  217.000] n1 logs match: n3 has up to entry 1
 [  217.000] n1 commit index moved to 1
 [  217.000] n1 commit 0 -> 1, applied 1
-[  217.000] n1 peer is replicated to: n4 has up to entry 1
+[  217.000] n1 logs match: n4 has up to entry 1
 [  218.000] n2 commit index moved to 1
 [  218.000] n2 commit 0 -> 1, applied 1
 [  218.000] n3 commit index moved to 1

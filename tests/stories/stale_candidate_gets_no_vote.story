@@ -12,7 +12,7 @@ start all
 run for 10ms
 [    1.000] n2 higher term seen from n1 -> term 999
 [    1.000] n2 vote refused to n1: its log is behind
-[    3.000] n1 vote denied by n2 of term 999
+[    3.000] n1 vote was refused by n2, which is in term 999
 expect n1 candidate term=999 vote=n1
 expect n2 follower term=999 vote=none
 run until n2 leader
@@ -20,7 +20,7 @@ run until n2 leader
 [  100.000] n1 election started for term 1000
 [  102.000] n2 higher term seen from n1 -> term 1000
 [  102.000] n2 vote refused to n1: its log is behind
-[  104.000] n1 vote denied by n2 of term 1000
+[  104.000] n1 vote was refused by n2, which is in term 1000
 [  150.000] n2 election timeout: no leader was heard
 [  150.000] n2 follower -> candidate (term 1000)
 [  150.000] n2 election started for term 1001
@@ -36,10 +36,10 @@ expect n2 term=1000+
 run until converged
 [  155.000] n1 append refused: no entry matches entry 1 of n2; the logs may agree at entry 0
 [  155.000] n1 follows n2 (term 1001)
-[  156.000] n2 append denied by follower n1 at entry 1; the logs may agree at entry 0
+[  156.000] n2 AppendEntries was refused by n1 at entry 1; the logs may agree at entry 0
 [  158.000] n1 appends 1 of term 1 (noop)
 [  158.000] n1 appends 2 of term 1001 (noop)
-[  160.000] n2 peer is replicated to: n1 has up to entry 2
+[  160.000] n2 logs match: n1 has up to entry 2
 [  160.000] n2 commit index moved to 2
 [  160.000] n2 commit 0 -> 2, applied 0
 [  161.000] n1 commit index moved to 2

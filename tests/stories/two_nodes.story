@@ -7,7 +7,7 @@ run until converged
 [  100.000] n1 election timeout: no leader was heard
 [  100.000] n1 follower -> candidate (term 0)
 [  100.000] n1 pre-vote started for term 1
-[  101.000] n2 pre-vote granted to n1 in term 1
+[  101.000] n2 pre-vote granted to n1 for term 1
 [  102.000] n1 pre-vote received from n2 -> 2 so far
 [  102.000] n1 election started for term 1
 [  104.000] n2 higher term seen from n1 -> term 1
@@ -18,7 +18,7 @@ run until converged
 [  106.000] n1 appends 1 of term 1 (noop)
 [  107.000] n2 appends 1 of term 1 (noop)
 [  107.000] n2 follows n1 (term 1)
-[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 logs match: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  110.000] n2 commit index moved to 1
@@ -28,7 +28,7 @@ kill n2
 propose n1 a
 [  110.000] n1 appends 2 of term 1 (command)
 run until n1 follower within=1s
-[  136.000] n1 peer is probed: n2 from entry 2
+[  136.000] n1 looks for a matching entry on n2, before entry 2
 [  216.000] n1 stepped down: no quorum heard
 [  216.000] n1 leader -> follower (term 1)
 [  216.000] n1 answers: unknown
@@ -48,7 +48,7 @@ expect no-leader
 restart n2
 [  716.000] n2 restarts
 run until converged
-[  717.000] n2 pre-vote granted to n1 in term 2
+[  717.000] n2 pre-vote granted to n1 for term 2
 [  718.000] n1 pre-vote received from n2 -> 2 so far
 [  718.000] n1 election started for term 2
 [  720.000] n2 higher term seen from n1 -> term 2
@@ -59,12 +59,12 @@ run until converged
 [  722.000] n1 appends 3 of term 2 (noop)
 [  723.000] n2 append refused: no entry matches entry 2 of n1; the logs may agree at entry 1
 [  723.000] n2 follows n1 (term 2)
-[  724.000] n1 append denied by follower n2 at entry 2; the logs may agree at entry 1
+[  724.000] n1 AppendEntries was refused by n2 at entry 2; the logs may agree at entry 1
 [  725.000] n2 commit index moved to 1
 [  725.000] n2 appends 2 of term 1 (command)
 [  725.000] n2 appends 3 of term 2 (noop)
 [  725.000] n2 commit 0 -> 1, applied 0
-[  727.000] n1 peer is replicated to: n2 has up to entry 3
+[  727.000] n1 logs match: n2 has up to entry 3
 [  727.000] n1 commit index moved to 3
 [  727.000] n1 commit 1 -> 3, applied 3
 [  728.000] n2 commit index moved to 3

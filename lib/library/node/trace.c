@@ -21,7 +21,7 @@ static const char *const endings[] = {
     [RAFT_TRACE_VOTE_GRANTED] = " to $n in term $a",
     [RAFT_TRACE_VOTE_REFUSED] = " to $n: $v",
     [RAFT_TRACE_VOTE_RECEIVED] = " from $n -> $a so far",
-    [RAFT_TRACE_VOTE_DENIED] = " by $n of term $a",
+    [RAFT_TRACE_VOTE_DENIED] = " by $n, which is in term $a",
     [RAFT_TRACE_WON] = " with $a of $b votes",
     [RAFT_TRACE_TERM_SEEN] = " from $n -> term $a",
     [RAFT_TRACE_STEPPED_DOWN] = ": $d",
@@ -32,7 +32,7 @@ static const char *const endings[] = {
     [RAFT_TRACE_APPEND_DENIED] = " $n at entry $a; the logs may agree at entry $b",
     [RAFT_TRACE_TRUNCATED] = ": entries $a..$b removed",
     [RAFT_TRACE_COMMITTED] = " to $a",
-    [RAFT_TRACE_PROBING] = ": $n from entry $a",
+    [RAFT_TRACE_PROBING] = " on $n, before entry $a",
     [RAFT_TRACE_REPLICATING] = ": $n has up to entry $a",
     [RAFT_TRACE_TRANSFER_STARTED] = " to $n",
     [RAFT_TRACE_TRANSFER_ABORTED] = " to $n",
@@ -57,6 +57,14 @@ static const char *const endings[] = {
     [RAFT_TRACE_SNAPSHOT_DAMAGED] = " -> a snapshot after entry $a will replace it",
     [RAFT_TRACE_PORT_CLOSED] = ": the port of $n is closed",
     [RAFT_TRACE_EARLY_ELECTION] = ": the port of leader $n is closed",
+};
+
+/* These replace the trace's own text, so that events use the same words as `step`. */
+static const char *const beginnings[] = {
+    [RAFT_TRACE_VOTE_DENIED] = "vote was refused",
+    [RAFT_TRACE_APPEND_DENIED] = "AppendEntries was refused by",
+    [RAFT_TRACE_PROBING] = "looks for a matching entry",
+    [RAFT_TRACE_REPLICATING] = "logs match",
 };
 
 static void expand_template(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,
@@ -107,6 +115,9 @@ static const char *choose_ending(enum raft_trace_code code, uint64_t a, uint64_t
     if (code == RAFT_TRACE_TIMEOUT && a == 0) {
         return ": no leader was heard";
     }
+    if (code == RAFT_TRACE_VOTE_GRANTED && is_pre_vote(code, b)) {
+        return " to $n for term $a";
+    }
     if (code == RAFT_TRACE_TRUNCATED && a == b) {
         return ": entry $a removed";
     }
@@ -117,6 +128,15 @@ static const char *choose_ending(enum raft_trace_code code, uint64_t a, uint64_t
     }
 
     return code < sizeof endings / sizeof endings[0] ? endings[code] : "";
+}
+
+static const char *choose_beginning(enum raft_trace_code code)
+{
+    if (code < sizeof beginnings / sizeof beginnings[0] && beginnings[code] != NULL) {
+        return beginnings[code];
+    }
+
+    return raft_trace_text(code);
 }
 
 void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, uint64_t b,
@@ -136,7 +156,7 @@ void raft_node_trace_text(enum raft_trace_code code, raft_id peer, uint64_t a, u
     }
 
     const char *prefix = is_pre_vote(code, b) ? "pre-" : "";
-    size_t used = (size_t)snprintf(text, bytes, "%s%s", prefix, raft_trace_text(code));
+    size_t used = (size_t)snprintf(text, bytes, "%s%s", prefix, choose_beginning(code));
     if (used < bytes) {
         const uint64_t numbers[2] = {a, b};
         expand_template(choose_ending(code, a, b), peer, numbers, text + used, bytes - used);

@@ -330,7 +330,7 @@ static void trace_sentences(void **state)
     raft_node_trace_text(RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LOG, 0, text, sizeof text);
     assert_string_equal(text, "vote refused to n4: its log is behind");
     raft_node_trace_text(RAFT_TRACE_VOTE_GRANTED, 2, 7, 1, text, sizeof text);
-    assert_string_equal(text, "pre-vote granted to n2 in term 7");
+    assert_string_equal(text, "pre-vote granted to n2 for term 7");
     raft_node_trace_text(RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_QUORUM, 0, text, sizeof text);
     assert_string_equal(text, "stepped down: no quorum heard");
 #define X(name, what)                                                                              \

@@ -408,7 +408,7 @@ static void a_refusal_gets_no_reason(void **state)
     p.observer.trace = show_trace;
     program_sends(&p, 2, "'type': 'request_vote', 'msg_id': 1, 'term': 1");
     program_gets(&p, 2, "'type': 'request_vote_res', 'in_reply_to': 1, 'vote_granted': false");
-    assert_string_equal(traced, "vote denied by n2");
+    assert_string_equal(traced, "vote was refused by n2");
     program_gets(&p, 2, "'type': 'request_vote', 'msg_id': 2, 'term': 2");
     program_sends(&p, 2, "'type': 'request_vote_res', 'in_reply_to': 2, 'vote_granted': false");
     assert_string_equal(traced, "vote refused to n2");
