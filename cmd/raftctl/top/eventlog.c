@@ -226,7 +226,7 @@ static void write_text(const struct raft_shm_event *event, bool has_times,
         if (!has_times) {
             refusal.heard = MIN(refusal.heard, 1);
         }
-        raft_refused_vote_sentence(&refusal, text, TOP_EVENT_TEXT);
+        raft_refusals_sentence(&refusal, text, TOP_EVENT_TEXT);
         return;
     }
 

@@ -79,7 +79,7 @@ void raft_reasons_refusal(const struct raft_elections *elections,
                   .voter_log = answer->voter_log,
                   .voted_for = find_chosen(elections, candidacy->term, answer->voter),
                   .leads = answer->leads}};
-    raft_refused_vote_reason(&refusal, text, bytes);
+    raft_refusals_reason(&refusal, text, bytes);
 }
 
 void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_t votes[],

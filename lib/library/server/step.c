@@ -76,7 +76,7 @@ static void note_refusal(struct raft_step *step, const struct raft_publish_trace
     struct raft_refused_vote refusal;
 
     if (raft_shm_read_refusal(&event, &refusal)) {
-        raft_refused_vote_sentence(&refusal, step->outcome, sizeof step->outcome);
+        raft_refusals_sentence(&refusal, step->outcome, sizeof step->outcome);
     } else {
         OUTCOME("refuses to vote for n%u", trace->peer);
     }

@@ -119,13 +119,13 @@ bool raft_shm_read_refusal(const struct raft_shm_event *event, struct raft_refus
     return true;
 }
 
-void raft_refused_vote_reason(const struct raft_refused_vote *refusal, char *text, size_t bytes)
+void raft_refusals_reason(const struct raft_refused_vote *refusal, char *text, size_t bytes)
 {
     text[0] = '\0';
     add_reason(refusal, "it", text, bytes);
 }
 
-void raft_refused_vote_sentence(const struct raft_refused_vote *refusal, char *text, size_t bytes)
+void raft_refusals_sentence(const struct raft_refused_vote *refusal, char *text, size_t bytes)
 {
     raft_text_format(text, bytes,
                      refusal->is_pre ? "refuses n%u's pre-vote" : "refuses to vote for n%u",

@@ -36,9 +36,9 @@ void raft_shm_set_vote_facts(struct raft_shm_event *event, const struct raft_vot
 bool raft_shm_read_refusal(const struct raft_shm_event *event, struct raft_refused_vote *refusal);
 
 /* Writes the reason, in which "it" is the voter: "it heard from its leader 29 ms ago". */
-void raft_refused_vote_reason(const struct raft_refused_vote *refusal, char *text, size_t bytes);
+void raft_refusals_reason(const struct raft_refused_vote *refusal, char *text, size_t bytes);
 
 /* Writes what follows the voter's name: "refuses to vote for n1: " and the reason. */
-void raft_refused_vote_sentence(const struct raft_refused_vote *refusal, char *text, size_t bytes);
+void raft_refusals_sentence(const struct raft_refused_vote *refusal, char *text, size_t bytes);
 
 #endif

@@ -50,8 +50,10 @@ check_program() {
     }'
 }
 
+# A build includes only one of the headers in base/processor, so one stands for all.
 check_types() {
-  list_sources '\.[ch]' lib cmd | xargs -r grep -HnoE '\b((struct|union) |enum raft_)\w+ \{' | awk -F '[: ]' '
+  list_sources '\.[ch]' lib cmd | grep -vE '/processor/(aarch64|other)[.]h$' |
+    xargs -r grep -HnoE '\b((struct|union) |enum raft_)\w+ \{' | awk -F '[: ]' '
     $4 in first { print $1 ":" $2 ": " $3 " " $4 " is another type in " first[$4]; next }
     { first[$4] = $1 }'
 }
