@@ -61,6 +61,7 @@ completion(fish fish/vendor_completions.d raftctl.fish)
 
 install(TARGETS raftctl_library raftctl_test EXPORT raftctl-targets
     ARCHIVE COMPONENT development LIBRARY COMPONENT development)
+include(${CMAKE_CURRENT_LIST_DIR}/archives.cmake)
 install(TARGETS raftctl_node EXPORT raftctl-targets LIBRARY COMPONENT node NAMELINK_COMPONENT development)
 install(FILES ${PROJECT_BINARY_DIR}/raftctl.h ${PROJECT_BINARY_DIR}/raftctl_test.h lib/library/embed/raftctl_node.h
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/raftctl COMPONENT development)
