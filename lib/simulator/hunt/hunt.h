@@ -50,6 +50,7 @@ struct raft_hunt_plan {
     bool has_cas;               /* the nodes know cas */
     bool has_sockets;           /* the program is a socket server */
     bool has_setup;             /* .. which must be set up before the first fault */
+    bool lacks_requests;        /* no client can write or read, so the story has no `ask` */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */

@@ -7,6 +7,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -188,6 +189,21 @@ static void write_faults(struct story_writer *writer)
     generators[choose_kind(writer)](writer);
 }
 
+/* The requests are removed afterwards, so that a seed has the same faults with and without them. */
+static void remove_requests(char *story)
+{
+    char *end = story;
+    for (const char *line = story; *line != '\0';) {
+        size_t bytes = strcspn(line, "\n") + 1;
+        if (!raft_text_starts_with(line, "ask ")) {
+            memmove(end, line, bytes);
+            end += bytes;
+        }
+        line += bytes;
+    }
+    *end = '\0';
+}
+
 char *raft_hunt_write(const struct raft_hunt_plan *plan)
 {
     ASSERT(plan->nodes >= 1 && plan->nodes <= RAFT_NODES_MAX);
@@ -218,6 +234,10 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
 
     int closed = fclose(writer.out);
     ASSERT(closed == 0);
+
+    if (plan->lacks_requests) {
+        remove_requests(story);
+    }
     return story;
 }
 

@@ -93,7 +93,7 @@ bool raft_story_ask(struct raft_story *story)
         return false;
     }
 
-    /* A search has the same stories for all programs. */
+    /* The story may have been written for a recipe that has requests. */
     if (story->guest != NULL && story->guest->lacks_requests) {
         raft_story_warn(story, "ask is skipped: that needs a recipe with put and get");
         return true;

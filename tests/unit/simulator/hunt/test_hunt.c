@@ -84,6 +84,29 @@ static void test_a_player_repeats_a_story_step_by_step(void **state)
     }
 }
 
+static void test_a_story_without_requests_keeps_all_other_steps(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 30; seed++) {
+        struct raft_hunt_plan plan = make_plan(seed, 3);
+        char *full = raft_hunt_write(&plan);
+        plan.lacks_requests = true;
+        char *story = raft_hunt_write(&plan);
+
+        char *rest = story;
+        for (char *lines = full; lines != NULL;) {
+            const char *line = strsep(&lines, "\n");
+            if (strncmp(line, "ask ", 4) != 0) {
+                assert_non_null(rest);
+                assert_string_equal(strsep(&rest, "\n"), line);
+            }
+        }
+        assert_null(rest);
+        free(full);
+        free(story);
+    }
+}
+
 static void test_a_fault_that_is_not_allowed_is_in_no_story(void **state)
 {
     static const struct {
@@ -326,6 +349,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_our_raft_survives_each_story_with_any_steps_left_out),
         cmocka_unit_test(test_a_player_repeats_a_story_step_by_step),
+        cmocka_unit_test(test_a_story_without_requests_keeps_all_other_steps),
         cmocka_unit_test(test_a_fault_that_is_not_allowed_is_in_no_story),
         cmocka_unit_test(test_a_seed_draws_only_the_settings_that_are_not_given),
         cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
