@@ -72,7 +72,8 @@ static void print_recipe(const struct options *options, const struct raft_grpc_d
 
     printf(
         "# This draft is guessed from the names in the .proto file. Check that ok matches only a\n"
-        "# committed write, and missing only an absent key. See raftctl help recipes.\n");
+        "# committed write, and missing only an absent key. A refused rule overrides missing, so\n"
+        "# it must not match an absent key. See raftctl help recipes.\n");
 }
 
 void sim_print_draft(const struct sim_search *search)

@@ -181,6 +181,11 @@ static bool add_arguments(struct draft_body *body, const struct raft_proto_metho
         return true;
     }
 
+    /* The only argument of a plain read is the key, whatever its name is. */
+    if (key == NULL && type->count == 1 && is_named(name_of(method), "get read getval*")) {
+        key = find(type, DATA, "*");
+    }
+
     if (key == NULL || (is_put && value == NULL)) {
         return false;
     }

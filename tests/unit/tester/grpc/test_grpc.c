@@ -184,6 +184,11 @@ static void a_draft_follows_the_names_of_the_file(void **state)
          "bool wrong_leader = 1; bytes val = 2; bool found = 3;",
          "\"client_id\": \"{request_number}\", \"seq\": \"1\", \"key\": \"{key64}\"",
          "base64: true, missing: '^NOT_FOUND|\"found\":false', refused: '\"wrong_leader\":true'"},
+        {{"GetState", "Get"},
+         "string arg = 1;",
+         "string value = 1;",
+         "",
+         "/S/Get', body: '{\"arg\": \"{key}\"}'"},
         {{"Delete", "Execute"},
          "enum Op { OP_GET = 0; OP_PUT = 1; } message C { Op op = 1; string key = 2; string value "
          "= 3; } C c = 1;",
