@@ -275,10 +275,10 @@ teardown() { cluster_down; }
   run -0 raftctl sim --story "$CHECKOUT/tests/stories/figure8_overwritten.story" --top --at 32
   assert_line --index 0 --regexp "raftctl:figure8_overwritten.story .* 5/5 up  leader n1  term 2"
   LINES=50 run -0 raftctl sim --story "$CHECKOUT/tests/stories/figure8_overwritten.story" --top --at 200
-  assert_output --regexp 'n5 to n4 +heartbeat +term 5 '
+  assert_output --regexp 'n5 to n4 +heartbeat +after entry 3 of term 5;'
   printf 'nodes 3\nstart all\nrun to 120ms\nput a 1\nrun for 9ms\n' >put.story
   LINES=40 run -0 raftctl sim --story put.story --top --at 40
-  assert_line --regexp ' n3 +t1 t1 '
+  assert_line --regexp ' n3 +t1■ t1■ '
   assert_line --regexp ' 0\.106 s  n1 +election won '
   assert_line --partial '2 messages wait'
   run -0 raftctl sim --seed 5 --nodes 4 --time 10 --choices 'my \choices'

@@ -118,7 +118,7 @@ step_until() {
   assert_output --partial "exit code 1: SyntaxError"
   raftctl down --wipe --yes
   run -1 raftctl up 1 -d -- sh -c 'printf "%0500d\n" 0 >&2; exit 3'
-  assert_output --regexp '0\.\.\.; .* \(raftctl logs n1 shows its full output\)'
+  assert_output --regexp '0\.\.\. \(raftctl logs n1 shows its full output\)'
 }
 
 @test "own nodes: debug output, a crash and an unknown command are explained" {

@@ -183,7 +183,7 @@ static void each_trace_shows_its_numbers(void **state)
         {RAFT_TRACE_CAUGHT_UP, "n7 1"},
         {RAFT_TRACE_SNAPSHOT_TAKEN, "1 22"},
         {RAFT_TRACE_SNAPSHOT_INSTALLED, "1 22"},
-        {RAFT_TRACE_SNAPSHOT_OFFERED, "n7 22 1"},
+        {RAFT_TRACE_SNAPSHOT_OFFERED, "n7 22"},
         {RAFT_TRACE_FORCED, "22"},
         {RAFT_TRACE_FORGOTTEN, "n7 22 1"},
         {RAFT_TRACE_EDITED, "1 22"},

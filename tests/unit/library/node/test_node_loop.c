@@ -323,6 +323,25 @@ static void a_slow_peer_gets_old_entries_without_waiting_for_a_timer(void **stat
     assert_true(sent >= 100);
 }
 
+/* Most sentences contain the name of their trace. */
+static const char *expected_words(int code, const char *name)
+{
+    switch (code) {
+    case RAFT_TRACE_VOTE_DENIED:
+        return "vote was refused by n1";
+    case RAFT_TRACE_APPEND_DENIED:
+        return "AppendEntries was refused by n1";
+    case RAFT_TRACE_PROBING:
+        return "looks for a matching entry on n1";
+    case RAFT_TRACE_REPLICATING:
+        return "logs match: n1 has up to entry 1";
+    case RAFT_TRACE_SNAPSHOT_OFFERED:
+        return "sends n1 a snapshot";
+    default:
+        return name;
+    }
+}
+
 static void trace_sentences(void **state)
 {
     (void)state;
@@ -335,8 +354,7 @@ static void trace_sentences(void **state)
     assert_string_equal(text, "stepped down: no quorum heard");
 #define X(name, what)                                                                              \
     raft_node_trace_text(RAFT_TRACE_##name, 1, 1, 1, text, sizeof text);                           \
-    assert_non_null(strstr(                                                                        \
-        text, RAFT_TRACE_##name == RAFT_TRACE_SNAPSHOT_OFFERED ? "sends n1 a snapshot" : what));
+    assert_non_null(strstr(text, expected_words(RAFT_TRACE_##name, what)));
     RAFT_TRACES(X)
 #undef X
     /* The text is cut at the end of the buffer. */
