@@ -32,7 +32,7 @@ static const char *const endings[] = {
     [RAFT_TRACE_APPEND_DENIED] = " $n at entry $a; the logs may agree at entry $b",
     [RAFT_TRACE_TRUNCATED] = ": entries $a..$b removed",
     [RAFT_TRACE_COMMITTED] = " to $a",
-    [RAFT_TRACE_PROBING] = " on $n, before entry $a",
+    [RAFT_TRACE_PROBING] = ": $n from entry $a",
     [RAFT_TRACE_REPLICATING] = ": $n has up to entry $a",
     [RAFT_TRACE_TRANSFER_STARTED] = " to $n",
     [RAFT_TRACE_TRANSFER_ABORTED] = " to $n",
@@ -63,8 +63,6 @@ static const char *const endings[] = {
 static const char *const beginnings[] = {
     [RAFT_TRACE_VOTE_DENIED] = "vote was refused",
     [RAFT_TRACE_APPEND_DENIED] = "AppendEntries was refused by",
-    [RAFT_TRACE_PROBING] = "looks for a matching entry",
-    [RAFT_TRACE_REPLICATING] = "logs match",
 };
 
 static void expand_template(const char *ending, raft_id peer, const uint64_t numbers[2], char *text,

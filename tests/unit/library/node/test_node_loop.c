@@ -331,10 +331,6 @@ static const char *expected_words(int code, const char *name)
         return "vote was refused by n1";
     case RAFT_TRACE_APPEND_DENIED:
         return "AppendEntries was refused by n1";
-    case RAFT_TRACE_PROBING:
-        return "looks for a matching entry on n1";
-    case RAFT_TRACE_REPLICATING:
-        return "logs match: n1 has up to entry 1";
     case RAFT_TRACE_SNAPSHOT_OFFERED:
         return "sends n1 a snapshot";
     default:
