@@ -389,6 +389,7 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
 
     if (note != NULL) {
         raft_json_add_string(raft_json_get(answer, "notes"), NULL, note);
+        raft_json_add_string(raft_json_get(raft_json_get(answer, "words"), "remarks"), NULL, note);
     }
 
     control->pending[client].step_answer = NULL;
