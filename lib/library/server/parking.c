@@ -27,12 +27,22 @@ static bool must_stop(const struct raft_server *server)
     return raft_shm_is_gated(server->options.shm, server->options.slot);
 }
 
+static void close_gate(struct raft_server *server)
+{
+    /* A follower postpones applying while it writes, and no step would continue that work. */
+    if (!raft_gate_is_closed(server->gate) && raft_node_is_busy(server->node)) {
+        raft_node_work(server->node);
+    }
+
+    raft_gate_close(server->gate);
+}
+
 void raft_parking_begin(struct raft_server *server)
 {
     struct raft_server_parking *parking = &server->parking;
     (void)raft_shm_breaks_read(server->options.shm, &parking->breaks_epoch, &parking->breaks);
     if (must_stop(server)) {
-        raft_gate_close(server->gate);
+        close_gate(server);
     } else if (raft_gate_is_closed(server->gate)) {
         raft_http_prune(server->http);
         raft_gate_open(server->gate);

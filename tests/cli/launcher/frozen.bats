@@ -169,3 +169,19 @@ begin_put() {
   refute_output --partial FROZEN
   must_put colour blue
 }
+
+@test "a follower that is frozen during a write has applied all that it knows to be committed" {
+  up_steady
+  "$RAFTCTL_BIN" bench --clients 4 --for 600 > /dev/null 2>&1 3>&- &
+  client=$!
+  behind=
+  for _ in {1..20}; do
+    wait_for "commit>$(raftctl status leader -o commit)"
+    raftctl freeze
+    behind+=$(raftctl status followers -o id,commit,applied | awk '$2 != $3')
+    raftctl thaw
+  done
+
+  end_started "$client"
+  assert_equal "$behind" ''
+}
