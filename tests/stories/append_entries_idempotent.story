@@ -15,7 +15,7 @@ run until converged
 [    1.000] n1 sends append to n2: term 6, 5 after 0^0, commit 0
 [    2.000] n2 gets append from n1: term 6, 5 after 0^0, commit 0
 [    2.000] n2 follows n1 (term 6)
-[    3.000] n1 logs match: n2 has up to entry 5
+[    3.000] n1 peer is replicated to: n2 has up to entry 5
 [    3.000] n1 commit index moved to 5
 [    3.000] n1 commit 0 -> 5, applied 0
 [    4.000] n2 commit index moved to 5

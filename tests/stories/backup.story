@@ -34,14 +34,14 @@ run until converged
 [  105.000] n5 follows n1 (term 5)
 [  106.000] n1 AppendEntries was refused by n4 at entry 101; the logs may agree at entry 31
 [  106.000] n1 AppendEntries was refused by n5 at entry 101; the logs may agree at entry 51
-[  107.000] n1 logs match: n2 has up to entry 102
-[  107.000] n1 logs match: n3 has up to entry 102
+[  107.000] n1 peer is replicated to: n2 has up to entry 102
+[  107.000] n1 peer is replicated to: n3 has up to entry 102
 [  107.000] n1 commit index moved to 102
 [  108.000] n2 commit index moved to 102
 [  108.000] n3 commit index moved to 102
 [  108.000] n4 log truncated: entries 32..36 removed
-[  110.000] n1 logs match: n4 has up to entry 102
-[  111.000] n1 logs match: n5 has up to entry 102
+[  110.000] n1 peer is replicated to: n4 has up to entry 102
+[  111.000] n1 peer is replicated to: n5 has up to entry 102
 [  111.000] n4 commit index moved to 102
 [  112.000] n5 commit index moved to 102
 expect all log=1,2x50,3x50,5

@@ -42,11 +42,11 @@ run until converged
 [  107.000] n3 is prepared
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  109.000] n1 is sent_commit
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n2 is committed
@@ -58,8 +58,8 @@ isolate n1
 propose n1 lost
 [  110.000] n1 appends 2 of term 1 (command)
 run until n1 follower within=300ms
-[  136.000] n1 looks for a matching entry on n2, before entry 2
-[  136.000] n1 looks for a matching entry on n3, before entry 2
+[  136.000] n1 peer is probed: n2 from entry 2
+[  136.000] n1 peer is probed: n3 from entry 2
 [  216.000] n1 stepped down: no quorum heard
 [  216.000] n1 leader -> follower (term 1)
 [  216.000] n1 answers: unknown
@@ -80,7 +80,7 @@ heal
 run until converged
 [  250.333] n3 appends 2 of term 2 (noop)
 [  250.333] n3 follows n2 (term 2)
-[  252.333] n2 logs match: n3 has up to entry 2
+[  252.333] n2 peer is replicated to: n3 has up to entry 2
 [  252.333] n2 commit index moved to 2
 [  252.333] n2 commit 1 -> 2, applied 2
 [  253.333] n3 commit index moved to 2

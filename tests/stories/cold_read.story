@@ -22,7 +22,7 @@ run until n1 leader
 run until n1,n2 commit=8
 [  107.000] n2 appends 8 of term 4 (noop)
 [  107.000] n2 follows n1 (term 4)
-[  109.000] n1 logs match: n2 has up to entry 8
+[  109.000] n1 peer is replicated to: n2 has up to entry 8
 [  109.000] n1 commit index moved to 8
 [  109.000] n1 commit 0 -> 8, applied 0
 [  110.000] n2 commit index moved to 8
@@ -58,7 +58,7 @@ run until converged within=5s
 [  127.000] n3 append refused: no entry matches entry 7 of n1; the logs may agree at entry 0
 [  127.000] n3 follows n1 (term 4)
 [  129.000] n1 AppendEntries was refused by n3 at entry 7; the logs may agree at entry 0
-[  138.000] n1 logs match: n3 has up to entry 0
+[  138.000] n1 peer is replicated to: n3 has up to entry 0
 [  177.000] n3 commit index moved to 11
 [  177.000] n3 appends 1 of term 1 (noop)
 [  177.000] n3 appends 2 of term 1 (noop)

@@ -29,10 +29,10 @@ run until n1,n2,n3 commit=1
 [    7.000] n2 follows n1 (term 1)
 [    7.000] n3 appends 1 of term 1 (noop)
 [    7.000] n3 follows n1 (term 1)
-[    9.000] n1 logs match: n2 has up to entry 1
+[    9.000] n1 peer is replicated to: n2 has up to entry 1
 [    9.000] n1 commit index moved to 1
 [    9.000] n1 commit 0 -> 1, applied 1
-[    9.000] n1 logs match: n3 has up to entry 1
+[    9.000] n1 peer is replicated to: n3 has up to entry 1
 [   10.000] n2 commit index moved to 1
 [   10.000] n2 commit 0 -> 1, applied 1
 [   10.000] n3 commit index moved to 1
@@ -60,7 +60,7 @@ run until n3,n4 commit=3
 [   14.000] n4 append refused: no entry matches entry 3 of n1; the logs may agree at entry 0
 [   14.000] n4 follows n1 (term 1)
 [   15.000] n1 AppendEntries was refused by n3 at entry 2; the logs may agree at entry 1
-[   15.000] n1 looks for a matching entry on n3, before entry 2
+[   15.000] n1 peer is probed: n3 from entry 2
 [   16.000] n3 members changed: entry 3 -> 3 voters
 [   16.000] n3 commit index moved to 2
 [   16.000] n3 appends 2 of term 1 (command)
@@ -73,14 +73,14 @@ run until n3,n4 commit=3
 [   17.000] n4 appends 2 of term 1 (command)
 [   17.000] n4 appends 3 of term 1 (config)
 [   17.000] n4 commit 0 -> 2, applied 2
-[   18.000] n1 logs match: n3 has up to entry 3
+[   18.000] n1 peer is replicated to: n3 has up to entry 3
 [   18.000] n1 commit index moved to 3
 [   18.000] n1 change of members committed: entry 3
 [   18.000] n1 commit 2 -> 3, applied 3
 [   19.000] n3 commit index moved to 3
 [   19.000] n3 change of members committed: entry 3
 [   19.000] n3 commit 2 -> 3, applied 3
-[   19.000] n1 logs match: n4 has up to entry 3
+[   19.000] n1 peer is replicated to: n4 has up to entry 3
 [   20.000] n4 commit index moved to 3
 [   20.000] n4 change of members committed: entry 3
 [   20.000] n4 commit 2 -> 3, applied 3
@@ -135,7 +135,7 @@ run until n3,n4 commit=6
 [  183.000] n3 appends 6 of term 2 (noop)
 [  184.000] n4 appends 6 of term 2 (noop)
 [  184.000] n4 follows n3 (term 2)
-[  186.000] n3 logs match: n4 has up to entry 6
+[  186.000] n3 peer is replicated to: n4 has up to entry 6
 [  186.000] n3 commit index moved to 6
 [  186.000] n3 commit 5 -> 6, applied 6
 [  187.000] n4 commit index moved to 6

@@ -65,7 +65,7 @@ heal
 run until converged
 [  244.333] n3 appends 1 of term 2 (noop)
 [  244.333] n3 follows n2 (term 2)
-[  246.333] n2 logs match: n3 has up to entry 1
+[  246.333] n2 peer is replicated to: n3 has up to entry 1
 [  246.333] n2 commit index moved to 1
 [  246.333] n2 commit 0 -> 1, applied 1
 [  247.333] n3 commit index moved to 1

@@ -66,11 +66,11 @@ run until converged
 [  105.000] n3 is prepared
 [  105.000] n3 appends 1 of term 1 (noop)
 [  105.000] n3 follows n1 (term 1)
-[  107.000] n1 logs match: n2 has up to entry 1
+[  107.000] n1 peer is replicated to: n2 has up to entry 1
 [  107.000] n1 commit index moved to 1
 [  107.000] n1 commit 0 -> 1, applied 1
 [  107.000] n1 is sent_commit
-[  107.000] n1 logs match: n3 has up to entry 1
+[  107.000] n1 peer is replicated to: n3 has up to entry 1
 [  108.000] n2 commit index moved to 1
 [  108.000] n2 commit 0 -> 1, applied 1
 [  108.000] n2 is committed

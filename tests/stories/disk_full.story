@@ -42,11 +42,11 @@ run until converged
 [  107.000] n3 is prepared
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  109.000] n1 is sent_commit
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n2 is committed
@@ -81,9 +81,9 @@ run for 30ms
 [  122.000] n3 space is back
 [  127.000] n3 append refused: no entry matches entry 3 of n1; the logs may agree at entry 2
 [  128.000] n1 AppendEntries was refused by n3 at entry 3; the logs may agree at entry 2
-[  128.000] n1 looks for a matching entry on n3, before entry 3
+[  128.000] n1 peer is probed: n3 from entry 3
 [  129.000] n3 appends 3 of term 1 (command)
-[  131.000] n1 logs match: n3 has up to entry 3
+[  131.000] n1 peer is replicated to: n3 has up to entry 3
 [  131.000] n1 commit index moved to 3
 [  131.000] n1 answers: ok, entry 3
 [  131.000] n1 commit 2 -> 3, applied 3
@@ -109,7 +109,7 @@ run for 30ms
 [  142.000] n1 follows n2 (term 2)
 [  142.000] n3 appends 4 of term 2 (noop)
 [  142.000] n3 follows n2 (term 2)
-[  144.000] n2 logs match: n3 has up to entry 4
+[  144.000] n2 peer is replicated to: n3 has up to entry 4
 [  144.000] n2 commit index moved to 4
 [  144.000] n2 commit 3 -> 4, applied 4
 [  145.000] n3 commit index moved to 4
@@ -129,7 +129,7 @@ disk n1 space
 run until converged
 [  158.000] n1 space is back
 [  161.000] n2 stale message dropped: vote_reply of term 2 from n1
-[  163.000] n2 logs match: n1 has up to entry 3
+[  163.000] n2 peer is replicated to: n1 has up to entry 3
 [  164.000] n1 commit index moved to 5
 [  164.000] n1 appends 4 of term 2 (noop)
 [  164.000] n1 appends 5 of term 2 (command)
@@ -150,7 +150,7 @@ trace +world
 run for 300ms
 [  172.000] n1 append refused: no entry matches entry 6 of n2; the logs may agree at entry 5
 [  173.000] n2 AppendEntries was refused by n1 at entry 6; the logs may agree at entry 5
-[  173.000] n2 looks for a matching entry on n1, before entry 6
+[  173.000] n2 peer is probed: n1 from entry 6
 [  265.000] n2 leadership transfer aborted to n3
 expect n2 leader substate=disk_full
 propose n2 e
@@ -163,7 +163,7 @@ disk n1 space
 run until n2 follower
 [  775.000] n1 space is back
 [  782.000] n1 appends 6 of term 2 (command)
-[  784.000] n2 logs match: n1 has up to entry 6
+[  784.000] n2 peer is replicated to: n1 has up to entry 6
 [  784.000] n2 commit index moved to 6
 [  784.000] n2 answers: ok, entry 6
 [  784.000] n2 commit 5 -> 6, applied 6
@@ -194,10 +194,10 @@ run until converged
 [  797.000] n2 follows n1 (term 3)
 [  797.000] n3 appends 7 of term 3 (noop)
 [  797.000] n3 follows n1 (term 3)
-[  799.000] n1 logs match: n2 has up to entry 7
+[  799.000] n1 peer is replicated to: n2 has up to entry 7
 [  799.000] n1 commit index moved to 7
 [  799.000] n1 commit 6 -> 7, applied 7
-[  799.000] n1 logs match: n3 has up to entry 7
+[  799.000] n1 peer is replicated to: n3 has up to entry 7
 [  800.000] n2 commit index moved to 7
 [  800.000] n2 commit 6 -> 7, applied 7
 [  800.000] n3 commit index moved to 7

@@ -65,8 +65,8 @@ run until converged
 [  106.000] n1 AppendEntries was refused by n3 at entry 10; the logs may agree at entry 4
 [  106.000] n1 AppendEntries was refused by n6 at entry 10; the logs may agree at entry 7
 [  106.000] n1 AppendEntries was refused by n7 at entry 10; the logs may agree at entry 10
-[  107.000] n1 logs match: n4 has up to entry 11
-[  107.000] n1 logs match: n5 has up to entry 11
+[  107.000] n1 peer is replicated to: n4 has up to entry 11
+[  107.000] n1 peer is replicated to: n5 has up to entry 11
 [  108.000] n2 appends 10 of term 6 (noop)
 [  108.000] n2 appends 11 of term 8 (noop)
 [  109.000] n3 appends 5 of term 4 (noop)
@@ -84,7 +84,7 @@ run until converged
 [  110.000] n6 appends 9 of term 6 (noop)
 [  110.000] n6 appends 10 of term 6 (noop)
 [  110.000] n6 appends 11 of term 8 (noop)
-[  110.000] n1 logs match: n2 has up to entry 11
+[  110.000] n1 peer is replicated to: n2 has up to entry 11
 [  110.000] n1 commit index moved to 11
 [  110.000] n1 commit 0 -> 11, applied 0
 [  111.000] n7 log truncated: entries 4..11 removed
@@ -97,17 +97,17 @@ run until converged
 [  111.000] n7 appends 9 of term 6 (noop)
 [  111.000] n7 appends 10 of term 6 (noop)
 [  111.000] n7 appends 11 of term 8 (noop)
-[  111.000] n1 logs match: n3 has up to entry 11
+[  111.000] n1 peer is replicated to: n3 has up to entry 11
 [  111.000] n2 commit index moved to 11
 [  111.000] n2 commit 0 -> 11, applied 0
 [  111.000] n4 commit index moved to 11
 [  111.000] n4 commit 0 -> 11, applied 0
 [  111.000] n5 commit index moved to 11
 [  111.000] n5 commit 0 -> 11, applied 0
-[  112.000] n1 logs match: n6 has up to entry 11
+[  112.000] n1 peer is replicated to: n6 has up to entry 11
 [  112.000] n3 commit index moved to 11
 [  112.000] n3 commit 0 -> 11, applied 0
-[  113.000] n1 logs match: n7 has up to entry 11
+[  113.000] n1 peer is replicated to: n7 has up to entry 11
 [  113.000] n6 commit index moved to 11
 [  113.000] n6 commit 0 -> 11, applied 0
 [  114.000] n7 commit index moved to 11

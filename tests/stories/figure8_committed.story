@@ -105,7 +105,7 @@ deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
 run for 3ms
-[  220.000] n1 logs match: n3 has up to entry 2
+[  220.000] n1 peer is replicated to: n3 has up to entry 2
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
@@ -119,7 +119,7 @@ deliver n1>n2
 [  224.000] n2 appends 3 of term 4 (noop)
 [  224.000] n2 follows n1 (term 4)
 run for 3ms
-[  226.000] n1 logs match: n2 has up to entry 3
+[  226.000] n1 peer is replicated to: n2 has up to entry 3
 [  226.000] n1 commit index moved to 3
 [  226.000] n1 commit 0 -> 3, applied 0
 expect n2 log=1,2,4
@@ -198,8 +198,8 @@ run until converged
 [  412.000] n5 follows n2 (term 6)
 [  413.000] n2 AppendEntries was refused by n4 at entry 3; the logs may agree at entry 1
 [  413.000] n2 AppendEntries was refused by n5 at entry 3; the logs may agree at entry 2
-[  414.000] n2 logs match: n1 has up to entry 4
-[  414.000] n2 logs match: n3 has up to entry 4
+[  414.000] n2 peer is replicated to: n1 has up to entry 4
+[  414.000] n2 peer is replicated to: n3 has up to entry 4
 [  414.000] n2 commit index moved to 4
 [  414.000] n2 commit 0 -> 4, applied 0
 [  414.000] n4 appends 2 of term 2 (noop)
@@ -209,7 +209,7 @@ run until converged
 [  415.000] n3 commit index moved to 4
 [  415.000] n3 commit 0 -> 4, applied 0
 [  415.000] n2 AppendEntries was refused by n5 at entry 2; the logs may agree at entry 1
-[  416.000] n2 logs match: n4 has up to entry 2
+[  416.000] n2 peer is replicated to: n4 has up to entry 2
 [  416.000] n5 log truncated: entry 2 removed
 [  416.000] n5 commit index moved to 2
 [  416.000] n5 removes 2..2
@@ -221,7 +221,7 @@ run until converged
 [  417.000] n4 commit index moved to 4
 [  417.000] n4 appends 4 of term 6 (noop)
 [  417.000] n4 commit 3 -> 4, applied 0
-[  418.000] n2 logs match: n5 has up to entry 2
+[  418.000] n2 peer is replicated to: n5 has up to entry 2
 [  419.000] n5 commit index moved to 3
 [  419.000] n5 appends 3 of term 4 (noop)
 [  419.000] n5 commit 2 -> 3, applied 3

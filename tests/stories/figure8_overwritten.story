@@ -105,7 +105,7 @@ deliver n1>n3
 [  218.000] n3 appends 2 of term 2 (noop)
 run until n3 log=1,2
 run for 3ms
-[  220.000] n1 logs match: n3 has up to entry 2
+[  220.000] n1 peer is replicated to: n3 has up to entry 2
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
@@ -166,10 +166,10 @@ run until n2,n3,n4 log=1,3,5
 [  329.000] n3 removes 2..2
 [  329.000] n3 appends 2 of term 3 (noop)
 [  330.000] n4 appends 2 of term 3 (noop)
-[  330.000] n5 logs match: n2 has up to entry 2
-[  331.000] n5 logs match: n3 has up to entry 2
+[  330.000] n5 peer is replicated to: n2 has up to entry 2
+[  331.000] n5 peer is replicated to: n3 has up to entry 2
 [  331.000] n2 appends 3 of term 5 (noop)
-[  332.000] n5 logs match: n4 has up to entry 2
+[  332.000] n5 peer is replicated to: n4 has up to entry 2
 [  332.000] n3 appends 3 of term 5 (noop)
 [  333.000] n4 appends 3 of term 5 (noop)
 restart n1
@@ -195,7 +195,7 @@ run until converged
 [  340.000] n1 removes 2..3
 [  340.000] n1 appends 2 of term 3 (noop)
 [  340.000] n1 commit 0 -> 2, applied 0
-[  342.000] n5 logs match: n1 has up to entry 2
+[  342.000] n5 peer is replicated to: n1 has up to entry 2
 [  343.000] n1 commit index moved to 3
 [  343.000] n1 appends 3 of term 5 (noop)
 [  343.000] n1 commit 2 -> 3, applied 3

@@ -14,7 +14,7 @@ start all
 run for 2s
 [    1.000] n2 higher term seen from n1 -> term 6
 [    1.000] n2 follows n1 (term 6)
-[    3.000] n1 logs match: n2 has up to entry 5
+[    3.000] n1 peer is replicated to: n2 has up to entry 5
 expect n1 leader term=6 log=1,1,1,4,4 commit=0 applied=0
 expect n2 follower leader=n1 term=6 log=1,1,1,4,4,5,5 commit=0 applied=0
 propose n1 one

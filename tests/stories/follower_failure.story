@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -63,8 +63,8 @@ kill n2
 propose n1 c
 [  118.000] n1 appends 4 of term 1 (command)
 run for 50ms
-[  136.000] n1 looks for a matching entry on n3, before entry 3
-[  146.000] n1 looks for a matching entry on n2, before entry 4
+[  136.000] n1 peer is probed: n3 from entry 3
+[  146.000] n1 peer is probed: n2 from entry 4
 expect n1 leader commit=3 last=4
 restart n2
 [  168.000] n2 restarts
@@ -75,7 +75,7 @@ run until n1,n2 applied=4 within=1s
 [  177.000] n2 appends 4 of term 1 (command)
 [  177.000] n2 commit 2 -> 3, applied 2
 [  177.000] n2 follows n1 (term 1)
-[  179.000] n1 logs match: n2 has up to entry 4
+[  179.000] n1 peer is replicated to: n2 has up to entry 4
 [  179.000] n1 commit index moved to 4
 [  179.000] n1 answers: ok, entry 4
 [  179.000] n1 commit 3 -> 4, applied 4

@@ -19,7 +19,7 @@ run until n2 applied=5
 [    5.000] n2 appends 3 of term 1 (noop)
 [    5.000] n2 appends 4 of term 4 (noop)
 [    5.000] n2 appends 5 of term 6 (noop)
-[    7.000] n1 logs match: n2 has up to entry 5
+[    7.000] n1 peer is replicated to: n2 has up to entry 5
 [    7.000] n1 commit index moved to 5
 [    7.000] n1 commit 0 -> 5, applied 0
 [    8.000] n2 commit index moved to 5

@@ -25,7 +25,7 @@ run for 4ms
 [    1.000] n1 follows n2 (term 999)
 [    2.000] n1 gets vote_reply from n2: term 999, refused
 [    2.000] n1 stale message dropped: vote_reply of term 999 from n2
-[    3.000] n2 logs match: n1 has up to entry 0
+[    3.000] n2 peer is replicated to: n1 has up to entry 0
 expect n1 follower term=999 leader=n2
 expect n2 leader commit=0 log=
 run for 1s

@@ -28,10 +28,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -72,7 +72,7 @@ run until n2,n3 applied=4
 [  522.000] n1 follows n2 (term 2)
 [  522.000] n3 appends 3 of term 2 (noop)
 [  522.000] n3 follows n2 (term 2)
-[  524.000] n2 logs match: n3 has up to entry 3
+[  524.000] n2 peer is replicated to: n3 has up to entry 3
 [  524.000] n2 commit index moved to 3
 [  524.000] n2 commit 2 -> 3, applied 3
 [  525.000] n3 commit index moved to 3
@@ -87,7 +87,7 @@ expect n1 follower durable=1
 disk n1 release
 run until converged
 [  529.000] n2 stale message dropped: vote_reply of term 2 from n1
-[  529.000] n2 logs match: n1 has up to entry 3
+[  529.000] n2 peer is replicated to: n1 has up to entry 3
 [  530.000] n1 commit index moved to 4
 [  530.000] n1 appends 4 of term 2 (command)
 [  530.000] n1 commit 2 -> 4, applied 4
@@ -136,10 +136,10 @@ run until converged
 [ 1129.000] n3 appends 6 of term 3 (noop)
 [ 1129.000] n3 follows n1 (term 3)
 [ 1129.000] n1 stale message dropped: vote_reply of term 3 from n2
-[ 1131.000] n1 logs match: n2 has up to entry 6
+[ 1131.000] n1 peer is replicated to: n2 has up to entry 6
 [ 1131.000] n1 commit index moved to 6
 [ 1131.000] n1 commit 5 -> 6, applied 6
-[ 1131.000] n1 logs match: n3 has up to entry 6
+[ 1131.000] n1 peer is replicated to: n3 has up to entry 6
 [ 1132.000] n2 commit index moved to 6
 [ 1132.000] n2 commit 5 -> 6, applied 6
 [ 1132.000] n3 commit index moved to 6

@@ -28,10 +28,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -94,12 +94,12 @@ run until converged
 [  256.333] n1 appends 2 of term 1 (command)
 [  256.333] n1 appends 3 of term 2 (noop)
 [  256.333] n1 commit 0 -> 2, applied 0
-[  256.333] n2 logs match: n3 has up to entry 3
+[  256.333] n2 peer is replicated to: n3 has up to entry 3
 [  256.333] n2 commit index moved to 3
 [  256.333] n2 commit 2 -> 3, applied 3
 [  257.333] n3 commit index moved to 3
 [  257.333] n3 commit 2 -> 3, applied 3
-[  258.333] n2 logs match: n1 has up to entry 3
+[  258.333] n2 peer is replicated to: n1 has up to entry 3
 [  259.333] n1 commit index moved to 3
 [  259.333] n1 commit 2 -> 3, applied 3
 expect all log=1,1,2

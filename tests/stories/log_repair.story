@@ -45,7 +45,7 @@ run until converged
 [  107.000] n3 is out_of_sync
 [  107.000] n3 follows n1 (term 4)
 [  108.000] n1 AppendEntries was refused by n3 at entry 6; the logs may agree at entry 4
-[  109.000] n1 logs match: n2 has up to entry 7
+[  109.000] n1 peer is replicated to: n2 has up to entry 7
 [  109.000] n1 commit index moved to 7
 [  109.000] n1 commit 0 -> 7, applied 0
 [  109.000] n1 is sent_commit
@@ -61,7 +61,7 @@ run until converged
 [  110.000] n3 appends 5 of term 2 (noop)
 [  110.000] n3 appends 6 of term 3 (noop)
 [  110.000] n3 appends 7 of term 4 (noop)
-[  112.000] n1 logs match: n3 has up to entry 7
+[  112.000] n1 peer is replicated to: n3 has up to entry 7
 [  112.000] n1 is sent_commit
 [  113.000] n3 commit index moved to 7
 [  113.000] n3 commit 0 -> 7, applied 0

@@ -34,12 +34,12 @@ run until converged
 [  105.000] n4 follows n1 (term 1)
 [  105.000] n5 appends 1 of term 1 (noop)
 [  105.000] n5 follows n1 (term 1)
-[  107.000] n1 logs match: n2 has up to entry 1
-[  107.000] n1 logs match: n3 has up to entry 1
+[  107.000] n1 peer is replicated to: n2 has up to entry 1
+[  107.000] n1 peer is replicated to: n3 has up to entry 1
 [  107.000] n1 commit index moved to 1
 [  107.000] n1 commit 0 -> 1, applied 1
-[  107.000] n1 logs match: n4 has up to entry 1
-[  107.000] n1 logs match: n5 has up to entry 1
+[  107.000] n1 peer is replicated to: n4 has up to entry 1
+[  107.000] n1 peer is replicated to: n5 has up to entry 1
 [  108.000] n2 commit index moved to 1
 [  108.000] n2 commit 0 -> 1, applied 1
 [  108.000] n3 commit index moved to 1
@@ -78,11 +78,11 @@ run until converged
 [ 1622.000] n2 follows n5 (term 9)
 [ 1622.000] n3 follows n5 (term 9)
 [ 1622.000] n4 follows n5 (term 9)
-[ 1624.000] n5 logs match: n1 has up to entry 2
-[ 1624.000] n5 logs match: n2 has up to entry 2
+[ 1624.000] n5 peer is replicated to: n1 has up to entry 2
+[ 1624.000] n5 peer is replicated to: n2 has up to entry 2
 [ 1624.000] n5 commit index moved to 2
-[ 1624.000] n5 logs match: n3 has up to entry 2
-[ 1624.000] n5 logs match: n4 has up to entry 2
+[ 1624.000] n5 peer is replicated to: n3 has up to entry 2
+[ 1624.000] n5 peer is replicated to: n4 has up to entry 2
 [ 1625.000] n1 commit index moved to 2
 [ 1625.000] n2 commit index moved to 2
 [ 1625.000] n3 commit index moved to 2

@@ -17,7 +17,7 @@ run until converged
 [  104.000] n1 stale message dropped: vote_reply of term 9 from n3
 [  105.000] n3 append refused: no entry matches entry 81 of n1; the logs may agree at entry 81
 [  106.000] n1 AppendEntries was refused by n3 at entry 81; the logs may agree at entry 81
-[  107.000] n1 logs match: n2 has up to entry 82
+[  107.000] n1 peer is replicated to: n2 has up to entry 82
 [  107.000] n1 commit index moved to 82
 [  108.000] n2 commit index moved to 82
 [  108.000] n3 append refused: no entry matches entry 61 of n1; the logs may agree at entry 61

@@ -27,10 +27,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -99,7 +99,7 @@ run until n2,n3 applied=5
 [  291.666] n2 appends 5 of term 2 (noop)
 [  291.666] n2 commit 1 -> 4, applied 1
 [  291.666] n2 lost entries received: up to 5 -> the node may campaign again
-[  293.666] n3 logs match: n2 has up to entry 5
+[  293.666] n3 peer is replicated to: n2 has up to entry 5
 [  293.666] n3 commit index moved to 5
 [  293.666] n3 commit 4 -> 5, applied 5
 [  294.666] n2 commit index moved to 5

@@ -27,10 +27,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -119,10 +119,10 @@ run until converged
 [  528.000] n2 lost entries received: up to 4 -> the node may campaign again
 [  529.000] n3 appends 3 of term 1 (command)
 [  529.000] n3 appends 4 of term 2 (noop)
-[  530.000] n1 logs match: n2 has up to entry 4
+[  530.000] n1 peer is replicated to: n2 has up to entry 4
 [  530.000] n1 commit index moved to 4
 [  530.000] n1 commit 2 -> 4, applied 2
-[  531.000] n1 logs match: n3 has up to entry 4
+[  531.000] n1 peer is replicated to: n3 has up to entry 4
 [  531.000] n2 commit index moved to 4
 [  531.000] n2 commit 2 -> 4, applied 4
 [  532.000] n3 commit index moved to 4

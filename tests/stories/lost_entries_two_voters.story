@@ -19,7 +19,7 @@ run until leader=n1 converged
 [  106.000] n1 appends 1 of term 1 (noop)
 [  107.000] n2 appends 1 of term 1 (noop)
 [  107.000] n2 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  110.000] n2 commit index moved to 1
@@ -82,7 +82,7 @@ run until converged
 [  226.000] n2 appends 4 of term 1 (command)
 [  226.000] n2 appends 5 of term 2 (noop)
 [  226.000] n2 lost entries received: up to 5 -> the node may campaign again
-[  228.000] n1 logs match: n2 has up to entry 5
+[  228.000] n1 peer is replicated to: n2 has up to entry 5
 [  228.000] n1 commit index moved to 5
 [  228.000] n1 commit 1 -> 5, applied 1
 [  229.000] n2 commit index moved to 5

@@ -27,10 +27,10 @@ run until leader=n1 converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -99,13 +99,13 @@ run until n1,n2 applied=7
 [  120.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 4
 [  121.000] n2 append refused: no entry matches entry 6 of n1; the logs may agree at entry 4
 [  122.000] n1 peer has lost entries: n2 had up to entry 6 -> 4
-[  122.000] n1 looks for a matching entry on n2, before entry 5
+[  122.000] n1 peer is probed: n2 from entry 5
 [  123.000] n2 commit index moved to 6
 [  123.000] n2 appends 5 of term 1 (command)
 [  123.000] n2 appends 6 of term 1 (command)
 [  123.000] n2 appends 7 of term 1 (command)
 [  123.000] n2 commit 4 -> 6, applied 6
-[  125.000] n1 logs match: n2 has up to entry 7
+[  125.000] n1 peer is replicated to: n2 has up to entry 7
 [  125.000] n1 commit index moved to 7
 [  125.000] n1 answers: ok, entry 7
 [  125.000] n1 commit 6 -> 7, applied 7

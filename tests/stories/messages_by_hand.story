@@ -31,7 +31,7 @@ copy m4
 [  103.000] n2 follows n1 (term 1)
 delay m5 20ms
 run for 6 events
-[  105.000] n1 logs match: n2 has up to entry 1
+[  105.000] n1 peer is replicated to: n2 has up to entry 1
 [  105.000] n1 commit index moved to 1
 [  105.000] n1 commit 0 -> 1, applied 1
 [  106.000] n2 commit index moved to 1
@@ -43,5 +43,5 @@ run to 150ms
 [  114.000] n3 appends 1 of term 1 (noop)
 [  114.000] n3 commit 0 -> 1, applied 1
 [  114.000] n3 follows n1 (term 1)
-[  116.000] n1 logs match: n3 has up to entry 1
+[  116.000] n1 peer is replicated to: n3 has up to entry 1
 expect converged

@@ -23,9 +23,9 @@ run until converged
 [  106.000] n1 vote received from n2 -> 2 so far
 [  106.000] n1 election won with 2 of 3 votes
 [  106.000] n1 stale message dropped: vote_reply of term 1 from n3
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n3 commit index moved to 1
 isolate n3
@@ -57,8 +57,8 @@ run until converged
 [  278.666] n3 stale message dropped: vote_reply of term 1 from n2
 [  281.000] n3 snapshot installed up to entry 10; the log had ended at entry 1
 [  281.000] n3 is committed
-[  288.000] n1 looks for a matching entry on n3, before entry 11
-[  288.000] n1 logs match: n3 has up to entry 10
+[  288.000] n1 peer is probed: n3 from entry 11
+[  288.000] n1 peer is replicated to: n3 has up to entry 10
 [  288.000] n1 is sent_entries
 [  289.000] n3 commit index moved to 41
 [  289.000] n3 is prepared

@@ -13,13 +13,13 @@ start all
 [    0.000] n3 starts
 run for 1s
 [    1.000] n2 follows n1 (term 6)
-[    2.000] n1 logs match: n2 has up to entry 3
+[    2.000] n1 peer is replicated to: n2 has up to entry 3
 [    2.000] n3 higher term seen from n1 -> term 6
 [    2.000] n3 appends 1 of term 2 (noop)
 [    2.000] n3 appends 2 of term 2 (noop)
 [    2.000] n3 appends 3 of term 4 (noop)
 [    2.000] n3 follows n1 (term 6)
-[    4.000] n1 logs match: n3 has up to entry 3
+[    4.000] n1 peer is replicated to: n3 has up to entry 3
 expect n1,n2,n3 log=2,2,4 commit=0 applied=0 leader=n1
 trouble clients=1
 run until n1 commit=4+

@@ -44,12 +44,12 @@ run until converged
 [  107.000] n4 follows n1 (term 1)
 [  107.000] n5 appends 1 of term 1 (noop)
 [  107.000] n5 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n4 has up to entry 1
-[  109.000] n1 logs match: n5 has up to entry 1
+[  109.000] n1 peer is replicated to: n4 has up to entry 1
+[  109.000] n1 peer is replicated to: n5 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -85,9 +85,9 @@ run for 20ms
 [  115.000] n2 appends 4 of term 1 (command)
 expect n1 leader commit=2 log=1,1,1,1
 run until n3 leader within=1s
-[  136.000] n1 looks for a matching entry on n3, before entry 3
-[  136.000] n1 looks for a matching entry on n4, before entry 3
-[  136.000] n1 looks for a matching entry on n5, before entry 3
+[  136.000] n1 peer is probed: n3 from entry 3
+[  136.000] n1 peer is probed: n4 from entry 3
+[  136.000] n1 peer is probed: n5 from entry 3
 [  254.000] n3 election timeout: no leader heard for 140 ms
 [  254.000] n3 follower -> candidate (term 1)
 [  254.000] n3 pre-vote started for term 2
@@ -112,8 +112,8 @@ run until n3,n4,n5 applied=4
 [  261.000] n4 follows n3 (term 2)
 [  261.000] n5 appends 3 of term 2 (noop)
 [  261.000] n5 follows n3 (term 2)
-[  263.000] n3 logs match: n4 has up to entry 3
-[  263.000] n3 logs match: n5 has up to entry 3
+[  263.000] n3 peer is replicated to: n4 has up to entry 3
+[  263.000] n3 peer is replicated to: n5 has up to entry 3
 [  263.000] n3 commit index moved to 3
 [  263.000] n3 commit 2 -> 3, applied 3
 [  264.000] n4 appends 4 of term 2 (command)

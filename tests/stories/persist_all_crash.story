@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -97,10 +97,10 @@ run until converged
 [  222.000] n2 follows n1 (term 2)
 [  222.000] n3 appends 4 of term 2 (noop)
 [  222.000] n3 follows n1 (term 2)
-[  224.000] n1 logs match: n2 has up to entry 4
+[  224.000] n1 peer is replicated to: n2 has up to entry 4
 [  224.000] n1 commit index moved to 4
 [  224.000] n1 commit 1 -> 4, applied 1
-[  224.000] n1 logs match: n3 has up to entry 4
+[  224.000] n1 peer is replicated to: n3 has up to entry 4
 [  225.000] n2 commit index moved to 4
 [  225.000] n2 commit 1 -> 4, applied 1
 [  225.000] n3 commit index moved to 4
@@ -170,13 +170,13 @@ run until converged
 [  477.333] n3 appends 7 of term 4 (noop)
 [  477.333] n3 follows n1 (term 4)
 [  479.333] n1 AppendEntries was refused by n2 at entry 6; the logs may agree at entry 5
-[  479.333] n1 logs match: n3 has up to entry 7
+[  479.333] n1 peer is replicated to: n3 has up to entry 7
 [  479.333] n1 commit index moved to 7
 [  479.333] n1 commit 5 -> 7, applied 7
 [  480.333] n2 appends 6 of term 3 (noop)
 [  480.333] n2 appends 7 of term 4 (noop)
 [  480.333] n3 commit index moved to 7
 [  480.333] n3 commit 5 -> 7, applied 7
-[  482.333] n1 logs match: n2 has up to entry 7
+[  482.333] n1 peer is replicated to: n2 has up to entry 7
 [  483.333] n2 commit index moved to 7
 [  483.333] n2 commit 5 -> 7, applied 7

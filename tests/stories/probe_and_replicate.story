@@ -44,20 +44,20 @@ run until converged
 [  106.000] n1 AppendEntries was refused by n5 at entry 20; the logs may agree at entry 18
 [  106.000] n1 AppendEntries was refused by n6 at entry 20; the logs may agree at entry 17
 [  106.000] n1 AppendEntries was refused by n7 at entry 20; the logs may agree at entry 20
-[  107.000] n1 logs match: n4 has up to entry 21
+[  107.000] n1 peer is replicated to: n4 has up to entry 21
 [  110.000] n5 log truncated: entries 19..22 removed
-[  110.000] n1 logs match: n2 has up to entry 21
+[  110.000] n1 peer is replicated to: n2 has up to entry 21
 [  111.000] n6 log truncated: entries 16..17 removed
-[  111.000] n1 logs match: n3 has up to entry 21
+[  111.000] n1 peer is replicated to: n3 has up to entry 21
 [  111.000] n1 commit index moved to 21
 [  112.000] n7 log truncated: entries 14..21 removed
-[  112.000] n1 logs match: n5 has up to entry 21
+[  112.000] n1 peer is replicated to: n5 has up to entry 21
 [  112.000] n2 commit index moved to 21
 [  112.000] n3 commit index moved to 21
 [  112.000] n4 commit index moved to 21
-[  113.000] n1 logs match: n6 has up to entry 21
+[  113.000] n1 peer is replicated to: n6 has up to entry 21
 [  113.000] n5 commit index moved to 21
-[  114.000] n1 logs match: n7 has up to entry 21
+[  114.000] n1 peer is replicated to: n7 has up to entry 21
 [  114.000] n6 commit index moved to 21
 [  115.000] n7 commit index moved to 21
 expect all log=1x13,4,4,5,5,6,6,6,8

@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -69,7 +69,7 @@ run until n2 applied=4
 [  254.333] n3 appends 3 of term 2 (noop)
 [  254.333] n3 commit 1 -> 2, applied 2
 [  254.333] n3 follows n2 (term 2)
-[  256.333] n2 logs match: n3 has up to entry 3
+[  256.333] n2 peer is replicated to: n3 has up to entry 3
 [  256.333] n2 commit index moved to 3
 [  256.333] n2 commit 2 -> 3, applied 3
 [  257.333] n3 commit index moved to 3
@@ -93,7 +93,7 @@ run until converged
 [  264.333] n1 follows n2 (term 2)
 expect all term=2 leader=n2 log=1,1,2,2 commit=4
 run for 300ms
-[  266.333] n2 logs match: n1 has up to entry 4
+[  266.333] n2 peer is replicated to: n1 has up to entry 4
 expect n2 leader term=2
 kill n2,n3
 [  566.333] n2 crashes

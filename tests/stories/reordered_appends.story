@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -69,7 +69,7 @@ run for 3ms
 [  115.000] n2 commit 2 -> 3, applied 3
 [  115.000] n1 gets append_reply from n3: term 1, refuses 2, may agree at 1^1
 [  115.000] n1 AppendEntries was refused by n3 at entry 2; the logs may agree at entry 1
-[  115.000] n1 looks for a matching entry on n3, before entry 2
+[  115.000] n1 peer is probed: n3 from entry 2
 [  115.000] n1 sends append to n3: term 1, 2 after 1^1, commit 3
 [  115.000] n1 held append to n3: term 1, 2 after 1^1, commit 3
 [  116.000] n1 sends append to n3: term 1, 2 after 1^1, commit 3

@@ -13,10 +13,10 @@ start all
 run until converged
 [    2.000] n2 follows n1 (term 6)
 [    3.000] n3 follows n1 (term 6)
-[    3.000] n1 logs match: n2 has up to entry 5
+[    3.000] n1 peer is replicated to: n2 has up to entry 5
 [    3.000] n1 commit index moved to 5
 [    3.000] n1 commit 0 -> 5, applied 0
-[    4.000] n1 logs match: n3 has up to entry 5
+[    4.000] n1 peer is replicated to: n3 has up to entry 5
 [    4.000] n2 commit index moved to 5
 [    4.000] n2 commit 0 -> 5, applied 0
 [    5.000] n3 commit index moved to 5
@@ -36,7 +36,7 @@ run until n2,n3 commit=6
 [  141.333] n2 appends 6 of term 7 (noop)
 [  142.333] n3 appends 6 of term 7 (noop)
 [  142.333] n3 follows n2 (term 7)
-[  144.333] n2 logs match: n3 has up to entry 6
+[  144.333] n2 peer is replicated to: n3 has up to entry 6
 [  144.333] n2 commit index moved to 6
 [  144.333] n2 commit 5 -> 6, applied 6
 [  145.333] n3 commit index moved to 6

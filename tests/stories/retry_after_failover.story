@@ -32,10 +32,10 @@ run for 20ms
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -74,7 +74,7 @@ run for 2ms
 [  271.333] n2 appends 4 of term 2 (command)
 expect n2 log=1,1,2,2
 release n3>n2
-[  272.333] n2 logs match: n3 has up to entry 3
+[  272.333] n2 peer is replicated to: n3 has up to entry 3
 [  272.333] n2 commit index moved to 3
 [  272.333] n2 commit 1 -> 3, applied 3
 run until n2,n3 applied=4
@@ -104,5 +104,5 @@ run until converged
 [  288.333] n1 follows n2 (term 2)
 request n1 c1 1 blue
 run for 3ms
-[  290.333] n2 logs match: n1 has up to entry 4
+[  290.333] n2 peer is replicated to: n1 has up to entry 4
 [  292.333] n1 answers command 1 of c1: ok, 2

@@ -37,7 +37,7 @@ copy n3>n1
 [  106.000] n1 gets append_reply from n3: term 3, refuses 4, may agree at 3^1
 [  106.000] n1 AppendEntries was refused by n3 at entry 4; the logs may agree at entry 3
 run until n3 last=5
-[  107.000] n1 logs match: n2 has up to entry 5
+[  107.000] n1 peer is replicated to: n2 has up to entry 5
 [  107.000] n1 commit index moved to 5
 [  107.000] n1 sends append to n3: term 3, 4 after 1^1, commit 0
 [  108.000] n2 commit index moved to 5
@@ -45,7 +45,7 @@ run until n3 last=5
 [  108.000] n3 log truncated: entries 2..3 removed
 run for 2ms
 deliver n3>n1 2
-[  110.000] n1 logs match: n3 has up to entry 5
+[  110.000] n1 peer is replicated to: n3 has up to entry 5
 run for 1ms
 [  111.000] n3 commit index moved to 5
 expect n1 commit=5

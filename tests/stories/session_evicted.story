@@ -33,10 +33,10 @@ run for 20ms
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -120,10 +120,10 @@ run until converged
 [  162.000] n1 follows n2 (term 2)
 [  162.000] n3 appends 6 of term 2 (noop)
 [  162.000] n3 follows n2 (term 2)
-[  164.000] n2 logs match: n1 has up to entry 6
+[  164.000] n2 peer is replicated to: n1 has up to entry 6
 [  164.000] n2 commit index moved to 6
 [  164.000] n2 commit 5 -> 6, applied 6
-[  164.000] n2 logs match: n3 has up to entry 6
+[  164.000] n2 peer is replicated to: n3 has up to entry 6
 [  165.000] n1 commit index moved to 6
 [  165.000] n1 commit 5 -> 6, applied 6
 [  165.000] n3 commit index moved to 6

@@ -30,10 +30,10 @@ run until n3 commit=1
 [    7.000] n2 follows n1 (term 1)
 [    7.000] n3 appends 1 of term 1 (noop)
 [    7.000] n3 follows n1 (term 1)
-[    9.000] n1 logs match: n2 has up to entry 1
+[    9.000] n1 peer is replicated to: n2 has up to entry 1
 [    9.000] n1 commit index moved to 1
 [    9.000] n1 commit 0 -> 1, applied 1
-[    9.000] n1 logs match: n3 has up to entry 1
+[    9.000] n1 peer is replicated to: n3 has up to entry 1
 [   10.000] n2 commit index moved to 1
 [   10.000] n2 commit 0 -> 1, applied 1
 [   10.000] n3 commit index moved to 1
@@ -59,12 +59,12 @@ run until converged
 [   24.000] n2 snapshot taken up to entry 9; the log begins at entry 9
 [   27.000] n3 append refused: no entry matches entry 11 of n1; the logs may agree at entry 2
 [   28.000] n1 AppendEntries was refused by n3 at entry 11; the logs may agree at entry 2
-[   28.000] n1 looks for a matching entry on n3, before entry 3
+[   28.000] n1 peer is probed: n3 from entry 3
 [   28.000] n1 sends n3 a snapshot, because it no longer has entry 3
 [   33.000] n3 snapshot installed up to entry 9; the log had ended at entry 2
 [   33.000] n3 installs a snapshot of 9^1
-[   38.000] n1 looks for a matching entry on n3, before entry 10
-[   38.000] n1 logs match: n3 has up to entry 9
+[   38.000] n1 peer is probed: n3 from entry 10
+[   38.000] n1 peer is replicated to: n3 has up to entry 9
 [   39.000] n3 commit index moved to 11
 [   39.000] n3 appends 10 of term 1 (command)
 [   39.000] n3 appends 11 of term 1 (command)

@@ -26,9 +26,9 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n3 commit index moved to 1
 kill n3
@@ -66,13 +66,13 @@ run until n3 seen=installing_snapshot
 [  127.000] n3 append refused: no entry matches entry 7 of n1; the logs may agree at entry 1
 [  127.000] n3 follows n1 (term 1)
 [  128.000] n1 AppendEntries was refused by n3 at entry 7; the logs may agree at entry 1
-[  128.000] n1 looks for a matching entry on n3, before entry 2
+[  128.000] n1 peer is probed: n3 from entry 2
 [  128.000] n1 sends n3 a snapshot, because it no longer has entry 2
 run until converged
 [  133.000] n3 snapshot installed up to entry 4; the log had ended at entry 1
 [  133.000] n3 installs a snapshot of 4^1
-[  138.000] n1 looks for a matching entry on n3, before entry 5
-[  138.000] n1 logs match: n3 has up to entry 4
+[  138.000] n1 peer is probed: n3 from entry 5
+[  138.000] n1 peer is replicated to: n3 has up to entry 4
 [  139.000] n3 commit index moved to 7
 [  139.000] n3 appends 5 of term 1 (command)
 [  139.000] n3 appends 6 of term 1 (command)
@@ -117,8 +117,8 @@ run until converged
 [  154.000] n1 follows n3 (term 2)
 [  154.000] n2 appends 9 of term 2 (noop)
 [  154.000] n2 follows n3 (term 2)
-[  156.000] n3 logs match: n1 has up to entry 9
+[  156.000] n3 peer is replicated to: n1 has up to entry 9
 [  156.000] n3 commit index moved to 9
-[  156.000] n3 logs match: n2 has up to entry 9
+[  156.000] n3 peer is replicated to: n2 has up to entry 9
 [  157.000] n1 commit index moved to 9
 [  157.000] n2 commit index moved to 9

@@ -44,7 +44,7 @@ run until converged
 [  107.000] n2 appends 7 of term 2 (noop)
 [  107.000] n2 commit 5 -> 6, applied 0
 [  107.000] n1 impossible message dropped: append_reply from n2
-[  109.000] n1 logs match: n2 has up to entry 7
+[  109.000] n1 peer is replicated to: n2 has up to entry 7
 [  109.000] n1 commit index moved to 7
 [  109.000] n1 commit 6 -> 7, applied 7
 [  110.000] n2 snapshot taken up to entry 6; the log begins at entry 6

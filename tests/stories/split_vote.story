@@ -64,11 +64,11 @@ run until converged
 [  215.000] n3 follows n1 (term 2)
 [  215.000] n4 appends 1 of term 2 (noop)
 [  215.000] n4 follows n1 (term 2)
-[  217.000] n1 logs match: n2 has up to entry 1
-[  217.000] n1 logs match: n3 has up to entry 1
+[  217.000] n1 peer is replicated to: n2 has up to entry 1
+[  217.000] n1 peer is replicated to: n3 has up to entry 1
 [  217.000] n1 commit index moved to 1
 [  217.000] n1 commit 0 -> 1, applied 1
-[  217.000] n1 logs match: n4 has up to entry 1
+[  217.000] n1 peer is replicated to: n4 has up to entry 1
 [  218.000] n2 commit index moved to 1
 [  218.000] n2 commit 0 -> 1, applied 1
 [  218.000] n3 commit index moved to 1

@@ -39,7 +39,7 @@ run until converged
 [  156.000] n2 AppendEntries was refused by n1 at entry 1; the logs may agree at entry 0
 [  158.000] n1 appends 1 of term 1 (noop)
 [  158.000] n1 appends 2 of term 1001 (noop)
-[  160.000] n2 logs match: n1 has up to entry 2
+[  160.000] n2 peer is replicated to: n1 has up to entry 2
 [  160.000] n2 commit index moved to 2
 [  160.000] n2 commit 0 -> 2, applied 0
 [  161.000] n1 commit index moved to 2

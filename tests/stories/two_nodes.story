@@ -18,7 +18,7 @@ run until converged
 [  106.000] n1 appends 1 of term 1 (noop)
 [  107.000] n2 appends 1 of term 1 (noop)
 [  107.000] n2 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
 [  110.000] n2 commit index moved to 1
@@ -28,7 +28,7 @@ kill n2
 propose n1 a
 [  110.000] n1 appends 2 of term 1 (command)
 run until n1 follower within=1s
-[  136.000] n1 looks for a matching entry on n2, before entry 2
+[  136.000] n1 peer is probed: n2 from entry 2
 [  216.000] n1 stepped down: no quorum heard
 [  216.000] n1 leader -> follower (term 1)
 [  216.000] n1 answers: unknown
@@ -64,7 +64,7 @@ run until converged
 [  725.000] n2 appends 2 of term 1 (command)
 [  725.000] n2 appends 3 of term 2 (noop)
 [  725.000] n2 commit 0 -> 1, applied 0
-[  727.000] n1 logs match: n2 has up to entry 3
+[  727.000] n1 peer is replicated to: n2 has up to entry 3
 [  727.000] n1 commit index moved to 3
 [  727.000] n1 commit 1 -> 3, applied 3
 [  728.000] n2 commit index moved to 3

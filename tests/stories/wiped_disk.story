@@ -27,10 +27,10 @@ run until converged
 [  107.000] n2 follows n1 (term 1)
 [  107.000] n3 appends 1 of term 1 (noop)
 [  107.000] n3 follows n1 (term 1)
-[  109.000] n1 logs match: n2 has up to entry 1
+[  109.000] n1 peer is replicated to: n2 has up to entry 1
 [  109.000] n1 commit index moved to 1
 [  109.000] n1 commit 0 -> 1, applied 1
-[  109.000] n1 logs match: n3 has up to entry 1
+[  109.000] n1 peer is replicated to: n3 has up to entry 1
 [  110.000] n2 commit index moved to 1
 [  110.000] n2 commit 0 -> 1, applied 1
 [  110.000] n3 commit index moved to 1
@@ -50,7 +50,7 @@ start n3
 [  130.000] n3 restarts
 expect n3 log=1
 run until converged
-[  136.000] n1 looks for a matching entry on n3, before entry 2
+[  136.000] n1 peer is probed: n3 from entry 2
 [  137.000] n3 commit index moved to 2
 [  137.000] n3 appends 2 of term 1 (command)
 [  137.000] n3 commit 0 -> 2, applied 0
@@ -62,12 +62,12 @@ start n3
 [  139.000] n3 restarts
 expect n3 term=0 log=
 run until converged
-[  139.000] n1 logs match: n3 has up to entry 2
+[  139.000] n1 peer is replicated to: n3 has up to entry 2
 [  140.000] n3 higher term seen from n1 -> term 1
 [  140.000] n3 append refused: no entry matches entry 2 of n1; the logs may agree at entry 0
 [  140.000] n3 follows n1 (term 1)
 [  142.000] n1 peer has lost entries: n3 had up to entry 2 -> 0
-[  142.000] n1 looks for a matching entry on n3, before entry 1
+[  142.000] n1 peer is probed: n3 from entry 1
 [  143.000] n3 commit index moved to 2
 [  143.000] n3 appends 1 of term 1 (noop)
 [  143.000] n3 appends 2 of term 1 (command)
