@@ -3,6 +3,7 @@
 # The cost of --disk-faults: writes a second of three nodes with four clients. Runs with and without the option take
 # turns, PAIRS (5) times for 3 seconds each.
 set -euo pipefail
+shopt -s inherit_errexit # A run that fails must not count as a rate of 0.
 
 # rate OPTION..: the rate of a new cluster.
 rate() {
