@@ -78,7 +78,8 @@ type_commands() {
 # A filter: reduces lines to their form. A run of numbers, nodes, times, roles and other values becomes one #.
 reduce_to_form() {
   local values='[Ll]eader|LEADER|follower|candidate|pre.vote|stale|up|down|paused|healthy|degraded|synced|committed|prepared|sent_[a-z]+|m?s'
-  sed -E 's/[][{}(),;:"]/ /g; s/[^ ]*[0-9][^ ]*/#/g; s/\b('"$values"')\b/#/g; s/ [A-Z]?[-=^~_.] / # /g; s/ -$/ #/
+  local delays='(;|,| and) [0-9]+ (split vote|(other )?failed election)s?' # Any failover can have them by chance.
+  sed -E "s/$delays//g"'; s/[][{}(),;:"]/ /g; s/[^ ]*[0-9][^ ]*/#/g; s/\b('"$values"')\b/#/g; s/ [A-Z]?[-=^~_.] / # /g; s/ -$/ #/
     s/([a-z])s\b/\1/g; s/ +/ /g; s/#( ?#)+/#/g; s/^ | $//g'
 }
 

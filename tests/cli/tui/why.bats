@@ -76,8 +76,11 @@ END
   "$raftctl" wait --after 0 'event stopped campaigning' converged --timeout 60
 
   "$raftctl" rate 0.05
+
+  # Events still shows the refusals that n1 got after the partition, which were for an earlier term.
+  term=$("$raftctl" status leader -o term)
   "$raftctl" campaign follower
-  screen_until 'refuses n[1-3].s pre-vote for term [0-9]+: it '
+  screen_until "refuses n[1-3].s pre-vote for term $((term + 1)): it "
   screen_keys e
   screen_until 'no: it is a leader itself'
   screen_keys Escape
