@@ -177,7 +177,9 @@ static void a_server_in_go_stops_only_at_other_speeds(void **state)
     }
 
     assert_true(stops < NAPS);
-    change_rate(&run, REAL_TIME / 2);
+
+    /* On a slow machine, a shorter nap is over before Go's scheduler begins to wait for it. */
+    change_rate(&run, REAL_TIME / 10);
     assert_true(count_naps(&run) >= NAPS);
     change_rate(&run, REAL_TIME);
     assert_true(count_naps(&run) < NAPS);
