@@ -4,6 +4,7 @@
 #include "scripts/open_outage.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -13,6 +14,7 @@
 #include "view/idle_faults.h"
 
 enum { SETTLE_MS = 5000 };
+enum { FAULT_TIMEOUTS = 3 };    /* election timeouts in which a link fault shows its effect */
 enum { RECHECK_NS = 10000000 }; /* A commit does not ring the bell. */
 
 struct outage_watch {
@@ -20,7 +22,7 @@ struct outage_watch {
     struct raft_condition condition; /* a copy, with the newest figures */
     struct metering metering;
     struct raft_idle_faults idle;
-    raft_index first_commit; /* the commit index when the condition was accepted */
+    raft_index first_last; /* the end of the leader's log when the condition was accepted */
 };
 
 /* Would the condition still be true if the longest outage grew to this length? */
@@ -61,12 +63,50 @@ static bool lacks_leader(const struct outage_watch *watch)
     return watch->condition.figures.awaits_successor || !raft_reach_can_elect(&reach);
 }
 
+/* A slow link leaves the majority connected, but the leader no longer hears from it in time. */
+static bool has_lost_contact(const struct raft_view *view)
+{
+    return view->leader == 0 && !view->frozen && (view->unknown & RAFT_KNOWN_LEADER) == 0;
+}
+
+static raft_index find_last(const struct raft_view *view)
+{
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    if (leader == NULL || !raft_view_knows(leader, RAFT_KNOWN_LOG)) {
+        return view->commit;
+    }
+    return MAX(leader->node.last, view->commit);
+}
+
+/* An older entry proves nothing, because it may have been replicated just before a fault. */
+static bool has_new_commit(const struct outage_watch *watch)
+{
+    return watch->call->view->commit > watch->first_last;
+}
+
+/* Delay or loss that began a moment ago may yet stop the cluster. */
+static bool has_young_link_fault(const struct outage_watch *watch)
+{
+    const struct raft_view *view = watch->call->view;
+    if (has_new_commit(watch)) {
+        return false;
+    }
+
+    for (uint64_t left = view->faults.shaping; left != 0; left &= left - 1) {
+        const struct raft_fault *fault = &view->faults.list[__builtin_ctzll(left)];
+        if (view->now < fault->made + FAULT_TIMEOUTS * view->cluster.election_timeout) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A leader reports a stall only after a second, so an uncommitted entry may be the start of one. */
 static bool has_waiting_write(const struct outage_watch *watch)
 {
     const struct raft_view *view = watch->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL || view->frozen || view->commit > watch->first_commit) {
+    if (leader == NULL || view->frozen || has_new_commit(watch)) {
         return false;
     }
 
@@ -77,8 +117,8 @@ static bool has_waiting_write(const struct outage_watch *watch)
 static bool is_outage_open(const struct outage_watch *watch)
 {
     const struct raft_outage_list list = list_outages(watch);
-    return lacks_leader(watch) || raft_outage_find_present(&list) != NULL ||
-           has_waiting_write(watch);
+    return lacks_leader(watch) || has_lost_contact(watch->call->view) ||
+           raft_outage_find_present(&list) != NULL || has_waiting_write(watch);
 }
 
 static bool is_exceeded(const struct outage_watch *watch)
@@ -91,7 +131,7 @@ static bool may_settle(const struct outage_watch *watch)
     if (watch->call->view->frozen || lacks_leader(watch) || is_exceeded(watch)) {
         return false;
     }
-    return is_outage_open(watch) || watch->idle.active_disk != 0;
+    return is_outage_open(watch) || has_young_link_fault(watch) || watch->idle.active_disk != 0;
 }
 
 /* Returns the id of a disk fault that no write has met; 0 = there is none. */
@@ -132,7 +172,7 @@ void open_outage_warn(struct call *call, const struct raft_condition *condition)
 
     watch.call = call;
     watch.condition = *condition;
-    watch.first_commit = call->view->commit;
+    watch.first_last = find_last(call->view);
     measure(&watch);
 
     uint64_t end_ms = raft_clock_ms() + SETTLE_MS;

@@ -39,6 +39,17 @@ refute_warning() {
   refute_warning 'outage<1h' no-leader
 }
 
+# No link is cut, so only time shows that the nodes have lost contact.
+@test "outage: a bound warns right after a delay that stops the cluster, but not after a harmless one" {
+  cluster_up 3
+  raftctl link all delay=1ms
+  raftctl put a 1
+  refute_warning 'outage<1h'
+
+  raftctl link all delay=50s
+  assert_warning 'still open' 'outage<1h'
+}
+
 @test "outage: a bound warns if nothing wrote during a disk fault" {
   cluster_up 1 --disk-faults
   raftctl disk n1 delay=1ms
