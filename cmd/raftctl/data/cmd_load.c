@@ -33,8 +33,8 @@ const struct command command_load = {
     .usage = "",
     .details = "Writes continuously until you press Ctrl-C, `--for` expires or the cluster\n"
                "stops. Depending on the app, it writes the key `load`, credits 1, or enqueues\n"
-               "and dequeues a message on the topic `load`. Embedded nodes without a `put` step\n"
-               "get the command of `up --write`.\n"
+               "and dequeues a message on the topic `load`. For embedded nodes, it runs the\n"
+               "`put` step of the cluster file, or sends the command given to `up --write`.\n"
                "\n"
                "`load` sends one write at a time, with a timeout of 2 s, and warns if it cannot\n"
                "reach the requested rate. For concurrent writes, use `bench --rate`.\n"

@@ -139,7 +139,7 @@ static const char sim_details[] =
     "shrinks the failure to a few steps, and saves them as `NAME.story` and\n"
     "`NAME.html`. See `raftctl help own-nodes` and `raftctl help servers`. By\n"
     "default, it tests the program of the cluster that `-c` or `./raftctl.yaml`\n"
-    "names, or otherwise the built-in Raft.\n"
+    "names, or otherwise the built-in Raft. It ignores `RAFTCTL_CLUSTER` and `use`.\n"
     "\n"
     "Built-in nodes get faults for two thirds of the run, and must then recover.\n"
     "`--for` tries one seed after another. A failed run saves its random decisions as\n"
