@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "record/report.h"
+#include "shm/event_fields.h"
 
 enum { COMMITS_MAX = 32768 }; /* points on a page; a longer run gets only every n-th */
 
@@ -47,10 +48,8 @@ static void track_freezes(struct report *report, const struct raft_shm_event *ev
     bool is_freeze = event->type == RAFT_SHM_EVENT_FREEZE;
     bool freezes_all =
         is_freeze && event->freeze.state == RAFT_SHM_FROZEN && event->freeze.slots == 0;
-    bool hits_breakpoint =
-        event->data.change == RAFT_SHM_CHANGE_HIT && event->data.action == RAFT_BREAK_FREEZE;
 
-    if (freezes_all || hits_breakpoint) {
+    if (freezes_all || raft_shm_is_freezing_hit(event)) {
         set_frozen(report, true);
     } else if (is_freeze && event->freeze.state == RAFT_SHM_THAWED) {
         set_frozen(report, false);

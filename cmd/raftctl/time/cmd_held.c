@@ -238,7 +238,7 @@ static void add_node(struct table *table, raft_id id, const struct raft_json *he
                   raft_plural((uint64_t)delayed));
     }
 
-    add_count(table, id, raft_json_integer(held, "writes", 0), "finished write");
+    add_count(table, id, raft_json_integer(held, "writes", 0), "finished disk operation");
     int64_t listed = add_http(table, id, held);
     add_count(table, id, raft_json_integer(held, "requests", 0) - listed, "request");
     add_count(table, id, raft_json_integer(held, "lost", 0), "lost message");

@@ -255,7 +255,7 @@ static int step_all(struct call *call, const struct raft_target *nodes)
  * or sent. Any other step that changes nothing is "idle", unless its input is from a client. */
 struct step_counts {
     uint64_t steps;
-    uint64_t idle;   /* since the last change */
+    uint64_t idle;   /* since the last change or disk operation */
     uint64_t silent; /* that wait for print_silent_steps() */
 };
 
@@ -269,7 +269,9 @@ static void step_and_count(struct call *call, const struct raft_target *nodes,
         choice.next.kind == RAFT_GATE_TIMER && !has_changed && !has_items(answer, "sent");
 
     counts->steps++;
-    if (has_changed) {
+
+    /* The transfer of a snapshot changes no state until it ends, but it reads from a disk. */
+    if (has_changed || choice.next.kind == RAFT_GATE_OUTCOME) {
         counts->idle = 0;
     } else if (!is_silent && !choice.is_client) {
         counts->idle++;

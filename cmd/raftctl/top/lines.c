@@ -149,7 +149,7 @@ static void write_failover(const struct top_model *model, char *text, size_t byt
         last->new_leader.id == model->view.leader) {
         char time[TOP_WORDS_TIME];
         snprintf(text, bytes, "%s %s",
-                 last->cause == RAFT_FAILOVER_TRANSFER ? "transfer" : "failover",
+                 last->cause == RAFT_FAILOVER_TRANSFER ? "handover" : "failover",
                  top_words_failover(model, last->duration_us,
                                     last->timing == RAFT_FAILOVER_APPROXIMATE, time));
     }

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "shm/event_fields.h"
 #include "top/frame.h"
 
 void top_model_init(struct top_model *model, const char *name, bool readonly)
@@ -65,6 +66,9 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     /* Only a freeze of the whole cluster stops its time. Such an event names no slots. */
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
         track_freeze(model, event->freeze.state != RAFT_SHM_THAWED, event->real);
+    }
+    if (raft_shm_is_freezing_hit(event)) {
+        track_freeze(model, true, event->real);
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) { /* session.c needs its id. */
         model->healed_id = event->data.change == RAFT_SHM_CHANGE_HEALED ? event->fault.id : 0;

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "recording/internal.h"
+#include "shm/event_fields.h"
 
 void raft_recording_clock(struct raft_recording *recording, raft_id id, int64_t jump,
                           uint32_t rate_permille, uint64_t time)
@@ -136,7 +137,7 @@ void raft_recording_time_event(struct raft_recording *recording, const struct ra
     bool is_hit = event->data.change == RAFT_SHM_CHANGE_HIT;
     if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.state != RAFT_SHM_OVERFLOW) {
         record_freeze(recording, event);
-    } else if (is_hit && event->data.action == RAFT_BREAK_FREEZE) {
+    } else if (raft_shm_is_freezing_hit(event)) {
         record_freeze_hit(recording, event);
     } else if (is_hit && event->data.action == RAFT_BREAK_DROP) {
         record_drop_hit(recording, event);

@@ -290,16 +290,37 @@ static uint32_t count_in_flight(const struct raft_view *view,
 static bool explain_old_log(const struct present *present, const struct raft_candidacy *candidacy,
                             struct raft_reason *reason)
 {
+    const struct raft_answered *first = NULL;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         const struct raft_answered *answer = &candidacy->answers[i];
-        if (answer->has_reason && answer->reason == RAFT_VOTE_REASON_LOG) {
-            char why[RAFT_REASONS_TEXT];
-            raft_reasons_refusal(present->elections, candidacy, answer, why, sizeof why);
-            MORE("n%u refuses: %s.", answer->voter, why);
-            return true;
+        if (!answer->has_reason || answer->reason != RAFT_VOTE_REASON_LOG) {
+            continue;
+        }
+
+        /* A voter may have refused both the pre-vote and the vote. */
+        if (answer !=
+            raft_elections_answer(candidacy, answer->voter, !candidacy->has_requested_votes)) {
+            continue;
+        }
+
+        if (count++ == 0) {
+            first = answer;
         }
     }
-    return false;
+
+    if (first == NULL) {
+        return false;
+    }
+
+    char why[RAFT_REASONS_TEXT];
+    raft_reasons_refusal(present->elections, candidacy, first, why, sizeof why);
+    if (count == 1) {
+        MORE("n%u refuses: %s.", first->voter, why);
+    } else {
+        MORE("%u voters refuse, such as n%u: %s.", count, first->voter, why);
+    }
+    return true;
 }
 
 static void write_candidate(const struct present *present, const struct raft_candidacy *candidacy,

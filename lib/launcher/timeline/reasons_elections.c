@@ -203,7 +203,9 @@ void raft_reasons_former(const struct raft_candidacy *candidacy, char *text, siz
     if (former->id == 0) {
         (void)snprintf(text, bytes, "No earlier leader was recorded.");
     } else if (former->ending.kind == RAFT_ENDING_NONE) {
-        (void)snprintf(text, bytes, "n%u was still seen as the leader of term %" PRIu64 ".",
+        (void)snprintf(text, bytes,
+                       "When this election began, n%u was still seen as the leader of term %" PRIu64
+                       ".",
                        former->id, former->term);
     } else {
         (void)snprintf(text, bytes, "n%u had led term %" PRIu64 ". End of its leadership: %s.",

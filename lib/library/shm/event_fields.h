@@ -20,6 +20,12 @@ static inline bool raft_shm_is_own_act(const struct raft_shm_event *event)
     return event->type <= RAFT_SHM_EVENT_TRACE;
 }
 
+/* A breakpoint freezes the whole cluster without an event FREEZE. */
+static inline bool raft_shm_is_freezing_hit(const struct raft_shm_event *event)
+{
+    return event->data.change == RAFT_SHM_CHANGE_HIT && event->data.action == RAFT_BREAK_FREEZE;
+}
+
 /* PROCESS */
 static inline bool raft_shm_has_ended(const struct raft_shm_event *event)
 {

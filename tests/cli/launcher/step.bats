@@ -57,6 +57,21 @@ teardown() { cluster_down; }
   assert_output --partial "raftctl help wait lists the conditions"
 }
 
+@test "step --until continues through the transfer of a snapshot" {
+  cluster_up 3
+  raftctl kill n3
+  wait_for leader
+  head -c 30000 /dev/urandom | base64 -w 0 | raftctl put large -
+  raftctl snapshot leader --keep 0
+  raftctl break add snapshot --node n3 --once
+  raftctl start n3
+  wait_for break frozen
+
+  run -0 raftctl held
+  refute_output --partial 'finished write'
+  run -0 raftctl step --until 'last n3>=2'
+}
+
 @test "step of one node, of several steps, and as JSON" {
   raftctl up 3 --frozen -d
   run -0 raftctl step n2

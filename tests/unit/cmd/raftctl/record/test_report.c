@@ -294,7 +294,8 @@ static void a_candidacy_names_its_trigger(void **state)
     TRACE(3020, 4, WON, .trace.peer = 2); /* It acts as a leader, and its election was not seen. */
     save(4000);
     expect("elections/1/candidates/0/why elections/1/candidates/0/former",
-           "'n6 asked it to take over','n6 was still seen as the leader of term 1.'");
+           "'n6 asked it to take over',"
+           "'When this election began, n6 was still seen as the leader of term 1.'");
     expect("elections/2/candidates/0/why elections/2/candidates/0/timer "
            "elections/2/candidates/0/ending",
            "'a command told it to',null,'it tried again in a later term'");

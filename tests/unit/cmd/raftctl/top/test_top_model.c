@@ -150,6 +150,20 @@ static void test_freeze_ends_with_its_cluster(void **state)
     assert_int_equal(tf_model.timeline.end, TF_NOW + TF_SECOND);
 }
 
+static void test_breakpoint_stops_the_time_of_the_panes(void **state)
+{
+    (void)state;
+    const struct raft_shm_event hit = {
+        .seq = 900,
+        .type = RAFT_SHM_EVENT_BREAK,
+        .real = TF_NOW,
+        .data = {.change = RAFT_SHM_CHANGE_HIT, .action = RAFT_BREAK_FREEZE}};
+    tf_begin(3);
+    top_model_event(&tf_model, &hit);
+    top_model_tick(&tf_model, TF_NOW + 2 * TF_SECOND);
+    assert_int_equal(tf_model.timeline.end, TF_NOW);
+}
+
 static void test_rates(void **state)
 {
     (void)state;
@@ -396,6 +410,7 @@ int main(void)
         cmocka_unit_test(test_role_of_a_start_is_not_assumed),
         cmocka_unit_test(test_rates),
         cmocka_unit_test(test_freeze_ends_with_its_cluster),
+        cmocka_unit_test(test_breakpoint_stops_the_time_of_the_panes),
         cmocka_unit_test(test_words),
         cmocka_unit_test(test_messages),
         cmocka_unit_test(test_faults),
