@@ -112,12 +112,14 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
 
     /* The latency counts from the time at which the request was due, so it includes any wait for a
      * free client. */
-    uint64_t us = workload_now_us() - due_us;
+    uint64_t now = workload_now_us();
+    uint64_t us = now - due_us;
     bool is_done = answer.outcome == RAFT_CLIENT_OK;
 
     pthread_mutex_lock(&bench->lock);
     if (is_done) {
         latency_add(&bench->stats.latencies[kind], us);
+        bench->stats.last_success_us = MAX(bench->stats.last_success_us, now);
     } else {
         bench->stats.failed++;
         ask_describe_failure(&answer, bench->stats.why);

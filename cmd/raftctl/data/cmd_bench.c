@@ -384,12 +384,15 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
     close(signals);
     (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
 
-    uint64_t elapsed_us = workload_now_us() - bench_begin_us(bench);
-    result.seconds = (double)elapsed_us / US_PER_S;
+    uint64_t stop_us = workload_now_us();
     result.unsent = bench_stop(bench);
     result.outstanding = bench_outstanding(bench);
     bench_take(bench, &stats);
     add_stats(&result.stats, &stats);
+
+    /* Requests that succeed after the stop are counted, so their time must count too. */
+    uint64_t end_us = MAX(stop_us, stats.last_success_us);
+    result.seconds = (double)(end_us - bench_begin_us(bench)) / US_PER_S;
 
     if (result.is_reader_gone) {
         return EXIT_DONE;

@@ -68,6 +68,13 @@ ended_with() {
   assert_output --partial "due but not sent, because no client was free: raise --clients or lower --rate"
 }
 
+@test "bench counts the time of the requests that end after --for" {
+  cluster_up 3 --timing 3000
+  raftctl link all delay=600ms
+  bench --clients 1
+  holds "w['max_ms'] >= 1200 and w['rate'] <= 1 / 1.2"
+}
+
 @test "bench --rate adds outstanding requests on slow links, unless their number is given" {
   cluster_up 3 --timing 3000
   raftctl link all delay=250ms
