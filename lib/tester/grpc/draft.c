@@ -424,18 +424,26 @@ static void choose_step(const struct raft_proto *proto, bool has_port2, bool is_
                         struct raft_grpc_draft *draft)
 {
     size_t best_rank = SIZE_MAX;
+    bool is_best_served = true; /* so that a method without a rank never wins a tie */
     const struct raft_proto_method *method = NULL;
     for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
         size_t rank = rank_method(method, is_put);
-        if (rank >= best_rank) {
+        if (rank > best_rank) {
+            continue;
+        }
+
+        /* The nodes certainly serve Raft's own service. Another one may belong to a front end. */
+        bool is_served = shares_service_with_raft(proto, method);
+        if (rank == best_rank && (is_best_served || !is_served)) {
             continue;
         }
 
         char text[sizeof draft->put] = "";
-        bool has_own_port = has_port2 && !shares_service_with_raft(proto, method);
+        bool has_own_port = has_port2 && !is_served;
         if (write_step(method, has_own_port ? "{port2}" : "{port}", is_put, text, sizeof text)) {
             memcpy(is_put ? draft->put : draft->get, text, sizeof text);
             best_rank = rank;
+            is_best_served = is_served;
         }
     }
 }

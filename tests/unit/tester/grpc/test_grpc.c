@@ -216,6 +216,22 @@ static void a_draft_follows_the_names_of_the_file(void **state)
     }
 }
 
+static void a_draft_prefers_the_service_of_raft_to_a_front_end(void **state)
+{
+    (void)state;
+    struct raft_proto *proto =
+        raft_proto_parse("service Front { rpc Put(M) returns (M); rpc Get(M) returns (M); }"
+                         "service Node { rpc Put(M) returns (M); rpc Get(M) returns (M);"
+                         "rpc RequestVote(M) returns (M); }"
+                         "message M { string key = 1; string value = 2; }");
+    struct raft_grpc_draft draft;
+    raft_grpc_draft(proto, false, &draft);
+
+    expect_part(draft.put, "/Node/Put");
+    expect_part(draft.get, "/Node/Get");
+    raft_proto_free(&proto);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +240,7 @@ int main(void)
         cmocka_unit_test(concatenated_files_keep_their_packages),
         cmocka_unit_test(only_one_message_with_the_status_ok_is_a_success),
         cmocka_unit_test(a_draft_follows_the_names_of_the_file),
+        cmocka_unit_test(a_draft_prefers_the_service_of_raft_to_a_front_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
