@@ -260,9 +260,10 @@ static void note_cut_off(struct sim_search *search, const struct workers *worker
     if (workers->played[0] == 0) {
         search->lacks_first_seed = true;
         search->worst = (struct sim_run){.seed = workers->first, .verdict = SIM_CUT};
-        append(search->worst.text, sizeof search->worst.text,
-               "no verdict: the first seed did not finish within --for plus %g s",
-               find_grace(search));
+        append(
+            search->worst.text, sizeof search->worst.text,
+            "no verdict: the first seed did not finish within --for plus %g s; use a longer --for",
+            find_grace(search));
     }
 }
 

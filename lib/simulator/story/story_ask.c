@@ -312,7 +312,8 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
                           "%u (value %" PRIu64 ") at %" PRIu64
                           " ms; then n%u answered a read with %s at %" PRIu64 " ms",
                           write->node, read->key, write->value, write->ms, read->process->id,
-                          read->result, read->answered / 1000);
+                          read->result[0] != '\0' ? read->result : "an empty value",
+                          read->answered / 1000);
         }
     }
 }
