@@ -61,7 +61,7 @@ teardown() { cluster_down; }
   cluster_up 3
   raftctl kill n3
   wait_for leader
-  head -c 30000 /dev/urandom | base64 -w 0 | raftctl put large -
+  head -c 60000 /dev/urandom | base64 -w 0 | raftctl put large -
   raftctl snapshot leader --keep 0
   raftctl break add snapshot --node n3 --once
   raftctl start n3
@@ -177,4 +177,21 @@ END
   assert_output --regexp '^n3 lost PreVote from n1'
   run -0 raftctl held deliver n1
   assert_equal "$(grep -c "sends PreVote to n2" <<< "$output")" 1
+}
+
+@test "status counts the voters that refuse a candidate with an old log" {
+  cluster_up 3 --paper
+  keep_leader
+  stale=$(followers | xargs -n 1 | head -n 1)
+  raftctl kill "$stale"
+  must_put colour blue
+  raftctl freeze
+  raftctl step --all
+  raftctl start "$stale"
+  raftctl held drop all
+  raftctl campaign "$stale"
+  raftctl step --all
+
+  run -1 raftctl status
+  assert_output --regexp "2 voters refuse, such as n[1-3]: $stale's log ends"
 }
