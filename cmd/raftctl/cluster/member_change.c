@@ -265,6 +265,19 @@ static raft_index find_match(const struct raft_view *view, raft_id id)
     return 0;
 }
 
+static int report_lag(struct call *call, raft_id id, raft_index goal)
+{
+    const struct raft_view_node *node = raft_view_find(call->view, id);
+    if (node != NULL && node->process == RAFT_SHM_PROCESS_DOWN) {
+        return complain(call, EXIT_TIMEOUT,
+                        "n%u has not caught up, because it is down; see raftctl logs n%u", id, id);
+    }
+
+    return complain(call, EXIT_TIMEOUT,
+                    "n%u has not caught up: it has %" PRIu64 " of %" PRIu64 " entries", id,
+                    find_match(call->view, id), goal);
+}
+
 int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline)
 {
     call_refresh(call);
@@ -275,9 +288,7 @@ int member_await_catch_up(struct call *call, raft_id id, uint64_t deadline)
         uint32_t bell = raft_shm_bell(call->shm);
 
         if (raft_clock_ns() >= deadline) {
-            return complain(call, EXIT_TIMEOUT,
-                            "n%u has not caught up: it has %" PRIu64 " of %" PRIu64 " entries", id,
-                            find_match(call->view, id), goal);
+            return report_lag(call, id, goal);
         }
 
         wait_for_event(call, bell, deadline);

@@ -15,8 +15,9 @@
  * Under `raftctl up --embedded`, the first node of the program takes its id, members, directory,
  * timing, transport, key and HTTP address from raftctl instead of from its configuration.
  *
- * The app's functions, changed, failed and log run on a thread of the node, and must not block. All
- * functions below may be called from any thread until raftctl_close, but not from log.
+ * The app's functions, changed, failed and log run on a thread of the node, and must not block.
+ * During raftctl_open they run on the caller's thread, so the app's state cannot be thread-local.
+ * All functions below may be called from any thread until raftctl_close, but not from log.
  *
  * Programs that were built with this header run with later libraries of the same soname: structs
  * begin with their size and grow only at the end, and 0 is the default of every field.
@@ -143,7 +144,7 @@ struct raftctl_config {
                     uint32_t id);
 
     /* 1: the callbacks may run on any thread, still one at a time. This makes writes faster. Leave
-     * it 0 if they use thread-local state, or a library that is bound to one thread. */
+     * it 0 if they must stay on one thread once raftctl_open has returned. */
     uint32_t any_thread;
     uint32_t reserved2; /* must be 0 */
 };

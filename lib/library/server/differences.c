@@ -223,8 +223,8 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
     /* Programs commonly give raftctl_open 256 bytes for this message. */
     raft_text_format(message, message_bytes,
                      "restore did not rebuild the state that snapshot saved at entry %" PRIu64
-                     ". Fix restore, or fix snapshot and replace this node. If digest has changed, "
-                     "first run a version where it returns 0, which also accepts a state with "
+                     ". Fix them, but copy your data from a running node before it restarts. If "
+                     "digest has changed, first run a version where it returns 0, which accepts "
                      "missing data",
                      index);
 

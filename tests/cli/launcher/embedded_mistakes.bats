@@ -26,7 +26,7 @@ has_event() { [[ $(raftctl events) == *"$1"* ]]; }
   raftctl call 'put colour green'
   raftctl snapshot n1
   run -1 raftctl restart n1
-  assert_output --regexp 'restore.*snapshot.*replace this node.*returns 0.*missing data'
+  assert_output --regexp 'restore.*snapshot.*copy your data.*returns 0.*missing data'
   run -10 raftctl check
   assert_output --partial 'omits a field'
   run -1 raftctl start n1

@@ -48,6 +48,10 @@ static void each_change_of_members_has_its_steps(void **state)
     ANSWERS("!" REFUSAL("already"));
     expect(124, "member replace n3",
            "n5 has not caught up: it has 9 of 10 entries\nn5 was started");
+
+    fixture_service(&fixture, 5, RAFT_SHM_PROCESS_DOWN, 0);
+    ANSWERS("!" REFUSAL("already"));
+    expect(124, "member replace n3", "has not caught up, because it is down");
 }
 
 static void a_change_is_unknown_only_if_a_leader_may_have_it(void **state)
