@@ -37,6 +37,10 @@ check_correct() {
   seeds=${SEEDS:-$seeds}
   ((seeds >= repeats)) || repeats=$seeds
 
+  # Python lists the directory of its script, so a new file there moves all later allocations.
+  # gRPC orders some of its work by address, and would then send other bytes.
+  touch output first second
+
   run_seeds "$seeds" first || fail "sockets: $1 is accused, or cannot run"
   echo "$1: $(grep '^No finding' output)"
 
