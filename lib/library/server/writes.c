@@ -25,7 +25,7 @@ void raft_writes_start(struct raft_server *server)
     server->writes.stand_in = raft_stand_in_create(server->loop, patience_us * 1000);
 }
 
-static bool may_keep(struct raft_server *server)
+bool raft_writes_may_keep(struct raft_server *server)
 {
     const struct raft_server_writes *writes = &server->writes;
     if (writes->stand_in == NULL || raft_stand_in_is_caller() || server->stopping) {
@@ -56,7 +56,7 @@ bool raft_writes_end_reading(struct raft_server *server)
         return false;
     }
 
-    if (may_keep(server)) {
+    if (raft_writes_may_keep(server)) {
         return true;
     }
 
@@ -78,7 +78,7 @@ static void release(struct raft_server *server)
 
 bool raft_writes_end_turn(struct raft_server *server)
 {
-    if (!may_keep(server)) {
+    if (!raft_writes_may_keep(server)) {
         release(server);
         return false;
     }

@@ -40,6 +40,9 @@ bool raft_writes_end_reading(struct raft_server *server);
 /* Returns whether the node must postpone applying. */
 bool raft_writes_are_urgent(const struct raft_server *server);
 
+/* Returns whether there are writes that the loop's thread would keep if the turn ended here. */
+bool raft_writes_may_keep(struct raft_server *server);
+
 /* Returns true if the writes are kept: the loop will pause, and a turn will follow. */
 bool raft_writes_end_turn(struct raft_server *server);
 
