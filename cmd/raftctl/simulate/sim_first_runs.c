@@ -80,14 +80,15 @@ static const char *find_missing_step(const struct sim_search *search, const stru
                                 "send append_entries, with its term";
 }
 
-/* Does a story that has failed hold with more processors and the real /proc and /sys? */
-static bool holds_without_limits(struct sim_search *search, const char *story)
+/* Plays a story with more processors and the real /proc and /sys. The verdict is SIM_FAILED if it
+ * was not played. */
+static struct sim_run play_without_limits(struct sim_search *search, const char *story)
 {
     struct raft_guest *limited_guest = search->guest;
     struct raft_virtual_end end;
     struct sim_run run = {.verdict = SIM_FAILED};
     if (options_given(&search->call->options, "lab")) {
-        return false; /* A lab needs neither, and Go is slow here with several processors. */
+        return run; /* A lab needs neither, and Go is slow here with several processors. */
     }
 
     raft_virtual_lift_limits(search->program, true);
@@ -99,7 +100,32 @@ static bool holds_without_limits(struct sim_search *search, const char *story)
     raft_guest_close(&search->guest);
     raft_virtual_lift_limits(search->program, false);
     search->guest = limited_guest;
-    return run.verdict == SIM_HELD;
+    return run;
+}
+
+/* Replaces the explanation of a failed run if a run without the limits of virtual time disproves
+ * it. */
+static void check_limits(struct sim_search *search, const char *story, struct sim_run *run)
+{
+    /* A server that stalls even with the real /proc and /sys did not stall for lack of a file. */
+    if (run->blames_denial && search->server != NULL) {
+        search->is_examined = true; /* for excuse_server() */
+        const struct sim_run unlimited = play_without_limits(search, story);
+        search->is_examined = false;
+        if (unlimited.verdict == SIM_NOT_LIVE) {
+            *run = unlimited;
+        }
+        return;
+    }
+
+    if (run->verdict == SIM_UNSAFE || run->verdict == SIM_REFUSED || run->verdict == SIM_CUT) {
+        return;
+    }
+
+    /* The program may have given up silently on something that virtual time hides. */
+    if (play_without_limits(search, story).verdict == SIM_HELD) {
+        *run = (struct sim_run){.verdict = SIM_REFUSED, .text = RAFT_VIRTUAL_NEEDS_MORE};
+    }
 }
 
 /* T=1s only sets the time limits of the story; the program has its own timers. */
@@ -209,12 +235,11 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     sim_play(search, story, NULL, &run);
     search->is_examined = false;
     check_recipe(search, &run);
-    again = run;
     if (run.verdict == SIM_HELD) {
         sim_play(search, story, NULL, &again);
-    } else if (run.verdict != SIM_UNSAFE && run.verdict != SIM_REFUSED && run.verdict != SIM_CUT &&
-               holds_without_limits(search, story)) {
-        again = run = (struct sim_run){.verdict = SIM_REFUSED, .text = RAFT_VIRTUAL_NEEDS_MORE};
+    } else {
+        check_limits(search, story, &run);
+        again = run;
     }
     alarm(0);
 

@@ -165,6 +165,7 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
     const char *denied = raft_guest_denied(search->guest);
     if ((run->verdict == SIM_NOT_LIVE || run->verdict == SIM_FAILED) && denied[0] != '\0') {
         run->verdict = SIM_REFUSED;
+        run->blames_denial = true;
         append(run->text, sizeof run->text, RAFT_VIRTUAL_DENIAL, denied);
     }
 

@@ -80,6 +80,7 @@ struct sim_run {
     bool has_text;
     bool has_cas;
     bool has_leader_answered;
+    bool blames_denial; /* the text names a file or a call that virtual time has denied */
     char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
     char skipped[SIM_SKIPPED_BYTES];             /* the same */

@@ -204,6 +204,17 @@ fails_until_fixed() {
   assert_output --regexp 'shared_folder.*chaos'
 }
 
+@test "sim: a hidden file is blamed for a stall only if the server needs it" {
+  edit 's,^    while True:,    time.sleep(0.1); os.path.exists("/proc/stat") or time.sleep(1000)\n&,'
+  run -11 raftctl sim --nodes 3 --seeds 1..1 "${subject[@]}"
+  assert_output --partial /proc/stat
+
+  sed -i 's/ or time.sleep/; time.sleep/' my.py
+  run -11 raftctl sim --nodes 3 --seeds 1..1 "${subject[@]}"
+  assert_output --partial 'no leader was seen'
+  refute_output --partial /proc/stat
+}
+
 @test "sim: a program that embeds a node is refused without put and get" {
   local program
   for program in 'cat' 'cat {port}'; do
