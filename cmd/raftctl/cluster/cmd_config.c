@@ -32,9 +32,9 @@ const struct command command_config = {
                "anything. If the file is invalid, `config` prints the first error and exits with\n"
                "2.\n"
                "\n"
-               "If the file is the recipe of a running cluster, `config` also prints the values\n"
-               "that each probe reads. It includes the server's response if a field is missing\n"
-               "or if you pass `-v`. To print only these values, omit FILE and `--json`.",
+               "If the file is the recipe of a running cluster, `config` also prints what each\n"
+               "probe reads. It adds the server's response if a field is missing or if you pass\n"
+               "`-v`. Without FILE and `--json`, it prints only the probes' results.",
     .options = config_options,
     .completes = "files",
     .args_max = 1,

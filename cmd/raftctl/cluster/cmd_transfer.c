@@ -24,9 +24,11 @@ const struct command command_transfer = {
     .summary = "transfer leadership",
     .usage = "[NODE]",
     .details = "Makes NODE the leader. The default is the follower with the most up-to-date log.\n"
-               "If NODE cannot vote yet, `transfer` waits until it can. If NODE is already the\n"
-               "leader, the command succeeds without an election. The exit code is 1 if the\n"
-               "transfer fails, or if NODE is the word `leader`.",
+               "If NODE cannot vote yet, `transfer` waits until it can. If NODE already leads,\n"
+               "the command succeeds without an election.\n"
+               "\n"
+               "The exit code is 1 if the transfer fails, or if you pass the literal target\n"
+               "`leader`.",
     .options = options,
     .completes = "nodes",
     .flags = COMMAND_OWN_NODES | COMMAND_ASKS_LEADER,

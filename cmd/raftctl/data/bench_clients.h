@@ -33,7 +33,7 @@ struct bench_plan {
 
 struct bench_stats {
     struct latency latencies[BENCH_KINDS]; /* of the requests that succeeded */
-    uint64_t last_success_us;              /* when the newest of them ended; 0 = there is none */
+    uint64_t last_success_us;              /* when the latest of them ended, or 0 if none did */
     uint64_t failed;
     char why[ASK_REASON_BYTES]; /* the reason of the last failure */
 };

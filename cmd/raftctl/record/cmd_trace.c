@@ -55,8 +55,7 @@ const struct command command_trace = {
                "`raftctl help raftctl-time`.\n"
                "\n"
                "No messages are available for a connected cluster, or for a server whose traffic\n"
-               "raftctl cannot decode (see `raftctl help servers`). In that case,\n"
-               "`--election` exits with 1.",
+               "raftctl cannot decode. In that case, `--election` exits with 1.",
     .options = trace_options,
     .run = run_trace,
 };

@@ -53,7 +53,7 @@ const struct command command_wait = {
                "milliseconds.\n"
                "\n"
                "Exit codes:\n"
-               "  11   The `--or-fail` condition may have become true unseen.\n"
+               "  11   raftctl cannot tell whether the `--or-fail` condition became true.\n"
                "  20   A node died unexpectedly, and you were not waiting for a failure.\n"
                "  124  The timeout expired. `wait` prints the last value of each condition.\n"
                "\n"

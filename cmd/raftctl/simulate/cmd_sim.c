@@ -49,7 +49,7 @@ static const struct option_row sim_options[] = {
      .name = "for",
      .also = "fo", /* This abbreviation is older than --folder. */
      .metavar = "T",
-     .help = "search for this long on all cores (default with PROGRAM: 60s)"},
+     .help = "try seeds for this long on all cores (default with PROGRAM: 60s)"},
     TEXT_OPTION(0, "lab", "DIR", "folders", "build and test the solution to MIT's Raft lab in DIR"),
     {.kind = OPTION_TEXT,
      .letter = 'f',
@@ -137,13 +137,15 @@ static const char sim_details[] =
     "\n"
     "With PROGRAM, a recipe or `--lab`, `sim` searches your own Raft for a bug,\n"
     "shrinks the failure to a few steps, and saves them as `NAME.story` and\n"
-    "`NAME.html`. See `raftctl help own-nodes` and `raftctl help servers`. By\n"
-    "default, it tests the program of the cluster that `-c` or `./raftctl.yaml`\n"
-    "names, or otherwise the built-in Raft. It ignores `RAFTCTL_CLUSTER` and `use`.\n"
+    "`NAME.html`. See `raftctl help own-nodes` and `raftctl help servers`.\n"
     "\n"
-    "Built-in nodes get faults for two thirds of the run, and must then recover.\n"
-    "`--for` tries one seed after another. A failed run saves its random decisions as\n"
-    "a choice log, which only the same version can replay.\n"
+    "Without these, `sim` tests the program of the cluster that `-c` or\n"
+    "`./raftctl.yaml` names, or otherwise the built-in Raft. It ignores\n"
+    "`RAFTCTL_CLUSTER` and `raftctl use`.\n"
+    "\n"
+    "Built-in nodes get faults for two thirds of a run, and must then recover. A\n"
+    "failed run saves its random decisions in a choice log, which only the same\n"
+    "version of raftctl can replay.\n"
     "\n"
     "Exit codes:\n"
     "  1   The program does not start.\n"

@@ -15,7 +15,8 @@ static int run_events(struct call *call);
 static const struct option_row events_options[] = {
     FLAG_OPTION('f', "follow", "keep printing events as they happen"),
     COUNT_OPTION(0, "since", "SEQ", 0, 0, "start at the event with this sequence number"),
-    LIST_OPTION(0, "type", "T", "event-types", "show only these event types, such as role,leader"),
+    LIST_OPTION(0, "type", "TYPES", "event-types",
+                "show only these event types, such as role,leader"),
     PREVIOUS_OPTION,
     {.kind = OPTION_END},
 };
@@ -25,8 +26,7 @@ const struct command command_events = {
     .group = GROUP_WATCH,
     .summary = "show what happened",
     .usage = "",
-    .details = "Prints the events of the current run. Each event has a sequence number (seq),\n"
-               "which commands that change the cluster also print.\n"
+    .details = "Prints the events of the current run. Each event has a sequence number (seq).\n"
                "\n"
                "The event types are role, substate, leader, trace, process, fault, command,\n"
                "storage, freeze, break, edit, cluster, cause and program. A busy node omits most\n"
