@@ -23,7 +23,7 @@ teardown() { cluster_down --strict; }
   raftctl exec shop -- true                      # makes the name known
   raftctl partition one-way all:shop             # requests arrive, replies wait
   raftctl exec shop -- "${app[@]}" order pizza 3>&- &
-  until "${app[@]}" orders | grep pizza; do :; done
+  until "${app[@]}" orders | grep pizza; do kill -0 $!; done
   raftctl heal --reset                           # the reply is lost
   wait $!
   [ "$("${app[@]}" orders)" = pizza ]
