@@ -114,6 +114,10 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
         return URING_HINT;
     }
 
+    if (strcasestr(errors, "address already in use") != NULL) {
+        return "to run a socket server, give each node its own port with {port}";
+    }
+
     static char missing[128];
     if (raft_spec_missing_file_hint(spec->program, errors, missing, sizeof missing)) {
         return missing;

@@ -54,6 +54,10 @@ void raft_sockets_answer(int calls, const struct raft_sockets_call *call, int64_
  * errno. */
 int raft_sockets_copy(const struct raft_sockets_call *call);
 
+/* Returns whether a process listens on a TCP port, or has a UDP port that is not connected. Returns
+ * false without the permission to trace it. */
+bool raft_sockets_has_port(pid_t pid);
+
 /* Read and write the memory of the program. False: see errno. */
 bool raft_sockets_read(const struct raft_sockets_call *call, uint64_t from, void *to, size_t bytes);
 bool raft_sockets_write(const struct raft_sockets_call *call, uint64_t to, uint32_t value);

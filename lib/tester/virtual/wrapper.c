@@ -33,7 +33,7 @@
 #include "virtual/execs.h"
 
 enum { POLL_MS = 5, SLEEP_MS = 30000, BUILD_MS = 600000, LIST_BYTES = 1 << 20, LIST_MAX = 8192 };
-enum { READER_TRIES = 100, TAIL_BYTES = 700, FAMILY_MAX = 256, USAGE_MS = 100 };
+enum { READER_TRIES = 100, TAIL_BYTES = 700, FAMILY_MAX = 256, USAGE_MS = 100, PORT_MS = 2000 };
 
 struct process_usage {
     pid_t pid;
@@ -49,6 +49,7 @@ struct wrapper {
     int input_writer; /* keeps its stdin open */
     uint32_t spin_ms;
     struct process_usage busiest; /* at its last page fault */
+    uint32_t port_ms;             /* for how long the reader has had a port open */
     /* Only for a server: */
     struct raft_execs *execs; /* NULL: the program is a stdio node */
     struct raft_command *script;
@@ -138,6 +139,15 @@ static bool has_spinner(struct wrapper *wrapper, pid_t first)
         wrapper->busiest = busiest;
     }
     return busiest.used_ms > wrapper->busiest.used_ms + wrapper->spin_ms;
+}
+
+/* Returns whether the reader has kept a port open for PORT_MS. A name lookup does so only briefly.
+ * Call it every USAGE_MS. */
+static bool is_serving(struct wrapper *wrapper, pid_t first)
+{
+    bool has_port = raft_sockets_has_port(find_reader(first, &wrapper->options));
+    wrapper->port_ms = has_port ? wrapper->port_ms + USAGE_MS : 0;
+    return wrapper->port_ms >= PORT_MS;
 }
 
 /* Reads a file of /proc whose texts each end with a NUL byte. */
@@ -343,6 +353,11 @@ static bool await_program(struct wrapper *wrapper)
         /* Such a program never shows itself, but it gets its stack printed in virtual time. */
         if (ms % USAGE_MS == 0 && has_spinner(wrapper, first)) {
             wrapper->server = wrapper->busiest.pid;
+            return true;
+        }
+
+        /* A socket server that was taken for a stdio node never reads. Virtual time says why. */
+        if (ms % USAGE_MS == 0 && wrapper->execs == NULL && is_serving(wrapper, first)) {
             return true;
         }
 

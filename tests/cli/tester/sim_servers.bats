@@ -204,6 +204,23 @@ fails_until_fixed() {
   assert_output --regexp 'shared_folder.*chaos'
 }
 
+@test "sim and up: a server with fixed addresses is told about placeholders" {
+  run -11 raftctl sim -- /usr/bin/python3 "$CHECKOUT/clusters/own/socket_raft.py" 127.0.0.1:0 127.0.0.1:1
+  assert_output --partial '{host}:{port}'
+  run -1 raftctl up 2 -d -- /usr/bin/python3 -c 'raise OSError(98, "Address already in use")'
+  assert_output --partial '{port}'
+}
+
+@test "sim: a server with fixed addresses is recognized behind a wrapper" {
+  require_pidfd_getfd
+  local open
+  for open in 'create_server(("127.0.0.1", 0))' 'socket(type=SOCK_DGRAM); port.bind(("127.0.0.1", 0))'; do
+    printf '%s\n' 'from socket import *; import time' "port = $open" 'while True: time.sleep(0.05)' > my.py
+    run -11 raftctl sim -- sh -c "/usr/bin/python3 '$PWD/my.py'; exit"
+    assert_output --partial '{host}:{port}'
+  done
+}
+
 @test "sim: a hidden file is blamed for a stall only if the server needs it" {
   edit 's,^    while True:,    time.sleep(0.1); os.path.exists("/proc/stat") or time.sleep(1000)\n&,'
   run -11 raftctl sim --nodes 3 --seeds 1..1 "${subject[@]}"
