@@ -274,10 +274,11 @@ static enum raft_error explain_start(struct parts *parts)
     }
 
     if (!wrapper.has_ended) {
-        return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
-                              "the program was idle for %d s without opening a node: call "
-                              "raftctl_open (libraftctl-node 0.9 or later) before any long wait",
-                              IDLE_MS / 1000);
+        return raft_text_fail(
+            parts->message, sizeof parts->message, RAFT_INVALID,
+            "the program was idle for %d s without opening a node: call "
+            "raftctl_open (libraftctl-node 0.9 or later) before any long wait, or omit --embedded",
+            IDLE_MS / 1000);
     }
 
     if (wrapper.signal == 0 && wrapper.code == 0) {

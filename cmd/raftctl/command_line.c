@@ -90,6 +90,22 @@ static _Noreturn void refuse_global_options(const struct call *call, int argc, c
     fatal(call, EXIT_USAGE, "%s (raftctl help)", message);
 }
 
+static _Noreturn void refuse_command(const struct call *call)
+{
+    static const struct raft_view no_names;
+    const char *word = call->options.argv[0];
+    const char *next = call->options.argc == 2 ? call->options.argv[1] : NULL;
+
+    /* In "leader kill" or "3 up", the command follows its argument. */
+    if (next != NULL && command_find(next) != NULL && raft_target_is_well_formed(word, &no_names)) {
+        fatal(call, EXIT_USAGE, "unknown command \"%s\"; did you mean %s %s?", word, next, word);
+    }
+
+    char advice[256];
+    command_describe_unknown(word, advice, sizeof advice);
+    fatal(call, EXIT_USAGE, "unknown command \"%s\"%s", word, advice);
+}
+
 /* Reads global options, then the command's name, then its own and global options in any order. */
 static void parse_command_line(struct call *call, int argc, char **argv)
 {
@@ -107,8 +123,7 @@ static void parse_command_line(struct call *call, int argc, char **argv)
 
     call->command = command_find(call->options.argv[0]);
     if (call->command == NULL) {
-        command_describe_unknown(call->options.argv[0], message, sizeof message);
-        fatal(call, EXIT_USAGE, "unknown command \"%s\"%s", call->options.argv[0], message);
+        refuse_command(call);
     }
 
     int used = argc - call->options.argc + 1; /* words up to and including the command's name */

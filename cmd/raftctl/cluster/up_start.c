@@ -162,8 +162,9 @@ static const char *describe_start(const struct raft_view *view)
     if (raft_view_has_servers(view)) {
         return "a server must open a port";
     }
-    return raft_view_can(view, RAFT_CAN_REPORT) ? "a node must read its log"
-                                                : "your program must read init from stdin";
+    return raft_view_can(view, RAFT_CAN_REPORT)
+               ? "a node must read its log"
+               : "your program must read init, print init_ok and flush stdout";
 }
 
 /* Waits a few election timeouts for the traffic to show a leader, and twice as long if it shows an

@@ -97,6 +97,18 @@ static bool are_groups(const struct call *call)
     return is_group && !is_link;
 }
 
+/* Refuses "leader isolate", in which the kind follows its target. A node or a client may have the
+ * name of a kind, however. */
+static void check_order(const struct call *call)
+{
+    const char *last = call->argv[call->argc - 1];
+    enum raft_partition shape;
+    if (raft_partition_parse(last, &shape) && !raft_target_is_well_formed(last, call->view)) {
+        fatal(call, EXIT_USAGE, "the kind comes first, as in: raftctl partition %s %s", last,
+              raft_quote_word(call->argv[0]).text);
+    }
+}
+
 static int run_partition(struct call *call)
 {
     struct raft_fault_line line;
@@ -110,6 +122,10 @@ static int run_partition(struct call *call)
     must(call_open(call, false));
     if (!has_shape && !are_groups(call)) {
         refuse_kind(call);
+    }
+
+    if (!has_shape) {
+        check_order(call);
     }
 
     if (!has_shape || shape != RAFT_PARTITION_RANDOM) {

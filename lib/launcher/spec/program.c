@@ -116,6 +116,25 @@ struct found_word {
     char path[PATH_MAX];
 };
 
+/* Returns whether the kernel could execute this file: a binary, or a script with a #! line. */
+static bool has_executable_format(const char *path)
+{
+    char start[sizeof "\177ELF"] = "";
+    (void)raft_file_read(path, start, sizeof start); /* An unreadable file matches neither. */
+    return strcmp(start, "\177ELF") == 0 || raft_text_starts_with(start, "#!");
+}
+
+/* Returns a suffix for the message about a program that does not exist. */
+static const char *advise_on_missing(const char *word)
+{
+    /* A word such as ~/raft or DEBUG=1 was meant for a shell. */
+    if (strpbrk(word, "~$=>|") != NULL) {
+        return "; " NO_SHELL;
+    }
+
+    return strchr(word, ' ') != NULL ? "; do not quote a program together with its arguments" : "";
+}
+
 /* Looks further for the first word, which must be a program. */
 static enum raft_error find_program(const char *word, struct found_word *found, char *message,
                                     size_t message_bytes)
@@ -132,18 +151,17 @@ static enum raft_error find_program(const char *word, struct found_word *found, 
         found->is_file = raft_spec_find_file("/usr/sbin", word, found->path);
     }
 
-    /* A word such as ~/raft or DEBUG=1 was meant for a shell. */
     if (!found->is_file) {
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
-                              "cannot find the program \"%s\"%s", word,
-                              strpbrk(word, "~$= ") != NULL ? "; " NO_SHELL : "");
+                              "cannot find the program \"%s\"%s", word, advise_on_missing(word));
     }
 
     if (access(found->path, X_OK) != 0) {
-        return raft_text_fail(message, message_bytes, RAFT_PERMISSION,
-                              "%s is not executable: run chmod +x on it, or put its interpreter "
-                              "first, such as python3",
-                              word);
+        const char *advice = has_executable_format(found->path)
+                                 ? "run chmod +x on it"
+                                 : "put its interpreter first, such as python3 or go run";
+        return raft_text_fail(message, message_bytes, RAFT_PERMISSION, "%s is not executable: %s",
+                              word, advice);
     }
     return RAFT_OK;
 }

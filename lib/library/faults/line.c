@@ -213,8 +213,9 @@ static bool read_clock(struct raft_fault_site *site, struct raft_fault_line *lin
         return raft_fault_site_fail(site, "missing target; expected n1, leader or all");
     }
     if (line->clock.rate_permille == 0 && line->clock.offset_us == 0) {
-        return raft_fault_site_fail(site, "this would change nothing: add a value such as rate=4 "
-                                          "or offset=+1h (to restore a clock, use heal)");
+        return raft_fault_site_fail(
+            site,
+            "this would change nothing: add a value such as rate=4 (to restore a clock, use heal)");
     }
     return true;
 }

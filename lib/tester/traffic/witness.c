@@ -715,5 +715,8 @@ const char *raft_traffic_explain_limit(enum raft_live_check check)
     if (check == RAFT_LIVE_COMPLETENESS) {
         return "no leader's log was seen to be too short, but the entries were not compared";
     }
+    if (check == RAFT_LIVE_LOG_MATCHING) {
+        return "no conflicting append was seen, but the entries were not compared";
+    }
     return "it cannot be checked from a server's traffic";
 }

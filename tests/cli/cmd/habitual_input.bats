@@ -17,6 +17,14 @@ teardown() { cluster_down; }
   assert_output --partial '"schema":"raftctl.version/1"'
 }
 
+@test "typed: a command or a kind after its target is put in order" {
+  run -2 raftctl leader kill
+  assert_output --partial "kill leader?"
+  cluster_up 1
+  run -2 raftctl partition leader isolate
+  assert_output --partial "partition isolate leader"
+}
+
 @test "typed: words of other tools lead to the command" {
   suggest() { # WORD COMMAND
     run -2 raftctl "$1"

@@ -109,7 +109,13 @@ step_until() {
   assert_output 'raftctl: up: cannot find the program "nosuch"'
   echo 'print("hello")' > my.py
   run -2 raftctl up 2 -d -- ./my.py
-  assert_output --partial "run chmod +x on it, or put its interpreter first"
+  assert_output --partial "put its interpreter first"
+  refute_output --partial chmod
+  echo '#!/bin/sh' > my.sh
+  run -2 raftctl up 2 -d -- ./my.sh
+  assert_output --partial "chmod +x"
+  run -2 raftctl up 2 -d -- 'python3 my.py'
+  assert_output --partial "do not quote"
   run -1 raftctl up 2 -d -- python3 my.py
   assert_output --partial 'exit code 0; stdout has a line that is no JSON: "hello"; print debug output to stderr'
   raftctl down --wipe --yes

@@ -85,7 +85,9 @@ static void a_wrong_field_is_named_and_a_right_one_passes(void **state)
         {"applied", "a function", "applied: "},
         {"freeze", "a function", "freeze: "},
         {"cluster", "", "cluster: "},
-        {"members", NULL, "members: the list must include this node"},
+        {"members", NULL,
+         "members: the list must include this node, as ID=ADDRESS:PORT (under raftctl up, add "
+         "--embedded)"},
         {"members", "2=127.0.0.1:2", "members: the list must include this node"},
         {"members", "1=127.0.0.1:1 two", "members: expected ID=ADDRESS:PORT, not 'two'"},
         {"members", "1=127.0.0.1:1 0=127.0.0.1:2", "members: expected ID="},
