@@ -270,6 +270,8 @@ static int open_program(struct sim_search *search)
         return code;
     }
 
+    search->lacks_placeholders = end.cause == RAFT_VIRTUAL_SOCKETS && search->spec == NULL;
+
     /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
     end_unstarted(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);

@@ -44,6 +44,11 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
 
+    /* Its nodes would compete for the same ports in real time too. */
+    if (search->lacks_placeholders) {
+        return code;
+    }
+
     bool is_inconclusive = verdict == SIM_REFUSED || verdict == SIM_CUT;
     if (is_inconclusive && search->spec != NULL) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos\n",
@@ -55,7 +60,9 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     } else if (text[bytes] != '\0') {
         char missing[128];
         bool lacks_file = raft_spec_missing_file_hint(search->words, text, missing, sizeof missing);
-        const char *hint = lacks_file ? missing : raft_spec_module_hint(text, SIM_FOLDER_HINT);
+        const char *for_file =
+            options_given(&search->call->options, "folder") ? "" : SIM_FOLDER_HINT;
+        const char *hint = lacks_file ? missing : raft_spec_module_hint(text, for_file);
         if (hint[0] != '\0') {
             (void)fprintf(stderr, "  hint: %s\n", hint);
         }

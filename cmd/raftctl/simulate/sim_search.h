@@ -100,7 +100,8 @@ struct sim_search {
     struct raft_virtual_program *program; /* NULL = our Raft */
     struct raft_spec *spec;           /* from a file, or for a socket server; else NULL. Owned */
     struct raft_guest_server *server; /* NULL = the program is none; else it owns `program` */
-    bool has_timing;                  /* the file has an election timeout */
+    bool lacks_placeholders; /* the program is no server, but opens a port when it starts */
+    bool has_timing;         /* the file has an election timeout */
     struct raft_program_names names;
     struct raft_guest *guest; /* of this process; NULL = our Raft */
     struct raft_hunt_plan plan;

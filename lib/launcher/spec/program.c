@@ -299,8 +299,31 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
     return error;
 }
 
+/* Returns whether sh or bash has reported a command that PATH lacks, as in "pyhton3: not found". A
+ * name with a slash or a dot is a file instead. */
+static bool lacks_command(const char *errors)
+{
+    const char *end = strstr(errors, ": command not found");
+    if (end == NULL) {
+        end = strstr(errors, ": not found");
+    }
+    if (end == NULL) {
+        return false;
+    }
+
+    const char *name = end;
+    while (name > errors && strchr(" \n", name[-1]) == NULL) {
+        name--;
+    }
+    return name + strcspn(name, "/.") >= end;
+}
+
 const char *raft_spec_module_hint(const char *errors, const char *for_file)
 {
+    if (lacks_command(errors)) {
+        return "check that command's name, and the script's #! line";
+    }
+
     bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != NULL ||
                         strstr(errors, "Error: Cannot find module '") != NULL;
     if (lacks_module) {

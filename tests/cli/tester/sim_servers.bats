@@ -207,6 +207,7 @@ fails_until_fixed() {
 @test "sim and up: a server with fixed addresses is told about placeholders" {
   run -11 raftctl sim -- /usr/bin/python3 "$CHECKOUT/clusters/own/socket_raft.py" 127.0.0.1:0 127.0.0.1:1
   assert_output --partial '{host}:{port}'
+  refute_output --partial chaos
   run -1 raftctl up 2 -d -- /usr/bin/python3 -c 'raise OSError(98, "Address already in use")'
   assert_output --partial '{port}'
 }
