@@ -307,9 +307,9 @@ static void check_app(const struct call *call)
     char names[128] = "";
     list_app_commands(call->view, names, sizeof names);
     fatal(call, EXIT_USAGE,
-          "cluster %s runs the app %s, but this command requires a cluster with --app %s (commands "
-          "for %s: %s)",
-          call->paths.name, app, needed, app, names);
+          "cluster %s runs the app %s, but this command requires %s (commands for %s: %s); start "
+          "another cluster with up -c NAME --app %s",
+          call->paths.name, app, needed, app, names, needed);
 }
 
 void ask_check_recipe(struct call *call, const char *verb)

@@ -102,7 +102,7 @@ teardown() { cluster_down; }
     for words in "put key value" "get key" "get key --stale" "del key" "cas key old new"; do
       # shellcheck disable=SC2086
       run -2 --separate-stderr raftctl -c "$app" $words
-      [[ $stderr == "raftctl: ${words%% *}: cluster $app runs the app $app, but this command requires kv ("*")" ]]
+      [[ $stderr == "raftctl: ${words%% *}: cluster $app runs the app $app, but this command requires kv ("*" --app kv" ]]
     done
     run -2 raftctl -c "$app" up -d --app kv
     assert_output --partial "app $app, not kv"

@@ -96,7 +96,7 @@ teardown() { cluster_down; }
 @test "bank on a cluster of another app names the app and its commands" {
   cluster_up 1
   run -2 raftctl bank query
-  assert_output "raftctl: bank: cluster default runs the app kv, but this command requires bank (commands for kv: put, get, del, cas)"
+  assert_output "raftctl: bank: cluster default runs the app kv, but this command requires bank (commands for kv: put, get, del, cas); start another cluster with up -c NAME --app bank"
   raftctl -c queue up 1 -d --app queue
   run -2 raftctl -c queue bank credit 5
   assert_output --partial "(commands for queue: queue topics|create TOPIC|put TOPIC MESSAGE|get TOPIC|view)"
