@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -299,23 +300,18 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
     return error;
 }
 
-/* Returns whether sh or bash has reported a command that PATH lacks, as in "pyhton3: not found". A
- * name with a slash or a dot is a file instead. */
+/* Returns whether sh or bash has reported a command that PATH lacks, as in "start.sh: 2: pyhton3:
+ * not found". A name with a slash is a file instead. */
 static bool lacks_command(const char *errors)
 {
-    const char *end = strstr(errors, ": command not found");
-    if (end == NULL) {
-        end = strstr(errors, ": not found");
-    }
-    if (end == NULL) {
+    regex_t report;
+    if (regcomp(&report, "[0-9]: [^ /]+: (command )?not found", REG_EXTENDED | REG_NOSUB) != 0) {
         return false;
     }
 
-    const char *name = end;
-    while (name > errors && strchr(" \n", name[-1]) == NULL) {
-        name--;
-    }
-    return name + strcspn(name, "/.") >= end;
+    bool is_reported = regexec(&report, errors, 0, NULL, 0) == 0;
+    regfree(&report);
+    return is_reported;
 }
 
 const char *raft_spec_module_hint(const char *errors, const char *for_file)

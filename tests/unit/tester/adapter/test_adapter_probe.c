@@ -285,6 +285,7 @@ static void the_cause_of_an_end_is_found(void **state)
     assert_non_null(strstr(raft_spec_module_hint("ModuleNotFoundError: a", ""), "install"));
     assert_string_equal(raft_spec_module_hint("no such file", "folder"), "folder");
     assert_string_equal(raft_spec_module_hint("./a.sh: 2: ./node: not found", "folder"), "folder");
+    assert_string_equal(raft_spec_module_hint("config: not found", "folder"), "folder");
     assert_non_null(strstr(raft_spec_module_hint("./a.sh: 2: pyhton3: not found", ""), "#!"));
     assert_non_null(
         strstr(raft_spec_module_hint("a: line 1: import: command not found", ""), "#!"));
