@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Turns the parts on the command line into ctest labels, bats files and the packages that they need.
 
+# The suites of C tests that the quick suite leaves out.
+slow_suites=(explore power recording runtimes)
+
 # The tags of a bats file are its group, "quick" if it belongs to that suite, and "needs:GROUP" for each further group of
 # packages in bin/setup.
 # list_tagged -l|-L TAG: prints the bats files with or without the tag.
@@ -22,17 +25,17 @@ choose() {
   part=${part#lib/}
   case $part in
   quick)
-    labels+=(unit conformance story regression explore)
+    labels+=(unit conformance story regression)
     choose_tagged -l quick
     ;;
   rest)
-    labels+=(runtimes)
+    labels+=("${slow_suites[@]}")
     choose_tagged -L quick
     ;;
   all) choose quick && choose rest ;;
   -*) refuse "the option $1 must come before the parts" ;;
   skipped) choose_skipped ;;
-  unit | conformance | story | regression | explore | runtimes) labels+=("$part") ;;
+  unit | conformance | story | regression | explore | power | recording | runtimes) labels+=("$part") ;;
   house | fuzz) checks+=("$part") ;;
   cli) choose_files "$root"/tests/cli/{cmd,launcher,library,simulator,tester}/*.bats ;;
   tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/simulator | cli/tester)
@@ -100,8 +103,9 @@ list_needs() {
 }
 
 show_left_out() {
-  local scripted compiled
+  local scripted compiled selection
   scripted=$(list_tagged -L quick | xargs -r -d '\n' cat | grep -c '^@test ' || true)
-  compiled=$(grep -c '^ *raft_test(runtimes/' "$root/tests/CMakeLists.txt")
+  select_tests "$main" "$(IFS='|' && echo "${slow_suites[*]}")"
+  compiled=$(ctest "${selection[@]}" -N 2>/dev/null | sed -n 's/^Total Tests: //p')
   echo "$((scripted + compiled)) slower tests were left out; \"bin/test all\" runs them too."
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# bats file_tags=cmd,quick
+# bats file_tags=cmd
 load ../cli.bash
 
 setup() { cluster_up 5 --timing fast; }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# bats file_tags=launcher,quick
+# bats file_tags=launcher
 load ../cli.bash
 
 setup() { cluster_home; }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# bats file_tags=library,quick
+# bats file_tags=library
 load ../cli.bash
 load ../calm.bash
 
