@@ -9,7 +9,8 @@ export XDG_CONFIG_HOME=$build/go # for the counters that newer versions write
 
 vet_file() (
   cd "${1%/*}"
-  [[ $(/usr/bin/go env GOMOD) != /dev/null ]] || exec /usr/bin/go vet "${1##*/}"
+  [[ $(/usr/bin/go env GOMOD) != /dev/null ]] ||
+    GO111MODULE=off GOPATH=/usr/share/gocode exec /usr/bin/go vet "${1##*/}" # It may import Debian's packages.
   /usr/bin/go vet .
 )
 
