@@ -3,7 +3,7 @@
 // A key-value service on hashicorp/raft, and a template for testing a service on any Raft library.
 // kv.yaml is its recipe. On Debian, build it with:
 //
-//	apt-get install golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev
+//	apt-get install golang-go golang-github-hashicorp-raft-boltdb-dev
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build kv.go
 //
 // By default the service avoids the known bugs of version 1.1.2. Its flags expose them.
@@ -35,7 +35,7 @@ var (
 	members       = flag.String("members", "", "all nodes, as ID=HOST:PORT,...")
 	httpAddress   = flag.String("http", "", "the HOST:PORT for clients")
 	snapshotEvery = flag.Uint64("snapshot-every", 0,
-		"take a snapshot after this many entries, and keep as many older ones (exposes hashicorp/raft issue 697)")
+		"take a snapshot after this many entries (exposes hashicorp/raft issue 697)")
 	localReads = flag.Bool("local-reads", false,
 		"read the local state after Barrier and VerifyLeader (can return stale values)")
 	uncheckedApply = flag.Bool("unchecked-apply", false,
@@ -280,7 +280,8 @@ func respondWithError(w http.ResponseWriter, err error) {
 func parseMembers(list string) (servers []raft.Server) {
 	for _, member := range strings.Split(list, ",") {
 		id, address, _ := strings.Cut(member, "=")
-		servers = append(servers, raft.Server{ID: raft.ServerID(id), Address: raft.ServerAddress(address)})
+		server := raft.Server{ID: raft.ServerID(id), Address: raft.ServerAddress(address)}
+		servers = append(servers, server)
 	}
 	return servers
 }
@@ -296,13 +297,15 @@ func findServer(servers []raft.Server, id string) (raft.Server, bool) {
 
 // bootstrap creates the database under a temporary name. The library takes several writes to
 // create it, and cannot recover from a crash between them.
-func bootstrap(config *raft.Config, snapshots raft.SnapshotStore, transport raft.Transport, servers []raft.Server) {
+func bootstrap(config *raft.Config, snapshots raft.SnapshotStore, transport raft.Transport,
+	servers []raft.Server) {
 	const draft = databaseFile + ".new"
 	check(os.RemoveAll(draft))
 
 	database, err := raftboltdb.NewBoltStore(draft)
 	check(err)
-	check(raft.BootstrapCluster(config, database, database, snapshots, transport, raft.Configuration{Servers: servers}))
+	check(raft.BootstrapCluster(config, database, database, snapshots, transport,
+		raft.Configuration{Servers: servers}))
 	check(database.Close())
 	check(os.Rename(draft, databaseFile))
 }
