@@ -15,7 +15,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
 struct result {
-    struct raft_http_text output;
+    struct raft_buffer output;
     uint64_t hash; /* of the messages */
     struct raft_facts *facts;
     int64_t id;
@@ -26,7 +26,7 @@ static void take(void *context, struct raft_span bytes, struct raft_etcd_message
                  struct raft_span buffer)
 {
     struct result *result = context;
-    raft_http_text_add(&result->output, bytes.data, bytes.bytes);
+    raft_buffer_add(&result->output, bytes.data, bytes.bytes);
     if (message == NULL) {
         return;
     }

@@ -19,16 +19,16 @@ static const char file[] =
     "  repeated float g = 7; double h = 8; repeated E i = 9; M j = 10; repeated M k = 11;"
     "  map<string, M> l = 12; map<sint64, fixed32> m = 13; oneof o { M p = 14; sfixed64 q = 15; }}";
 
-static struct raft_span span_of(const struct raft_http_text *text)
+static struct raft_span span_of(const struct raft_buffer *text)
 {
     return (struct raft_span){text->data, text->bytes};
 }
 
 static void decode(const struct raft_proto_type *type, struct raft_span input)
 {
-    struct raft_http_text json = {0};
-    struct raft_http_text message = {0};
-    struct raft_http_text again = {0};
+    struct raft_buffer json = {0};
+    struct raft_buffer message = {0};
+    struct raft_buffer again = {0};
     char why[256];
 
     /* The JSON parser refuses a NUL, and reads -0 as 0. */
@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     decode(type, (struct raft_span){data, bytes});
     answer(method, data, bytes);
 
-    struct raft_http_text message = {0};
+    struct raft_buffer message = {0};
     char why[256];
     if (raft_grpc_encode(type, (struct raft_span){data, bytes}, &message, why, sizeof why)) {
         decode(type, span_of(&message));

@@ -20,7 +20,7 @@ static bool is_same_text(const char *a, const char *b)
     return (a == NULL || b == NULL) ? a == b : strcmp(a, b) == 0;
 }
 
-static bool is_same_bytes(const struct raft_http_text *a, const struct raft_http_text *b)
+static bool is_same_bytes(const struct raft_buffer *a, const struct raft_buffer *b)
 {
     return a->bytes == b->bytes && (a->bytes == 0 || memcmp(a->data, b->data, a->bytes) == 0);
 }
@@ -40,7 +40,7 @@ static void check_same(const struct raft_http_reader *a, const struct raft_http_
 /* Writes a request as a strict proxy would. */
 static void check_plain(const struct raft_http_reader *reader)
 {
-    struct raft_http_text plain = {.data = NULL};
+    struct raft_buffer plain = {.data = NULL};
     struct raft_http_reader again = {.part = RAFT_HTTP_START};
     char *head = NULL;
     int printed =
@@ -50,7 +50,7 @@ static void check_plain(const struct raft_http_reader *reader)
                  reader->body.bytes);
     ASSERT(printed > 0 && reader->body.bytes <= RAFT_HTTP_BODY_BYTES_MAX);
     ASSERT(reader->headers.bytes <= 3 * RAFT_HTTP_HEADER_BYTES_MAX);
-    raft_http_text_add(&plain, head, (size_t)printed);
+    raft_buffer_add(&plain, head, (size_t)printed);
     for (size_t at = 0, separator = 0; at < reader->headers.bytes; at++) {
         bool is_end = reader->headers.data[at] == '\0';
         const char *text = "\r\n";
@@ -59,10 +59,10 @@ static void check_plain(const struct raft_http_reader *reader)
         } else if (separator++ % 2 == 0) {
             text = ": ";
         }
-        raft_http_text_add(&plain, text, is_end ? 2 : 1);
+        raft_buffer_add(&plain, text, is_end ? 2 : 1);
     }
-    raft_http_text_add(&plain, "\r\n", 2);
-    raft_http_text_add(&plain, reader->body.data, reader->body.bytes);
+    raft_buffer_add(&plain, "\r\n", 2);
+    raft_buffer_add(&plain, reader->body.data, reader->body.bytes);
     size_t taken = raft_http_reader_take(&again, plain.data, plain.bytes);
     /* The simple form may be a little longer than the original. */
     if (again.part != RAFT_HTTP_REFUSED || plain.bytes < RAFT_HTTP_HEADER_BYTES_MAX) {

@@ -195,7 +195,7 @@ void web_act_begin(struct web *web, struct web_connection *connection)
 {
     char message[200] = "";
     struct raft_json *request = NULL;
-    const struct raft_http_text *body = &connection->reader.body;
+    const struct raft_buffer *body = &connection->reader.body;
     struct web_act act = {.number = ++web->acts_count, .is_running = true};
 
     if (raft_json_parse(body->data != NULL ? body->data : "", body->bytes, &request, message,

@@ -238,14 +238,14 @@ void raft_http_read_header(struct raft_http_reader *reader, char *line)
     }
 
     /* Other headers are stored as name and value, each with its terminating 0. */
-    raft_http_text_add(&reader->headers, line, name_bytes + 1);
-    raft_http_text_add(&reader->headers, value, bytes + 1);
+    raft_buffer_add(&reader->headers, line, name_bytes + 1);
+    raft_buffer_add(&reader->headers, value, bytes + 1);
 }
 
 const char *raft_http_find_header(const struct raft_http_reader *reader, const char *name,
                                   const char *after)
 {
-    const struct raft_http_text *headers = &reader->headers;
+    const struct raft_buffer *headers = &reader->headers;
     size_t at = after != NULL ? (size_t)(after - headers->data) + strlen(after) + 1 : 0;
     while (at < headers->bytes) {
         const char *key = headers->data + at;

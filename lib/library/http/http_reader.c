@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
-
 /* So many bytes of each line before or after a chunk do not count against the header limit. */
 enum { CHUNK_LINE_BYTES = 8 };
 
@@ -58,21 +56,10 @@ void raft_http_reader_refuse(struct raft_http_reader *reader, int code, const ch
     reader->refusal = (struct raft_http_refusal){code, reason};
 }
 
-void raft_http_text_add(struct raft_http_text *text, const void *data, size_t bytes)
-{
-    text->data =
-        raft_array_reserve(text->data, &text->room, text->bytes + bytes + 1, sizeof *text->data);
-    if (bytes > 0) {
-        memcpy(text->data + text->bytes, data, bytes);
-    }
-    text->bytes += bytes;
-    text->data[text->bytes] = '\0';
-}
-
 static size_t take_data(struct raft_http_reader *reader, const char *data, size_t bytes)
 {
     size_t taken = bytes < reader->left ? bytes : reader->left;
-    raft_http_text_add(&reader->body, data, taken);
+    raft_buffer_add(&reader->body, data, taken);
     reader->left -= taken;
 
     if (reader->left == 0) {
@@ -101,7 +88,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
 {
     const char *end = memchr(data, '\n', bytes);
     size_t taken = end != NULL ? (size_t)(end - data) + 1 : bytes;
-    raft_http_text_add(&reader->line, data, taken);
+    raft_buffer_add(&reader->line, data, taken);
 
     if (reader->head_bytes + reader->line.bytes > RAFT_HTTP_HEADER_BYTES_MAX) {
         refuse_too_long(reader);
@@ -116,7 +103,7 @@ static size_t take_line(struct raft_http_reader *reader, const char *data, size_
  * type by hand. If only some lines end that way, a proxy may have read two of them as one. */
 static bool trim_and_check_line(struct raft_http_reader *reader)
 {
-    struct raft_http_text *line = &reader->line;
+    struct raft_buffer *line = &reader->line;
     size_t size = line->bytes;
     line->bytes--;
     bool has_bare_lf = line->bytes == 0 || line->data[line->bytes - 1] != '\r';

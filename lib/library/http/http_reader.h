@@ -20,6 +20,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/buffer.h"
+
 enum {
     RAFT_HTTP_BODY_BYTES_MAX = 2 << 20,
     RAFT_HTTP_HEADER_BYTES_MAX =
@@ -44,13 +46,6 @@ struct raft_http_refusal {
     const char *reason;
 };
 
-/* A buffer that grows. */
-struct raft_http_text {
-    char *data;
-    size_t bytes;
-    size_t room;
-};
-
 struct raft_http_reader {
     enum raft_http_part part;
     struct raft_http_refusal refusal; /* if part is REFUSED */
@@ -58,17 +53,17 @@ struct raft_http_reader {
     char *target; /* /path?query, * or, for CONNECT, what was sent */
     char *host;   /* from the target, else from the Host header; NULL = none */
     bool is_http_1_0;
-    bool is_closing;               /* Connection has "close": the client sends no more requests */
-    bool is_kept;                  /* Connection has "keep-alive", which HTTP/1.0 needs */
-    struct raft_http_text headers; /* headers without a field here: name, NUL, value, NUL, .. */
-    struct raft_http_text body;
+    bool is_closing;            /* Connection has "close": the client sends no more requests */
+    bool is_kept;               /* Connection has "keep-alive", which HTTP/1.0 needs */
+    struct raft_buffer headers; /* headers without a field here: name, NUL, value, NUL, .. */
+    struct raft_buffer body;
     bool expects_continue; /* the client waits for "100 Continue" before it sends the body */
 
-    struct raft_http_text line; /* the present line so far */
-    size_t head_bytes;          /* of all lines, for the limit */
-    size_t left;                /* missing bytes of the body, or of the present chunk */
-    bool has_blank_line;        /* an empty line came before the request line */
-    bool has_bare_lf;           /* its lines end with LF alone, as when typed by hand */
+    struct raft_buffer line; /* the present line so far */
+    size_t head_bytes;       /* of all lines, for the limit */
+    size_t left;             /* missing bytes of the body, or of the present chunk */
+    bool has_blank_line;     /* an empty line came before the request line */
+    bool has_bare_lf;        /* its lines end with LF alone, as when typed by hand */
     bool has_host;
     bool has_length;
     bool is_chunked;
@@ -101,6 +96,5 @@ int raft_http_evaluate_conditions(const struct raft_http_reader *reader);
 void raft_http_check_headers(struct raft_http_reader *reader);
 
 void raft_http_reader_refuse(struct raft_http_reader *reader, int code, const char *reason);
-void raft_http_text_add(struct raft_http_text *text, const void *data, size_t bytes);
 
 #endif

@@ -14,7 +14,7 @@
 #ifndef RAFT_ETCD_ETCD_H
 #define RAFT_ETCD_ETCD_H
 
-#include "http/http_reader.h"
+#include "base/buffer.h"
 #include "rules/facts.h"
 
 enum { RAFT_ETCD_BYTES_MAX = RAFT_PACKET_BYTES_MAX - 1024 }; /* of one piece */
@@ -46,8 +46,8 @@ struct raft_etcd_flow {
     bool is_stream;      /* the body has messages */
     bool has_appends;    /* it is the stream msgapp */
     char request[32];    /* the first bytes from the peer, terminated */
-    struct raft_http_text input, frames; /* not decoded yet: of the connection, of its stream */
-    struct raft_etcd_message last;       /* the newest append of the stream, without entries */
+    struct raft_buffer input, frames; /* not decoded yet: of the connection, of its stream */
+    struct raft_etcd_message last;    /* the newest append of the stream, without entries */
 };
 
 void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes);

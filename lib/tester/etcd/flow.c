@@ -26,6 +26,7 @@
 #include "base/reader.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
+#include "http/http_reader.h"
 
 /* The forms of a frame: a test of the link, an append without its first fields, a whole message. */
 enum { ALIVE, SHORT_APPEND, LONG_APPEND };
@@ -68,16 +69,16 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
  * the stream of appends), 8 bytes of length, and the message. */
 static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
 {
-    struct raft_http_text chunk = {0};
+    struct raft_buffer chunk = {0};
     uint8_t head[32];
     const char *form = flow->has_appends ? "\2" : "";
     size_t bytes = (size_t)snprintf((char *)head, sizeof head, "%zx\r\n%s",
                                     strlen(form) + 8 + buffer.bytes, form);
     raft_bytes_put(head + bytes, buffer.bytes, 8);
 
-    raft_http_text_add(&chunk, head, bytes + 8);
-    raft_http_text_add(&chunk, buffer.data, buffer.bytes);
-    raft_http_text_add(&chunk, "\r\n", 2);
+    raft_buffer_add(&chunk, head, bytes + 8);
+    raft_buffer_add(&chunk, buffer.data, buffer.bytes);
+    raft_buffer_add(&chunk, "\r\n", 2);
 
     emit_message(flow, (struct raft_span){chunk.data, chunk.bytes},
                  (struct raft_span){chunk.data + bytes + 8, buffer.bytes});
@@ -85,18 +86,18 @@ static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
 }
 
 /* Adds the key of a field of a protocol buffer, and a number as a varint. */
-static void add_field(struct raft_http_text *buffer, uint8_t key, uint64_t value)
+static void add_field(struct raft_buffer *buffer, uint8_t key, uint64_t value)
 {
-    raft_http_text_add(buffer, &key, 1);
+    raft_buffer_add(buffer, &key, 1);
     do {
-        raft_http_text_add(buffer, &(uint8_t){(value & 127) | (value > 127 ? 128 : 0)}, 1);
+        raft_buffer_add(buffer, &(uint8_t){(value & 127) | (value > 127 ? 128 : 0)}, 1);
     } while ((value >>= 7) != 0);
 }
 
 /* A short append has the number of entries, each with its length, and the commit index. It follows
  * the previous append in the same term. Writes its long form. */
 static void expand_short_append(const struct raft_etcd_flow *flow, struct raft_reader *reader,
-                                struct raft_http_text *buffer)
+                                struct raft_buffer *buffer)
 {
     const struct raft_message *last = &flow->last.common.meaning;
     /* Fields 1 to 6: type, to, from, term, term and index of the previous entry. */
@@ -110,7 +111,7 @@ static void expand_short_append(const struct raft_etcd_flow *flow, struct raft_r
     for (uint64_t count = raft_reader_number(reader, 8); count > 0 && !reader->bad; count--) {
         struct raft_span entry = raft_reader_span(reader, raft_reader_number(reader, 8));
         add_field(buffer, KEY_ENTRY, entry.bytes);
-        raft_http_text_add(buffer, entry.data, entry.bytes);
+        raft_buffer_add(buffer, entry.data, entry.bytes);
     }
 
     add_field(buffer, KEY_COMMIT, raft_reader_number(reader, 8));
@@ -119,7 +120,7 @@ static void expand_short_append(const struct raft_etcd_flow *flow, struct raft_r
 static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t bytes)
 {
     struct raft_reader reader = {.next = (const uint8_t *)data, .left = bytes};
-    struct raft_http_text expanded = {0};
+    struct raft_buffer expanded = {0};
     uint64_t form = flow->has_appends ? raft_reader_number(&reader, 1) : LONG_APPEND;
     struct raft_span buffer = none;
 
@@ -141,7 +142,7 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
 }
 
 /* Takes all that is complete from the text, and keeps the rest. */
-static void take_all(struct raft_etcd_flow *flow, struct raft_http_text *text,
+static void take_all(struct raft_etcd_flow *flow, struct raft_buffer *text,
                      size_t (*take)(struct raft_etcd_flow *, const char *, size_t))
 {
     size_t at = 0;
@@ -176,7 +177,7 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
 
     flow->is_chunked = size > 0; /* An empty chunk ends the body. */
     if (flow->is_stream && size > 0) {
-        raft_http_text_add(&flow->frames, data + line, size);
+        raft_buffer_add(&flow->frames, data + line, size);
     } else { /* Any other chunk passes unchanged, after the frames before it. */
         take_all(flow, &flow->frames, take_frame);
         flow->emit(flow->context, (struct raft_span){data, line + size + 2}, NULL, none);
@@ -330,7 +331,7 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
 
 void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes)
 {
-    raft_http_text_add(&flow->input, bytes.data, bytes.bytes);
+    raft_buffer_add(&flow->input, bytes.data, bytes.bytes);
     take_all(flow, &flow->input, take_http);
     take_all(flow, &flow->frames, take_frame);
 

@@ -26,20 +26,20 @@ struct raft_grpc_call {
     nghttp2_session *session;
     int32_t stream;
     const struct raft_proto_type *response_type;
-    struct raft_http_text request; /* with its prefix */
-    size_t framed;                 /* bytes of it that the session has taken */
-    struct raft_http_text output;
+    struct raft_buffer request; /* with its prefix */
+    size_t framed;              /* bytes of it that the session has taken */
+    struct raft_buffer output;
     size_t sent; /* bytes of the output */
 
     size_t received; /* bytes of the connection */
     uint64_t http_status;
     const struct raft_grpc_status *status; /* NULL = none has arrived */
-    struct raft_http_text error;           /* the text of grpc-message */
-    struct raft_http_text data;
+    struct raft_buffer error;              /* the text of grpc-message */
+    struct raft_buffer data;
 
     bool is_over;
     struct raft_grpc_response response;
-    struct raft_http_text text;
+    struct raft_buffer text;
     char why[256];
 };
 
@@ -66,9 +66,9 @@ static const char *write_text(struct raft_grpc_call *call)
     }
 
     if (!call->status->is_ok) {
-        raft_http_text_add(&call->text, call->status->name, strlen(call->status->name));
-        raft_http_text_add(&call->text, ": ", 2);
-        raft_http_text_add(&call->text, call->error.data, call->error.bytes);
+        raft_buffer_add(&call->text, call->status->name, strlen(call->status->name));
+        raft_buffer_add(&call->text, ": ", 2);
+        raft_buffer_add(&call->text, call->error.data, call->error.bytes);
         return NULL;
     }
 
@@ -119,7 +119,7 @@ static void read_error(struct raft_grpc_call *call, const char *text)
             byte = (char)strtol((char[]){at[1], at[2], 0}, NULL, 16);
             at += 2;
         }
-        raft_http_text_add(&call->error, &byte, 1);
+        raft_buffer_add(&call->error, &byte, 1);
     }
 }
 
@@ -158,7 +158,7 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, cons
     (void)flags;
 
     if (stream == call->stream) {
-        raft_http_text_add(&call->data, data, bytes);
+        raft_buffer_add(&call->data, data, bytes);
     }
     return 0;
 }
@@ -182,7 +182,7 @@ static void collect_output(struct raft_grpc_call *call)
     const uint8_t *data = NULL;
     ssize_t bytes = 0;
     while ((bytes = nghttp2_session_mem_send(call->session, &data)) > 0) {
-        raft_http_text_add(&call->output, data, (size_t)bytes);
+        raft_buffer_add(&call->output, data, (size_t)bytes);
     }
 
     if (bytes < 0 || nghttp2_session_want_read(call->session) == 0) {
@@ -311,8 +311,8 @@ struct raft_grpc_call *raft_grpc_open(const struct raft_grpc_request *request)
 
     uint8_t prefix[PREFIX_BYTES] = {0};
     raft_bytes_put(prefix + 1, request->message.bytes, 4);
-    raft_http_text_add(&call->request, prefix, sizeof prefix);
-    raft_http_text_add(&call->request, request->message.data, request->message.bytes);
+    raft_buffer_add(&call->request, prefix, sizeof prefix);
+    raft_buffer_add(&call->request, request->message.data, request->message.bytes);
 
     open_session(call);
     submit_request(call, request);

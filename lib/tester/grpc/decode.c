@@ -26,7 +26,7 @@ struct grpc_record {
 };
 
 struct grpc_decoder {
-    struct raft_http_text *out;
+    struct raft_buffer *out;
     unsigned depth;
     const char *failure;                    /* the first one; NULL = none */
     const struct raft_proto_field *culprit; /* the subject of the failure; NULL = the message */
@@ -87,7 +87,7 @@ static bool next_record(struct grpc_decoder *decoder, struct raft_reader *reader
  * counts, except that the records of a message are concatenated in `merged`. */
 static bool find_value(struct grpc_decoder *decoder, const struct raft_proto_type *type,
                        const struct raft_proto_field *field, struct raft_span bytes,
-                       struct grpc_record *value, struct raft_http_text *merged)
+                       struct grpc_record *value, struct raft_buffer *merged)
 {
     bool is_present = false;
     struct raft_reader reader;
@@ -99,7 +99,7 @@ static bool find_value(struct grpc_decoder *decoder, const struct raft_proto_typ
             is_present = true;
             *value = record;
             if (field->kind == RAFT_PROTO_MESSAGE) {
-                raft_http_text_add(merged, record.content.data, record.content.bytes);
+                raft_buffer_add(merged, record.content.data, record.content.bytes);
                 value->content = (struct raft_span){merged->data, merged->bytes};
             }
             continue;
@@ -120,7 +120,7 @@ static bool find_value(struct grpc_decoder *decoder, const struct raft_proto_typ
 
 static void write_text(struct grpc_decoder *decoder, const char *text)
 {
-    raft_http_text_add(decoder->out, text, strlen(text));
+    raft_buffer_add(decoder->out, text, strlen(text));
     if (decoder->out->bytes > RAFT_GRPC_BYTES_MAX) {
         fail(decoder, NULL, RAFT_GRPC_TOO_LARGE);
     }
@@ -278,7 +278,7 @@ static void write_entry_part(struct grpc_decoder *decoder, const struct raft_pro
                              size_t part, struct raft_span bytes)
 {
     struct grpc_record value;
-    struct raft_http_text merged = {0};
+    struct raft_buffer merged = {0};
     const struct raft_proto_field *field = &entry->fields[part];
 
     (void)find_value(decoder, entry, field, bytes, &value, &merged); /* The default will do. */
@@ -290,9 +290,9 @@ static void write_entry_part(struct grpc_decoder *decoder, const struct raft_pro
 static char *read_key(struct grpc_decoder *decoder, const struct raft_proto_field *map,
                       const struct grpc_record *entry)
 {
-    struct raft_http_text *out = decoder->out;
-    struct raft_http_text key = {0};
-    raft_http_text_add(&key, "", 0);
+    struct raft_buffer *out = decoder->out;
+    struct raft_buffer key = {0};
+    raft_buffer_add(&key, "", 0);
 
     if (map->kind != RAFT_PROTO_MESSAGE || entry->wire != RAFT_PROTO_LENGTH ||
         map->type->fields[0].kind == RAFT_PROTO_MESSAGE) {
@@ -377,7 +377,7 @@ static void write_field(struct grpc_decoder *decoder, const struct raft_proto_ty
     }
 
     struct grpc_record value;
-    struct raft_http_text merged = {0};
+    struct raft_buffer merged = {0};
     bool has_default = !field->is_optional && field->kind != RAFT_PROTO_MESSAGE;
     if (find_value(decoder, type, field, bytes, &value, &merged) || has_default) {
         write_name(decoder, field);
@@ -412,7 +412,7 @@ static void write_message(struct grpc_decoder *decoder, const struct raft_proto_
 /* NOLINTEND(misc-no-recursion) */
 
 bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes,
-                      struct raft_http_text *out, char *why, size_t why_bytes)
+                      struct raft_buffer *out, char *why, size_t why_bytes)
 {
     struct grpc_decoder decoder = {.out = out};
     write_message(&decoder, type, bytes);

@@ -14,7 +14,7 @@
 #include "json/scalar.h"
 
 struct grpc_encoder {
-    struct raft_http_text *out;
+    struct raft_buffer *out;
     char *why;
     size_t why_bytes;
 };
@@ -51,16 +51,16 @@ static bool refuse_value(const struct grpc_encoder *encoder, const struct raft_p
     return false;
 }
 
-static void put_varint(struct raft_http_text *out, uint64_t number)
+static void put_varint(struct raft_buffer *out, uint64_t number)
 {
     for (; number >= 0x80; number >>= 7) {
-        raft_http_text_add(out, &(uint8_t){(uint8_t)(number | 0x80)}, 1);
+        raft_buffer_add(out, &(uint8_t){(uint8_t)(number | 0x80)}, 1);
     }
-    raft_http_text_add(out, &(uint8_t){(uint8_t)number}, 1);
+    raft_buffer_add(out, &(uint8_t){(uint8_t)number}, 1);
 }
 
 /* Writes the tag of a field, and then its value or its length. */
-static void put_number(struct raft_http_text *out, const struct raft_proto_field *field,
+static void put_number(struct raft_buffer *out, const struct raft_proto_field *field,
                        uint64_t number)
 {
     put_varint(out, field->number << 3 | field->wire);
@@ -70,15 +70,15 @@ static void put_number(struct raft_http_text *out, const struct raft_proto_field
     }
 
     for (unsigned shift = 0; shift < field->bits; shift += 8) {
-        raft_http_text_add(out, &(uint8_t){(uint8_t)(number >> shift)}, 1);
+        raft_buffer_add(out, &(uint8_t){(uint8_t)(number >> shift)}, 1);
     }
 }
 
-static void put_bytes(struct raft_http_text *out, const struct raft_proto_field *field,
+static void put_bytes(struct raft_buffer *out, const struct raft_proto_field *field,
                       const void *data, size_t bytes)
 {
     put_number(out, field, bytes);
-    raft_http_text_add(out, data, bytes);
+    raft_buffer_add(out, data, bytes);
 }
 
 static bool put_integer(const struct grpc_encoder *encoder, const struct raft_proto_field *field,
@@ -228,7 +228,7 @@ static bool put_value(const struct grpc_encoder *encoder, const struct raft_prot
         return put_literal(encoder, field, value);
     }
 
-    struct raft_http_text message = {0};
+    struct raft_buffer message = {0};
     const struct grpc_encoder inner = {&message, encoder->why, encoder->why_bytes};
     bool is_valid = put_fields(&inner, field->type, value);
 
@@ -247,7 +247,7 @@ static bool put_map(const struct grpc_encoder *encoder, const struct raft_proto_
     bool is_valid = true;
     const char *key = NULL;
     for (size_t i = 0; is_valid && (key = raft_json_key(map, i)) != NULL; i++) {
-        struct raft_http_text entry = {0};
+        struct raft_buffer entry = {0};
         const struct grpc_encoder inner = {&entry, encoder->why, encoder->why_bytes};
         is_valid = put_scalar(&inner, &field->type->fields[0], key) &&
                    put_value(&inner, &field->type->fields[1], raft_json_get(map, key));
@@ -326,7 +326,7 @@ static bool put_fields(const struct grpc_encoder *encoder, const struct raft_pro
 /* NOLINTEND(misc-no-recursion) */
 
 bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
-                      struct raft_http_text *out, char *why, size_t why_bytes)
+                      struct raft_buffer *out, char *why, size_t why_bytes)
 {
     struct raft_json *object = NULL;
     struct raft_json_mistake mistake;

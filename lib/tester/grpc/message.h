@@ -10,7 +10,7 @@
 #ifndef RAFT_GRPC_MESSAGE_H
 #define RAFT_GRPC_MESSAGE_H
 
-#include "http/http_reader.h"
+#include "base/buffer.h"
 #include "traffic/proto.h"
 
 enum { RAFT_GRPC_BYTES_MAX = 2 << 20 }; /* of a response, both encoded and as JSON */
@@ -19,13 +19,13 @@ enum { RAFT_GRPC_BYTES_MAX = 2 << 20 }; /* of a response, both encoded and as JS
 
 /* Appends the encoding of a JSON object. The caller frees out->data, even after a failure. */
 bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
-                      struct raft_http_text *out, char *why, size_t why_bytes);
+                      struct raft_buffer *out, char *why, size_t why_bytes);
 
 /* Appends an untrusted message as JSON without spaces, with its fields in the order of the file. An
  * absent field has its default value, unless it is a message, optional or part of a oneof. Unknown
  * fields are skipped. The caller frees out->data, even after a failure. */
 bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes,
-                      struct raft_http_text *out, char *why, size_t why_bytes);
+                      struct raft_buffer *out, char *why, size_t why_bytes);
 
 /* Finds a field, or a value of an enum. NULL: `why` lists the valid names. */
 const struct raft_proto_field *raft_grpc_find_field(const struct raft_proto_type *type,

@@ -123,7 +123,7 @@ static bool check_body(const struct raft_proto_type *type, struct raft_recipe_wo
     }
 
     struct raft_recipe_request request;
-    struct raft_http_text message = {0};
+    struct raft_buffer message = {0};
     bool is_valid = raft_recipe_request(&words, step, &request, why, why_bytes) == RAFT_OK &&
                     raft_grpc_encode(type, (struct raft_span){request.data, request.data_bytes},
                                      &message, why, why_bytes);

@@ -208,7 +208,7 @@ static const struct raft_proto_method *encode_body(const struct raft_probe_calle
     }
 
     const struct raft_span json = {filled->data, filled->data_bytes};
-    struct raft_http_text message = {0};
+    struct raft_buffer message = {0};
     bool is_valid =
         raft_grpc_encode(method->messages[0].type, json, &message, why, RAFT_PROBE_TEXT_BYTES);
 

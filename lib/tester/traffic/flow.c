@@ -102,7 +102,7 @@ void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_tra
                        struct raft_span bytes)
 {
     struct raft_traffic_flow *flow = &connection->flows[side];
-    struct raft_http_text *input = &flow->input;
+    struct raft_buffer *input = &flow->input;
 
     if (connection->is_stopped || bytes.bytes == 0) {
         return;
@@ -112,7 +112,7 @@ void raft_traffic_feed(struct raft_traffic_connection *connection, enum raft_tra
     memcpy(flow->first + flow->first_bytes, bytes.data, kept);
     flow->first_bytes += kept;
 
-    raft_http_text_add(input, bytes.data, bytes.bytes);
+    raft_buffer_add(input, bytes.data, bytes.bytes);
     size_t done = 0;
     while (done < input->bytes && !connection->is_stopped) {
         size_t used = read_next(flow, (struct raft_span){input->data + done, input->bytes - done});

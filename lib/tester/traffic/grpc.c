@@ -23,7 +23,7 @@ struct grpc_call {
     struct raft_json *metadata;
     char status[8];                      /* of the response, in decimal; "" = it has not come */
     char error[RAFT_TRAFFIC_NAME_BYTES]; /* the message that explains the status */
-    struct raft_http_text data[2];       /* by side: the beginning of its next message */
+    struct raft_buffer data[2];          /* by side: the beginning of its next message */
 };
 
 struct raft_traffic_grpc {
@@ -189,10 +189,10 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
         return;
     }
 
-    struct raft_http_text all = call->data[flow->side];
+    struct raft_buffer all = call->data[flow->side];
     struct raft_reader reader;
     grpc->data_bytes -= all.bytes;
-    raft_http_text_add(&all, bytes.data, bytes.bytes);
+    raft_buffer_add(&all, bytes.data, bytes.bytes);
     raft_reader_init(&reader, (struct raft_span){all.data, all.bytes});
 
     /* The head of a message has a flag for compression and 4 bytes of length. A message that is not
@@ -209,8 +209,8 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
 
     call->data[flow->side] = all;
     if (reader.left < all.bytes) { /* A new buffer, so that an idle call keeps no large one. */
-        call->data[flow->side] = (struct raft_http_text){.data = NULL};
-        raft_http_text_add(&call->data[flow->side], reader.next, reader.left);
+        call->data[flow->side] = (struct raft_buffer){.data = NULL};
+        raft_buffer_add(&call->data[flow->side], reader.next, reader.left);
         free(all.data);
     }
 

@@ -26,7 +26,7 @@ struct raft_traffic_flow {
     struct raft_traffic_connection *connection;
     enum raft_traffic_side side;
     size_t (*read)(struct raft_traffic_flow *flow, struct raft_span bytes); /* NULL = not chosen */
-    struct raft_http_text input;                                            /* not used yet */
+    struct raft_buffer input;                                               /* not used yet */
     char first[24];                                                         /* for reports */
     size_t first_bytes;
     uint64_t count;           /* of its messages */

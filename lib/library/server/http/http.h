@@ -98,10 +98,10 @@ struct raft_http_call {
     char *rest;         /* percent-decoded path below the route's, terminated; NULL = none */
     size_t rest_bytes;  /* rest may hold any byte */
     struct raft_span body;
-    struct raft_http_text headers; /* of the answer so far */
-    struct evbuffer *out;          /* its body so far */
-    const char *refusal;           /* raft_refusal_name() for the body of an error; or NULL */
-    bool is_last;                  /* the connection is closed after the answer */
+    struct raft_buffer headers; /* of the answer so far */
+    struct evbuffer *out;       /* its body so far */
+    const char *refusal;        /* raft_refusal_name() for the body of an error; or NULL */
+    bool is_last;               /* the connection is closed after the answer */
     void (*on_result)(struct raft_http_call *call, struct raft_span result);
     void (*probed)(struct raft_http_call *call, bool can_read); /* of a probe or pause; or NULL */
     bool (*write_piece)(struct raft_http_call *call, void *context);
@@ -259,7 +259,7 @@ struct raft_http_connection {
     struct event *writable;
     enum raft_http_phase phase;
     struct raft_http_reader reader; /* of the request that is being read or answered */
-    struct raft_http_text later;    /* input after that request */
+    struct raft_buffer later;       /* input after that request */
     struct evbuffer *out;           /* answers that the kernel has not taken yet */
     bool is_paused;                 /* its input is not watched */
     bool is_ending;                 /* it is closed when out has been sent */

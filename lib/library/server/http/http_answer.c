@@ -67,10 +67,10 @@ void raft_http_print(struct raft_http_call *call, const char *format, ...)
 void raft_http_header(struct raft_http_call *call, const char *name, const char *value)
 {
     ASSERT(strpbrk(value, "\r\n") == NULL);
-    raft_http_text_add(&call->headers, name, strlen(name));
-    raft_http_text_add(&call->headers, ": ", 2);
-    raft_http_text_add(&call->headers, value, strlen(value));
-    raft_http_text_add(&call->headers, "\r\n", 2);
+    raft_buffer_add(&call->headers, name, strlen(name));
+    raft_buffer_add(&call->headers, ": ", 2);
+    raft_buffer_add(&call->headers, value, strlen(value));
+    raft_buffer_add(&call->headers, "\r\n", 2);
 }
 
 static const char *phrase_of(int code)

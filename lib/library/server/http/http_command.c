@@ -287,14 +287,14 @@ bool raft_http_is_redirected(const struct raft_http_call *call)
 /* Adds the call's path, percent-encoded so that clients do not change it. Clients remove the
  * segments . and .. (RFC 3986, 5.2.4), and browsers read a backslash as a slash. The update would
  * then go to another key. */
-static void add_path(struct raft_http_text *to, const struct raft_http_call *call)
+static void add_path(struct raft_buffer *to, const struct raft_http_call *call)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                 "-._~!$&'()*+,;=:@/";
     const char *rest = call->rest;
     bool is_only_dots = call->rest_bytes > 0 && strspn(rest, ".") == call->rest_bytes;
 
-    raft_http_text_add(to, call->route->path, strlen(call->route->path));
+    raft_buffer_add(to, call->route->path, strlen(call->route->path));
     for (size_t i = 0; i < call->rest_bytes; i++) {
         bool is_beside_dot = rest[i + 1] == '.' || (i > 0 && rest[i - 1] == '.');
         char code[4];
@@ -303,9 +303,9 @@ static void add_path(struct raft_http_text *to, const struct raft_http_call *cal
         if (is_only_dots || memchr(plain, rest[i], sizeof plain - 1) == NULL ||
             (rest[i] == '/' && is_beside_dot)) {
             (void)snprintf(code, sizeof code, "%%%02X", (unsigned char)rest[i]);
-            raft_http_text_add(to, code, sizeof code - 1);
+            raft_buffer_add(to, code, sizeof code - 1);
         } else {
-            raft_http_text_add(to, &rest[i], 1);
+            raft_buffer_add(to, &rest[i], 1);
         }
     }
 }
@@ -322,12 +322,12 @@ static bool try_redirect(struct raft_http_call *call)
         return false;
     }
 
-    struct raft_http_text location = {.data = NULL};
-    raft_http_text_add(&location, leader, strlen(leader));
+    struct raft_buffer location = {.data = NULL};
+    raft_buffer_add(&location, leader, strlen(leader));
     add_path(&location, call);
-    raft_http_text_add(&location, query, query_bytes);
-    raft_http_text_add(&location, query_bytes == 0 ? "?" : "&", 1);
-    raft_http_text_add(&location, redirect_mark, sizeof redirect_mark - 1);
+    raft_buffer_add(&location, query, query_bytes);
+    raft_buffer_add(&location, query_bytes == 0 ? "?" : "&", 1);
+    raft_buffer_add(&location, redirect_mark, sizeof redirect_mark - 1);
 
     raft_http_header(call, "Location", location.data);
     free(location.data);

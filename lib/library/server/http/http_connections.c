@@ -181,7 +181,7 @@ static void read_request(struct raft_http_connection *connection, const char *da
 
     if (reader->part == RAFT_HTTP_WHOLE) {
         if (taken < bytes) {
-            raft_http_text_add(&connection->later, data + taken, bytes - taken);
+            raft_buffer_add(&connection->later, data + taken, bytes - taken);
         }
         raft_http_call_begin(connection);
     } else if (reader->part == RAFT_HTTP_REFUSED) {
@@ -286,8 +286,8 @@ void raft_http_connection_send(struct raft_http_connection *connection)
 /* Continues with the next request, which may have arrived already. */
 static void begin_next(struct raft_http_connection *connection)
 {
-    struct raft_http_text later = connection->later;
-    connection->later = (struct raft_http_text){.data = NULL};
+    struct raft_buffer later = connection->later;
+    connection->later = (struct raft_buffer){.data = NULL};
     begin_idle(connection);
 
     if (connection->is_paused) {

@@ -30,7 +30,7 @@ struct raft_guest_call {
     raft_time deadline;
     bool is_accepted;
     bool is_too_large;
-    struct raft_http_text received;
+    struct raft_buffer received;
     const struct raft_grpc_response *grpc_response; /* NULL = none has arrived */
     /* For HTTP: */
     struct raft_http_reader http;
@@ -65,13 +65,13 @@ static bool read_address(struct raft_span text, struct raft_frame_address *addre
     return strcmp(host, "localhost") == 0;
 }
 
-static void add_text(struct raft_http_text *to, const char *text)
+static void add_text(struct raft_buffer *to, const char *text)
 {
-    raft_http_text_add(to, text, strlen(text));
+    raft_buffer_add(to, text, strlen(text));
 }
 
 /* The first header of a name counts. */
-static void add_header(struct raft_http_text *head, const char *line)
+static void add_header(struct raft_buffer *head, const char *line)
 {
     char start[RAFT_RECIPE_RULE_BYTES];
     raft_text_format(start, sizeof start, "\n%.*s", (int)strcspn(line, ":") + 1, line);
@@ -83,7 +83,7 @@ static void add_header(struct raft_http_text *head, const char *line)
 
 /* Writes the request line and the headers that libcurl would send. */
 static void write_head(const struct raft_probe_request *request, struct raft_span host,
-                       struct raft_http_text *head)
+                       struct raft_buffer *head)
 {
     const char *path = (const char *)host.data + host.bytes;
     char line[160];
@@ -181,12 +181,12 @@ const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_
         return "names no port on loopback";
     }
 
-    struct raft_http_text bytes = {0};
+    struct raft_buffer bytes = {0};
     if (request->method != NULL) {
         write_head(request, host, &bytes);
     }
     if (request->body.bytes > 0) {
-        raft_http_text_add(&bytes, request->body.data, request->body.bytes);
+        raft_buffer_add(&bytes, request->body.data, request->body.bytes);
     }
 
     begin_call(caller->context, request, to, (struct raft_span){bytes.data, bytes.bytes});
@@ -196,7 +196,7 @@ const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_
 
 /* -- answers ----------------------------------------------------------------------------------- */
 
-static struct raft_span read_from(const struct raft_http_text *text, size_t offset)
+static struct raft_span read_from(const struct raft_buffer *text, size_t offset)
 {
     return text->bytes > offset ? (struct raft_span){text->data + offset, text->bytes - offset}
                                 : (struct raft_span){"", 0};
@@ -289,7 +289,7 @@ static void take_data(struct raft_guest_call *call, struct raft_span data)
         close_and_finish(call, "the response exceeds 2 MiB");
         return;
     }
-    raft_http_text_add(&call->received, data.data, data.bytes);
+    raft_buffer_add(&call->received, data.data, data.bytes);
 
     if (!call->is_http) {
         struct raft_probe_text text = {.bytes = read_from(&call->received, 0)};

@@ -20,7 +20,7 @@ int main(int argc, char **argv)
 
     const struct raft_proto_type *type = raft_proto_method_at(proto, 0)->messages[0].type;
     const struct raft_span bytes = {input, fread(input, 1, sizeof input, stdin)};
-    struct raft_http_text output = {0};
+    struct raft_buffer output = {0};
     bool is_valid = strcmp(argv[1], "encode") == 0
                         ? raft_grpc_encode(type, bytes, &output, why, sizeof why)
                         : raft_grpc_decode(type, bytes, &output, why, sizeof why);

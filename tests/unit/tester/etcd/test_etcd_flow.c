@@ -16,6 +16,7 @@
 #include "checkout.h"
 #include "etcd/etcd.h"
 #include "gate/gate.h"
+#include "http/http_reader.h"
 
 #define SPAN(text) ((struct raft_span){text, sizeof text - 1})
 #define STREAM     "HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -25,8 +26,8 @@
 struct seen {
     struct raft_etcd_flow flow;
     char messages[8192];
-    struct raft_http_text plain;
-    struct raft_http_text all; /* with the bytes of the messages */
+    struct raft_buffer plain;
+    struct raft_buffer all; /* with the bytes of the messages */
 };
 
 static void note(void *context, struct raft_span bytes, struct raft_etcd_message *message,
@@ -35,9 +36,9 @@ static void note(void *context, struct raft_span bytes, struct raft_etcd_message
     struct seen *seen = context;
     char text[RAFT_GATE_TEXT];
     (void)buffer;
-    raft_http_text_add(&seen->all, bytes.data, bytes.bytes);
+    raft_buffer_add(&seen->all, bytes.data, bytes.bytes);
     if (message == NULL) {
-        raft_http_text_add(&seen->plain, bytes.data, bytes.bytes);
+        raft_buffer_add(&seen->plain, bytes.data, bytes.bytes);
         return;
     }
     const struct raft_packet packet = {

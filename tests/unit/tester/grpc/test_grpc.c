@@ -64,7 +64,7 @@ static void records_are_merged_skipped_or_refused(void **state)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_proto *proto = define(rows[i].fields);
-        struct raft_http_text json = {0};
+        struct raft_buffer json = {0};
         char why[256];
         bool is_valid = raft_grpc_decode(type_of(proto), rows[i].bytes, &json, why, sizeof why);
 
@@ -94,7 +94,7 @@ static void a_body_that_does_not_fit_is_refused(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_proto *proto = define(rows[i][0]);
         const struct raft_span json = {rows[i][1], strlen(rows[i][1])};
-        struct raft_http_text message = {0};
+        struct raft_buffer message = {0};
         char why[256];
 
         assert_false(raft_grpc_encode(type_of(proto), json, &message, why, sizeof why));
