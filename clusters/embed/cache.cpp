@@ -8,6 +8,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <exception>
 #include <map>
 #include <sstream>
 #include <string>
@@ -35,8 +36,8 @@ static std::istringstream read(const void *data, size_t bytes)
     return stream;
 }
 
-// The four functions are noexcept: an exception prints its cause and ends the process. If they
-// caught it and returned, the node would take half a change or half a snapshot for the state.
+// The callbacks are noexcept, so an exception that they do not catch ends the process. If apply
+// caught one and returned, the node would take half a change for the state.
 static void query(void *context, const void *question, size_t bytes, raftctl_output *answer) noexcept
 {
     auto &cache = *static_cast<Cache *>(context);
@@ -64,13 +65,15 @@ static void apply(void *context, uint64_t, const void *command, size_t bytes,
 }
 
 static void snapshot(void *context, raftctl_output *image) noexcept
-{
+try {
     for (auto &[key, value] : *static_cast<Cache *>(context))
         write(image, key + ' ' + value + '\n');
+} catch (const std::exception &error) {
+    raftctl_fail_snapshot(image, error.what()); // The node keeps its log, and tries again later.
 }
 
 static int restore(void *context, const void *image, size_t bytes) noexcept
-{
+try {
     std::istringstream lines = read(image, bytes);
     std::string key, value;
     Cache cache;
@@ -81,6 +84,9 @@ static int restore(void *context, const void *image, size_t bytes) noexcept
     }
     static_cast<Cache *>(context)->swap(cache);
     return 0;
+} catch (const std::exception &error) {
+    std::fprintf(stderr, "cache: cannot restore: %s\n", error.what());
+    return 1; // The state is unchanged, and the node keeps the snapshot.
 }
 
 struct Client {

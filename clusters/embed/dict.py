@@ -45,8 +45,8 @@ def write_error(output, error):
 
 
 def or_exit(function):
-    """ctypes ignores an exception in a callback. The node would take half a change or an empty
-    snapshot for the state, and delete its log. So an exception ends the process at once."""
+    """ctypes ignores an exception in a callback, so the node would take half a change for the
+    state. An exception that the callback does not handle therefore ends the process at once."""
     def call(*arguments):
         try:
             return function(*arguments)
@@ -128,10 +128,17 @@ class Dict:
         write(out, self.state.get(key))
 
     def on_snapshot(self, _, out):
-        write(out, list(self.state.items()))  # A JSON object has only text keys.
+        try:
+            write(out, list(self.state.items()))  # A JSON object has only text keys.
+        except Exception as error:  # The node keeps its log, and tries again later.
+            lib.raftctl_fail_snapshot(pointer(out), repr(error).encode())
 
     def on_restore(self, _, data, count):
-        return int(self.restore(read(data, count)))
+        try:
+            return int(self.restore(read(data, count)))
+        except Exception:  # The state is unchanged, and the node keeps the snapshot.
+            traceback.print_exc()
+            return 1
 
     def change(self, key, value):
         old, self.state[key] = self.state.get(key), value

@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "log/copy.h"
 #include "log/directory.h"
 #include "log/log_journal.h"
 #include "log/origin.h"
@@ -27,7 +28,7 @@
 #include "serializer/serializer.h"
 #include "server/errors.h"
 
-enum { BATCH_ENTRIES = 1024, BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX, FD_PATH_BYTES = 32 };
+enum { BUFFER_BYTES = 2 * RAFT_RECORD_BYTES_MAX, FD_PATH_BYTES = 32 };
 enum { FIRST_PAGE_BYTES = 4096 };
 
 static uint8_t buffer[BUFFER_BYTES];
@@ -227,39 +228,6 @@ enum raft_error copy_open_file(struct copy *copy, const char *file, const char *
     return error;
 }
 
-static enum raft_error copy_snapshot(struct copy *copy)
-{
-    const struct raft_snapshot *snapshot = &copy->state.snapshot;
-    struct raft_image_buffer image;
-    enum raft_error error = RAFT_OK;
-    raft_image_buffer_init(&image);
-    while (error == RAFT_OK && image.bytes < snapshot->bytes) {
-        size_t bytes = snapshot->bytes - image.bytes;
-        bytes = MIN(bytes, sizeof buffer);
-        error = raft_log_read_image(copy->from, snapshot->index, image.bytes, bytes, buffer);
-        raft_image_buffer_write(&image, (struct raft_span){buffer, bytes});
-    }
-
-    if (error == RAFT_OK && image.checksum != snapshot->checksum) {
-        error = RAFT_CORRUPT;
-    }
-
-    struct raft_image parts;
-    if (error == RAFT_OK && raft_image_read((struct raft_span){image.data, image.bytes}, &parts)) {
-        copy->config = parts.config.config;
-        copy->places_count = raft_metadata_read_endpoints(parts.metadata, copy->places);
-    }
-
-    const struct raft_log_write write = {
-        .term = copy->state.term, .install = snapshot, .image = image.data};
-    if (error == RAFT_OK) {
-        error = raft_log_write(copy->to, &write, 1);
-    }
-
-    raft_image_buffer_finish(&image);
-    return error;
-}
-
 static void update_config(struct copy *copy, const struct raft_entry *entry)
 {
     const struct raft_span payload = {entry->data, entry->bytes};
@@ -269,31 +237,35 @@ static void update_config(struct copy *copy, const struct raft_entry *entry)
     }
 }
 
-/* Copies the entries after the commit index too: a follower learns late of a commit. */
-static enum raft_error copy_entries(struct copy *copy)
+static void take_config_of_image(struct copy *copy, struct raft_span image)
 {
-    static struct raft_entry entries[BATCH_ENTRIES];
-    const struct raft_log_state *state = &copy->state;
-    struct raft_log_write write = {.term = state->term, .vote = state->vote, .entries = entries};
+    struct raft_image parts;
+    if (raft_image_read(image, &parts)) {
+        copy->config = parts.config.config;
+        copy->places_count = raft_metadata_read_endpoints(parts.metadata, copy->places);
+    }
+}
+
+/* Copies the entries after the commit index too: a follower learns late of a commit. */
+static enum raft_error copy_content(struct copy *copy)
+{
+    struct raft_log_copy steps;
+    raft_log_copy_init(&steps, copy->from, copy->to, &copy->state);
+
     enum raft_error error = RAFT_OK;
-    for (raft_index next = state->snapshot.index + 1; error == RAFT_OK && next <= state->last;) {
-        write.count = BATCH_ENTRIES;
-        error = raft_log_read(copy->from, next, state->last, BUFFER_BYTES, entries, &write.count,
-                              buffer);
-        for (uint32_t i = 0; error == RAFT_OK && i < write.count; i++) {
-            update_config(copy, &entries[i]);
-        }
+    while (error == RAFT_OK && steps.next == 0) {
+        error = raft_log_copy_step(&steps);
+    }
+    take_config_of_image(copy, (struct raft_span){steps.image, steps.read_bytes});
 
-        next += write.count;
-
-        /* The commit index is stored only when the new log has the entries up to it. */
-        bool has_reached_commit = next > state->commit;
-        write.commit = has_reached_commit ? state->commit : 0;
-        if (error == RAFT_OK) {
-            error = raft_log_write(copy->to, &write, 1);
+    while (error == RAFT_OK && !raft_log_copy_is_done(&steps)) {
+        error = raft_log_copy_step(&steps);
+        for (uint32_t i = 0; i < steps.count; i++) {
+            update_config(copy, &steps.entries[i]);
         }
     }
 
+    raft_log_copy_finish(&steps);
     return error;
 }
 
@@ -315,11 +287,8 @@ enum raft_error copy_log(struct copy *copy, const char *directory)
     if (error == RAFT_OK) {
         error = raft_log_load(copy->to, &state);
     }
-    if (error == RAFT_OK && copy->state.snapshot.index > 0) {
-        error = copy_snapshot(copy);
-    }
     if (error == RAFT_OK) {
-        error = copy_entries(copy);
+        error = copy_content(copy);
     }
 
     raft_log_close(&copy->from);

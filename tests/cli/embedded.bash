@@ -27,3 +27,18 @@ setup() {
   counterd=(./counterd {id} {folder} {port} unused)
 }
 teardown() { cluster_down; }
+
+# build TRAIT...: the version of tests/programs/embed/store.c that the next start runs.
+build() {
+  printf '#!/bin/sh\nexec "%s/store" "$1" %s\n' "$PWD" "$*" > service
+  chmod +x service
+}
+
+# serve NODES TRAIT...
+serve() {
+  build "${@:2}"
+  cluster_up "$1" --embedded --write tick -- ./service {port}
+  raftctl wait healthy
+}
+
+has_event() { [[ $(raftctl events) == *"$1"* ]]; }

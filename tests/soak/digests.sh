@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # digests LIBRARY_DIR
-#     upgrades a service from the libraftctl-node of 0.9 in that directory, and then changes its digest. Both
+#     upgrades a service from the libraftctl-node of 0.9 or 0.10 in that directory, and then changes its digest. Both
 #     versions send each other snapshots, and all nodes restart after each step
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
-[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of 0.9"
+[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of 0.9 or 0.10"
 former=$(realpath "$1")
 make_work_folder
 build_store
@@ -53,6 +53,19 @@ send_snapshot() {
   echo "digests: $1 has sent $2 a snapshot"
 }
 
+# An empty node with the new digest gets a snapshot with the old one, from a leader whose digest is 0.
+join_while_idle() {
+  ctl transfer n1
+  install_version n4 "$build" other
+  ctl member add
+  ctl wait healthy converged
+  ctl ask count --stale --at n4
+  [[ $(<out) == "$count" ]] || fail "digests: n4 has $(<out) of $count commands"
+  ctl logs n4
+  grep -q 'not verified' out || fail "digests: n4 has not received a snapshot with the old digest"
+  echo "digests: n4 has joined during the second step"
+}
+
 for node in n1 n2 n3; do install_version $node "$former"; done
 ctl up 3 -d --timing wan --embedded -- sh "$work/n{id}.sh" '{port}'
 verify
@@ -62,7 +75,7 @@ install_version n1 "$build"
 ctl restart n1
 restart_all
 
-# n2 copies the note with the digest into its own snapshots, which go to n1 and stay for its upgrade.
+# With 0.9, n2 copies the note with the digest into its own snapshots, which go to n1 and stay for its upgrade.
 send_snapshot n1 n2
 restart_all
 send_snapshot n2 n1
@@ -75,10 +88,11 @@ for node in n2 n3; do
 done
 echo "digests: all nodes run this version"
 
-# n3 keeps its snapshot of 0.9, and the others get one with a digest.
-ctl snapshot n1
-ctl snapshot n2
+# n3 keeps its snapshot of the former version, and the others get one with a digest.
+ctl snapshot n1 --keep 0
+ctl snapshot n2 --keep 0
 for trait in zero other; do
+  [[ $trait == zero ]] || join_while_idle
   for node in n1 n2 n3; do
     install_version $node "$build" $trait
     ctl restart $node

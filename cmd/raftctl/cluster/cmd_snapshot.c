@@ -78,8 +78,8 @@ static int run_snapshot(struct call *call)
 
         if (is_dropped) {
             fatal(call, EXIT_FALSE,
-                  "n%u could not store the snapshot, possibly because its disk is full; see "
-                  "raftctl logs n%u",
+                  "n%u could not store the snapshot, possibly because its disk is full or its "
+                  "program has reported a failure; see raftctl logs n%u",
                   id, id);
         }
     }

@@ -18,8 +18,10 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "embed/internal.h"
+#include "node/digest.h"
+#include "node/snapshot/failure.h"
 
-enum { DIGEST_BYTES = 8 };
+enum { DIGEST_BYTES = RAFT_RESULTS_HASH_BYTES };
 enum { CALL_COST_BYTES = 64 }; /* added for each call, so that tiny pieces reach bytes_max too */
 
 /* So many calls without progress end a slice. The node counts such slices, and abandons a snapshot
@@ -45,6 +47,7 @@ struct raftctl_output {
     size_t bytes;
     struct raft_app_sink *sink; /* NULL = into buffer */
     struct machine *machine;    /* of a buffer */
+    bool has_failed;            /* the program has given up the snapshot */
 };
 
 /* Warns only once, because a program may fill its results up to the limit on purpose. */
@@ -81,6 +84,17 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
         memcpy(to->buffer + to->bytes, data, bytes);
     }
     to->bytes += bytes;
+    return RAFTCTL_OK;
+}
+
+enum raftctl_error raftctl_fail_snapshot(struct raftctl_output *image, const char *why)
+{
+    if (image == NULL || image->sink == NULL) {
+        return RAFTCTL_INVALID;
+    }
+
+    image->has_failed = true;
+    raft_snapshot_sink_fail(image->sink, why != NULL && why[0] != '\0' ? why : "no reason given");
     return RAFTCTL_OK;
 }
 
@@ -163,7 +177,7 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
             break;
         }
 
-        if (config->snapshot_piece(config->context, cursor, &output) == 0) {
+        if (config->snapshot_piece(config->context, cursor, &output) == 0 || output.has_failed) {
             return false;
         }
 

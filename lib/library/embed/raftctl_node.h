@@ -83,7 +83,8 @@ struct raftctl_config {
     /* Answers a question, and changes nothing. */
     void (*query)(void *context, const void *question, size_t bytes, struct raftctl_output *answer);
     /* Writes the whole state; restore gets these bytes at the next start, or on another node. It
-     * replaces the state, and returns 0; otherwise the bytes are malformed. */
+     * replaces the state, and returns 0. If snapshot fails, call raftctl_fail_snapshot. If restore
+     * fails, leave the state unchanged, and return another value. */
     void (*snapshot)(void *context, struct raftctl_output *image);
     int (*restore)(void *context, const void *image, size_t bytes);
 
@@ -135,7 +136,7 @@ struct raftctl_config {
     /* Returns a hash of the state, which the nodes compare instead of a hash of all results. Equal
      * states must have equal digests, in all versions of the program; 0 = do not compare. It is
      * called after every entry, so keep a running value. A node ends if its digest after restore is
-     * not the one at the snapshot. Optional. */
+     * not the one at the snapshot, or is 0 at first and changes later. Optional. */
     uint64_t (*digest)(void *context);
 
     /* Reports a change in the cluster, possibly before raftctl_open has returned. It may call the
@@ -152,6 +153,11 @@ struct raftctl_config {
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at
  * most 1028 KiB. */
 enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, size_t bytes);
+
+/* Gives up the snapshot that snapshot or snapshot_piece is writing; return from the callback
+ * afterwards. The node logs why, keeps its log, and tries again later. Returns RAFTCTL_INVALID if
+ * image is a result or an answer. */
+enum raftctl_error raftctl_fail_snapshot(struct raftctl_output *image, const char *why);
 
 /* Starts a node. NULL: it cannot start, and why says what is wrong, where, and what to do. */
 struct raftctl_node *raftctl_open(const struct raftctl_config *config, char *why, size_t why_bytes);

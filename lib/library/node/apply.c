@@ -145,6 +145,12 @@ static void apply_entry(struct raft_native *node, const struct raft_entry *entry
         status = apply_command(node, entry, &answer);
     }
 
+    /* The result comes from a wrong state, so the client must not get it. */
+    if (!raft_node_verify_applied(node)) {
+        NOTIFY(node, failed, RAFT_VERSION, "the app has not restored the state of its snapshot");
+        return;
+    }
+
     node->applied = entry->index;
     node->applied_term = entry->term;
     node->taking.bytes += entry->bytes; /* counts towards the next snapshot */

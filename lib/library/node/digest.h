@@ -4,9 +4,15 @@
  * sessions. The sessions remember replies, which two versions of an app may word differently.
  *
  * If the app's digest is used alone, each snapshot stores it, and a node whose app has another
- * digest after the restore must end. An app whose digest is 0 "waives" the digest of a snapshot: it
- * is being upgraded, and its next version may compute another one. The node replaces that snapshot,
- * but needs a new entry and some time for that. So the host keeps the waiver across restarts.
+ * digest after the restore must end.
+ *
+ * A digest of 0 proves nothing. The app may have turned it off, so that its next version can
+ * compute another one, or it may have restored nothing. The node then "waives" the check:
+ * - While the digest is 0, the node keeps that snapshot until its log is long.
+ * - If the digest becomes nonzero in the same process, it was not turned off, and the node ends.
+ * - The host keeps the waiver across restarts, and a peer gets it together with the snapshot. With
+ *   it, any digest is accepted, and the node replaces the snapshot at once.
+ * - The host saves a backup before it replaces a waived snapshot (server/waiver.h).
  */
 #ifndef RAFT_NODE_DIGEST_H
 #define RAFT_NODE_DIGEST_H
@@ -15,16 +21,28 @@
 
 struct raft_node;
 
+/* The image of such an app begins with a hash of its results, which is not part of its state. */
+enum { RAFT_RESULTS_HASH_BYTES = 8 };
+
+/* A snapshot whose state the app has not restored. */
+struct raft_mismatch {
+    raft_index index; /* 0 = there is none */
+    bool is_empty;    /* the app had no state after the restore, or the digest 0 */
+};
+
 /* Makes the app's digest that of the node, so that 0 means none. Call it before the start. */
 void raft_node_digest_app_only(struct raft_node *base);
 
-/* Returns the index of the snapshot whose state the app has not restored; 0 = none. */
-raft_index raft_node_digest_mismatch(const struct raft_node *base);
+struct raft_mismatch raft_node_digest_mismatch(const struct raft_node *base);
 
 /* Returns the index of a snapshot whose digest is waived, until it is replaced; 0 = none. */
 raft_index raft_node_digest_waived(const struct raft_node *base);
 
-/* Call it before the start, with the last such index of the former process. */
+/* Returns the digest that the app had when its check was waived. False: no check has been waived in
+ * this process, for example because the snapshot is still being loaded. */
+bool raft_node_digest_unverified(const struct raft_node *base, uint64_t *digest);
+
+/* Call it before the start, with the last waived index of the former process. */
 void raft_node_digest_recall_waived(struct raft_node *base, raft_index index);
 
 #endif

@@ -247,7 +247,8 @@ static void redirect_read(struct raft_native *node, const struct raft_waiting_re
 static bool may_answer(const struct raft_native *node, const struct raft_waiting_read *read)
 {
     /* The state is wrong, or may belong to another history. */
-    if (node->verify.mismatch != 0 || raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
+    if (node->verify.mismatch.index != 0 ||
+        raft_node_recovered_wait(node).kind != RAFT_WAIT_NOTHING) {
         return false;
     }
 

@@ -29,6 +29,7 @@
 enum {
     STAMP_FIELDS = 4,
     COMMIT_FIELDS = 2,
+    WAIVER_FIELDS = 1, /* of a chunk; it is left out if it is false */
     STAMPED_STATE_FIELDS = 3 + STAMP_FIELDS + COMMIT_FIELDS /* 3: extent, asks, awaits */
 };
 
@@ -76,9 +77,12 @@ static const struct raft_body_field reply[] = {CLIENT(reply.client),
 static const struct raft_body_field fetch[] = {NUMBER(fetch.index), ANY_U64(fetch.checksum),
                                                NUMBER(fetch.offset),
                                                U32_UP_TO(fetch.bytes, RAFT_CHUNK_BYTES_MAX)};
-static const struct raft_body_field chunk[] = {NUMBER(chunk.index), ANY_U64(chunk.checksum),
-                                               NUMBER(chunk.offset), ANY_U64(chunk.data_checksum),
-                                               BYTES(chunk.data, RAFT_CHUNK_BYTES_MAX)};
+static const struct raft_body_field chunk[] = {NUMBER(chunk.index),
+                                               ANY_U64(chunk.checksum),
+                                               NUMBER(chunk.offset),
+                                               ANY_U64(chunk.data_checksum),
+                                               BYTES(chunk.data, RAFT_CHUNK_BYTES_MAX),
+                                               BOOLEAN(chunk.is_waived)};
 
 static const struct raft_body_field line[] = {BYTES(line.text, RAFT_PACKET_BYTES_MAX)};
 
@@ -143,6 +147,8 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
     } else if (packet->kind == RAFT_PACKET_STATE &&
                (packet->state.commit | packet->state.commit_of_others) == 0) {
         schema.count -= COMMIT_FIELDS;
+    } else if (packet->kind == RAFT_PACKET_CHUNK && !packet->chunk.is_waived) {
+        schema.count -= WAIVER_FIELDS;
     }
 
     return schema;
@@ -301,7 +307,7 @@ static bool is_possible(const struct raft_packet *packet)
 }
 
 /* Reads the number of fields. Only a STATE packet may have more or fewer than this version knows. A
- * message may lack its stamp. */
+ * message may lack its stamp, and a chunk its waiver. */
 static uint32_t read_field_count(struct raft_reader *reader, enum raft_packet_kind kind,
                                  uint32_t fields)
 {
@@ -309,8 +315,9 @@ static uint32_t read_field_count(struct raft_reader *reader, enum raft_packet_ki
         return raft_cursor_array(reader, UINT32_MAX);
     }
     uint32_t count = raft_cursor_array(reader, fields);
-    raft_reader_require(
-        reader, count == fields || (kind == RAFT_PACKET_MESSAGE && count + STAMP_FIELDS == fields));
+    bool lacks_stamp = kind == RAFT_PACKET_MESSAGE && count + STAMP_FIELDS == fields;
+    bool lacks_waiver = kind == RAFT_PACKET_CHUNK && count + WAIVER_FIELDS == fields;
+    raft_reader_require(reader, count == fields || lacks_stamp || lacks_waiver);
     return count;
 }
 
@@ -344,6 +351,10 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
 
     if (packet->kind == RAFT_PACKET_MESSAGE && count == schema.count) {
         raft_reader_require(&reader, packet->stamp.folder != 0); /* 0 would mean "no stamp" */
+    }
+
+    if (packet->kind == RAFT_PACKET_CHUNK) {
+        packet->chunk.is_waived = count == schema.count && packet->chunk.is_waived;
     }
 
     return raft_reader_finish(&reader) && is_possible(packet) ? RAFT_OK : RAFT_MALFORMED;

@@ -57,6 +57,7 @@ struct raft_chunk {
     uint64_t offset;
     uint64_t data_checksum; /* of data */
     struct raft_span data;
+    bool is_waived; /* the sender has not checked the digest in this image */
 };
 
 /* A message of a user's own program, as it wrote it. */
@@ -68,11 +69,12 @@ struct raft_line {
 /* What a node can do, as bits. A feature is used only if all nodes involved have it. */
 enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */
-    RAFT_FEATURE_FORWARDS = 2   /* it takes commands that other nodes forward */
+    RAFT_FEATURE_FORWARDS = 2,  /* it takes commands that other nodes forward */
+    RAFT_FEATURE_WAIVERS = 4    /* it reads raft_chunk.is_waived */
 };
 
 /* The features of this version. */
-enum { RAFT_FEATURES = RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS };
+enum { RAFT_FEATURES = RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS | RAFT_FEATURE_WAIVERS };
 
 /* A digest of the state after this entry. */
 struct raft_digest {

@@ -5,31 +5,26 @@
  *   bootstrap (node/wait.h).
  * - The app never finishes a snapshot, or the stored snapshot is damaged.
  *
- * A node can log its problems in an error file (errors.h). Five files in the same folder keep
- * problems across restarts. Each begins with a number:
+ * A node can log its problems in an error file (errors.h). Four files in the same folder keep
+ * problems across restarts (side_files.h):
  * - data_lost: the last lost entry.
  * - state_differs: the entry after which the state differed.
  * - other_history: the founding of a recovered node that has heard another history.
- * - digest_waived: the index of a snapshot whose digest is not checked (node/digest.h).
  * - commit_lost: the id of the data folder. The reason why the node has ended follows.
  *
  * After a user has edited a node, differences are expected and are not reported. A node
  * whose leader lacks a committed entry then keeps running, and its record says that it is stuck.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "base/file.h"
 #include "base/text.h"
 #include "log/origin.h"
 #include "node/digest.h"
 #include "raft/config.h"
 #include "server/internal.h"
+#include "server/side_files.h"
 #include "server/simulated.h"
 #include "shm/app_notes.h"
 #include "shm/cause.h"
@@ -39,52 +34,7 @@ enum { KEY_DROPS = 3 }; /* so many dropped messages show that the others have an
 
 static const char lost_file[] = "data_lost";
 static const char differs_file[] = "state_differs";
-static const char waiver_file[] = "digest_waived";
 static const char rival_file[] = "other_history";
-
-/* Writes the path of a file beside the error file. Returns false if there is no such folder. */
-static bool make_path(const struct raft_server *server, const char *name, char path[PATH_MAX])
-{
-    const char *errors = raft_errors_path(server->errors);
-    const char *end = errors != NULL ? strrchr(errors, '/') : NULL;
-    return end != NULL &&
-           snprintf(path, PATH_MAX, "%.*s/%s", (int)(end - errors), errors, name) < PATH_MAX;
-}
-
-/* Returns the number that the file begins with; 0 = there is no such file. */
-static uint64_t read_number_file(const struct raft_server *server, const char *name)
-{
-    char path[PATH_MAX];
-    char text[32];
-    bool is_read = make_path(server, name, path) && raft_file_read(path, text, sizeof text) > 0;
-    return is_read ? strtoull(text, NULL, 10) : 0;
-}
-
-/* Writes a line with the number, and then a comment for people. */
-static void write_number_file(const struct raft_server *server, const char *name, uint64_t number,
-                              const char *comment)
-{
-    char path[PATH_MAX];
-    char text[32 + RAFT_NODE_WAIT_TEXT];
-    (void)snprintf(text, sizeof text, "%" PRIu64 "\n%s", number, comment);
-
-    if (make_path(server, name, path) &&
-        !raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE)) {
-        raft_errors_say(
-            server->errors, RAFT_LINE_ERROR,
-            "cannot write %s: %s; after a restart, the node will not remember that its %s", path,
-            strerror(errno),
-            name == waiver_file ? "snapshot's digest is outdated" : "data is suspect");
-    }
-}
-
-static void remove_file(const struct raft_server *server, const char *name)
-{
-    char path[PATH_MAX];
-    if (make_path(server, name, path)) {
-        (void)unlink(path); /* It may not be there. */
-    }
-}
 
 /* Returns whether a user has edited this node or another one. */
 static bool is_edited(const struct raft_server *server)
@@ -116,7 +66,7 @@ static void end_difference(struct raft_server *server, bool is_loss, const char 
         server->loss.is_reported = false;
     }
 
-    remove_file(server, is_loss ? lost_file : differs_file);
+    raft_side_file_remove(server->errors, is_loss ? lost_file : differs_file);
     if (is_loss || !is_edited(server)) {
         raft_errors_say(server->errors, RAFT_LINE_NOTICE, "%s", text);
         publish(server, text);
@@ -128,7 +78,7 @@ static void handle_loss(struct raft_server *server, raft_index lost, bool is_sel
 {
     if (is_self && lost != server->loss.last) {
         server->loss.last = lost;
-        write_number_file(server, lost_file, lost, "");
+        raft_side_file_write(server->errors, lost_file, lost, "");
     }
 
     if (is_edited(server)) {
@@ -180,7 +130,7 @@ static void note_differs(void *context, const struct raft_node_difference *diffe
         raft_node_ignore_differences(server->node);
     } else {
         if (is_self && !is_from_file) {
-            write_number_file(server, differs_file, difference->differs, "");
+            raft_side_file_write(server->errors, differs_file, difference->differs, "");
         }
         report_other_state(server, text);
     }
@@ -193,9 +143,9 @@ static void note_waits(void *context, const struct raft_node_wait *wait)
     raft_node_wait_text(wait, text, sizeof text);
 
     if (wait->kind == RAFT_WAIT_RIVAL) {
-        write_number_file(server, rival_file, raft_node_founding(server->node), text);
+        raft_side_file_write(server->errors, rival_file, raft_node_founding(server->node), text);
     } else if (wait->kind == RAFT_WAIT_NOTHING) {
-        remove_file(server, rival_file);
+        raft_side_file_remove(server->errors, rival_file);
     }
 
     if (wait->kind == RAFT_WAIT_FOREIGN) { /* These have no room for the advice; waits.c logs it. */
@@ -213,20 +163,42 @@ static uint64_t read_folder_id(const struct raft_server *server)
     return raft_log_label(server->options.log, &label) == RAFT_OK ? label.folder : 0;
 }
 
+/* Programs commonly give raftctl_open 256 bytes for this message. */
+static void describe_mismatch(const struct raft_server *server, struct raft_mismatch mismatch,
+                              char *message, size_t message_bytes)
+{
+    if (!mismatch.is_empty) {
+        raft_text_format(message, message_bytes,
+                         "restore did not rebuild the state that snapshot saved at entry %" PRIu64
+                         ". Fix them, but copy your data from a running node before it restarts. "
+                         "If digest has changed, first run a version where it returns 0, which "
+                         "accepts missing data",
+                         mismatch.index);
+        return;
+    }
+
+    raft_text_format(message, message_bytes,
+                     "restore loaded nothing from the snapshot of entry %" PRIu64
+                     ", or did not recompute the digest. Fix it, or run the previous version",
+                     mismatch.index);
+
+    char path[PATH_MAX];
+    if (raft_waiver_find_backup(server, mismatch.index, path)) {
+        raft_text_append(message, message_bytes, ", and recover the data from %s", path);
+    } else {
+        raft_text_append(message, message_bytes, ". The snapshot and the log are intact");
+    }
+}
+
 bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes)
 {
-    raft_index index = raft_node_digest_mismatch(server->node);
-    if (index == 0) {
+    const struct raft_mismatch mismatch = raft_node_digest_mismatch(server->node);
+    if (mismatch.index == 0) {
         return false;
     }
 
-    /* Programs commonly give raftctl_open 256 bytes for this message. */
-    raft_text_format(message, message_bytes,
-                     "restore did not rebuild the state that snapshot saved at entry %" PRIu64
-                     ". Fix them, but copy your data from a running node before it restarts. If "
-                     "digest has changed, first run a version where it returns 0, which accepts "
-                     "missing data",
-                     index);
+    raft_waiver_store(server);
+    describe_mismatch(server, mismatch, message, message_bytes);
 
     char note[RAFT_SHM_DETAIL];
     raft_text_format(note, sizeof note, "n%u has ended: %s", server->publisher.record.id, message);
@@ -236,27 +208,6 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
     raft_simulated_report(server, RAFT_SIMULATED_MISMATCH,
                           "restore has not brought back the state that snapshot saved");
     return true;
-}
-
-void raft_server_recall_waiver(struct raft_server *server)
-{
-    server->waiver = read_number_file(server, waiver_file);
-    raft_node_digest_recall_waived(server->node, server->waiver);
-}
-
-void raft_server_store_waiver(struct raft_server *server)
-{
-    raft_index index = server->has_callbacks ? raft_node_digest_waived(server->node) : 0;
-    if (index == server->waiver) {
-        return;
-    }
-
-    server->waiver = index;
-    if (index != 0) {
-        write_number_file(server, waiver_file, index, "");
-    } else {
-        remove_file(server, waiver_file);
-    }
 }
 
 /* The node must end. Here RAFT_CORRUPT means that a leader contradicts its committed entries, and
@@ -304,7 +255,8 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         }
 
         /* This file keeps the node from starting again: see check_commit_lost(). */
-        write_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server), why);
+        raft_side_file_write(server->errors, RAFT_SERVER_COMMIT_LOST_FILE, read_folder_id(server),
+                             why);
     }
 
     raft_server_fail(server, is_commit_lost ? RAFT_TROUBLE_COMMIT_LOST : RAFT_TROUBLE_LOG_FAILED,
@@ -366,17 +318,17 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
 
 void raft_server_differences_init(struct raft_server *server)
 {
-    raft_index differs = read_number_file(server, differs_file);
+    raft_index differs = raft_side_file_read(server->errors, differs_file);
     if (differs != 0) {
         raft_node_recall_difference(server->node, differs);
     }
 
-    server->loss.last = read_number_file(server, lost_file);
+    server->loss.last = raft_side_file_read(server->errors, lost_file);
     if (server->loss.last != 0) {
         raft_node_recall_loss(server->node, server->loss.last);
     }
 
-    uint64_t yielded = read_number_file(server, rival_file);
+    uint64_t yielded = raft_side_file_read(server->errors, rival_file);
     if (yielded != 0) {
         raft_node_recall_rival(server->node, yielded);
     }
@@ -428,10 +380,10 @@ static enum raft_error check_commit_lost(struct raft_server *server, char *messa
                                          size_t message_bytes)
 {
     char path[PATH_MAX];
-    uint64_t marked_folder = read_number_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
+    uint64_t marked_folder = raft_side_file_read(server->errors, RAFT_SERVER_COMMIT_LOST_FILE);
     bool is_same_log = raft_folder_is_related(marked_folder, read_folder_id(server));
-    if (!is_same_log || !make_path(server, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
-        remove_file(server, RAFT_SERVER_COMMIT_LOST_FILE);
+    if (!is_same_log || !raft_side_file_path(server->errors, RAFT_SERVER_COMMIT_LOST_FILE, path)) {
+        raft_side_file_remove(server->errors, RAFT_SERVER_COMMIT_LOST_FILE);
         return RAFT_OK;
     }
 
@@ -448,8 +400,8 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
     uint32_t count = raft_node_differences(server->node, list);
     if (count == 0) { /* The node has ignored the files, if any: its log is new. */
         server->loss.last = 0;
-        remove_file(server, lost_file);
-        remove_file(server, differs_file);
+        raft_side_file_remove(server->errors, lost_file);
+        raft_side_file_remove(server->errors, differs_file);
     }
 
     enum raft_error error = check_commit_lost(server, message, message_bytes);

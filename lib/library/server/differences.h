@@ -22,10 +22,6 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
 /* If the app has not restored the state of a snapshot (node/digest.h), tells `raftctl check`,
  * writes the reason, and returns true. */
 bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes);
-/* Stores the node's waiver of a digest, if that has changed. Call it before the state is shown. */
-void raft_server_store_waiver(struct raft_server *server);
-/* Gives the stored waiver to the node, before its start. */
-void raft_server_recall_waiver(struct raft_server *server);
 /* As raft_node_differences(), but returns 0 if a user has edited a node with `raftctl poke`. */
 uint32_t raft_server_differences(const struct raft_server *server,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);

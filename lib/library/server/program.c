@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "node/digest.h"
+#include "node/snapshot/failure.h"
 #include "server/internal.h"
 #include "shm/app_notes.h"
 
@@ -30,7 +31,7 @@ void raft_server_describe_digest(struct raft_server *server, enum raft_server_di
 
     server->has_callbacks = true;
     server->watchdog.slowest = &server->slow;
-    raft_server_recall_waiver(server);
+    raft_waiver_recall(server);
 
     char note[32];
     raft_text_format(note, sizeof note, "{\"" RAFT_SHM_HAS_DIGEST "\":%s}",
@@ -68,6 +69,24 @@ void raft_server_report_slow(struct raft_server *server)
     raft_text_format(event.text, sizeof event.text,
                      "the %s callback blocked the node for %" PRIu64 " ms", event.data.kind,
                      slow.ms);
+    raft_server_publish_logged(&server->publisher, &event);
+}
+
+void raft_server_report_failed_snapshot(struct raft_server *server)
+{
+    struct raft_snapshot_failure failure;
+    if (!server->has_callbacks || !raft_node_take_snapshot_failure(server->node, &failure)) {
+        return;
+    }
+
+    raft_errors_say(server->errors, RAFT_LINE_ERROR,
+                    "the snapshot of entry %" PRIu64
+                    " has failed: %s. The node keeps its log, and tries again later",
+                    failure.index, failure.why);
+
+    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
+    raft_text_format(event.text, sizeof event.text, "the snapshot callback has failed: %s",
+                     failure.why);
     raft_server_publish_logged(&server->publisher, &event);
 }
 

@@ -22,6 +22,9 @@ void raft_server_describe_digest(struct raft_server *server, enum raft_server_di
 /* At the end of each turn: writes an event if a callback of the program has been slow. */
 void raft_server_report_slow(struct raft_server *server);
 
+/* Logs and publishes it if the program has given up a snapshot since the last call. */
+void raft_server_report_failed_snapshot(struct raft_server *server);
+
 /* Writes a line to the program's log. */
 void raft_server_say(const struct raft_server *server, enum raft_line_level level,
                      const char *text);

@@ -193,7 +193,7 @@ $1"
   done
 }
 
-@test "embed: an exception in Python ends the process and loses no write, and a bad command gets an error" {
+@test "embed: an exception in Python loses no write, and a bad command gets an error" {
   local acknowledged
   run_dict '
 class Wrong(Dict):
@@ -206,11 +206,12 @@ for command in [1], "ab", [[], 1], ["key", eval("[" * 150 + "]" * 150)]:
         node.send(lib.raftctl_call, command)
     except ValueError:
         print("refused")
-for i in range(1000):
+for i in range(300):  # A snapshot is due after 16 MiB.
     node.put(i, "x" * 60000)
-    print("stored")'
-  assert_failure 1
-  assert_line --partial "TypeError: Object of type set"
+    print("stored")
+node.close()'
+  assert_success
+  assert_line --regexp 'snapshot.* has failed: TypeError'
   assert_equal "$(grep -c '^refused' <<< "$output")" 4
   acknowledged=$(grep -c '^stored' <<< "$output")
 
@@ -229,11 +230,12 @@ node.close()"
   assert_output True
 
   run_dict '
-start(Dict).close()
+node = start(Dict)
 Dict.restore = lambda self, state: 1 / 0
-start(Dict).functions["restore"](None, b"[]", 2)'
-  assert_failure 1
+print("restore returns", node.functions["restore"](None, b"[]", 2))
+node.close()'
   assert_line --partial ZeroDivisionError
+  assert_line 'restore returns 1'
 }
 
 # run_grown PROGRAM [LATER]: on a port that is free.

@@ -38,7 +38,7 @@ log_of() { raftctl status --json | json "[\"nodes\"][int(\"${1#n}\") - 1]$2"; }
   run raftctl snapshot n1
   prlimit --pid "$pid" --fsize=unlimited:
   assert_failure 1
-  assert_output "raftctl: snapshot: n1 could not store the snapshot, possibly because its disk is full; see raftctl logs n1"
+  assert_output --regexp 'n1 could not store.*disk is full'
   run -0 raftctl snapshot n1
   refute_output --partial already
 }

@@ -10,6 +10,10 @@
  *     clock      apply stores the time of day
  *     lossy      snapshot omits the count
  *     stale      restore keeps the count of a state that is not empty
+ *     forgetful  restore loads nothing; with "half" it loads half of the rows
+ *     failing    snapshot writes a part of the state, and reports a failure
+ *     sum        the digest covers only the rows, so it is 0 without any
+ *     bare       the snapshot has only the rows, so it is empty without any
  *     hasty      the port answers a put before it is committed
  *     tardy      the port opens two seconds after the node
  *     blind      there is no digest; "zero" makes it 0, and "other" computes it differently
@@ -134,22 +138,34 @@ static void snapshot(void *context, struct raftctl_output *image)
 {
     const struct head saved = {has("lossy") ? 0 : head.count, head.changed_ns};
     (void)context;
-    raftctl_write(image, &saved, sizeof saved);
+    raftctl_write(image, &saved, has("bare") ? 0 : sizeof saved);
+    if (has("failing")) {
+        raftctl_fail_snapshot(image, "out of ink");
+        return;
+    }
     raftctl_write(image, rows, rows_count * sizeof rows[0]);
 }
 
 static int restore(void *context, const void *image, size_t bytes)
 {
+    size_t head_bytes = has("bare") ? 0 : sizeof head;
     (void)context;
-    if (bytes % sizeof rows[0] != sizeof head) {
+    if (bytes % sizeof rows[0] != head_bytes) {
         return 1;
     }
 
-    if (!has("stale") || head.count == 0) {
-        memcpy(&head, image, sizeof head);
+    if (has("forgetful")) {
+        return 0;
     }
-    memcpy(rows, (const char *)image + sizeof head, bytes - sizeof head);
+
+    if (!has("stale") || head.count == 0) {
+        memcpy(&head, image, head_bytes);
+    }
+    memcpy(rows, (const char *)image + head_bytes, bytes - head_bytes);
     rows_count = bytes / sizeof rows[0];
+    if (has("half")) {
+        rows_count /= 2;
+    }
 
     rows_hash = 0;
     for (size_t i = 0; i < rows_count; i++) {
@@ -162,7 +178,10 @@ static uint64_t digest(void *context)
 {
     uint64_t base = has("other") ? 2 : 1;
     (void)context;
-    return has("zero") ? 0 : base + rows_hash + head.count * 1000003 + head.changed_ns;
+    if (has("zero")) {
+        return 0;
+    }
+    return has("sum") ? rows_hash : base + rows_hash + head.count * 1000003 + head.changed_ns;
 }
 
 static void log_line(void *context, int level, const char *text)

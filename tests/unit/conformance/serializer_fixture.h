@@ -28,10 +28,10 @@ static inline void make_snapshot_sample(int kind, struct raft_packet *packet)
         packet->fetch = (struct raft_fetch){90000, UINT64_MAX, 1ULL << 40, RAFT_CHUNK_BYTES_MAX};
     } else if (kind == 14) {
         packet->kind = RAFT_PACKET_CHUNK;
-        packet->chunk = (struct raft_chunk){90000, 7, 1ULL << 40, UINT64_MAX, {"a\0b", 3}};
+        packet->chunk = (struct raft_chunk){90000, 7, 1ULL << 40, UINT64_MAX, {"a\0b", 3}, false};
     } else {
         packet->kind = RAFT_PACKET_CHUNK;
-        packet->chunk = (struct raft_chunk){1, 7, 0, 0, {NULL, 0}};
+        packet->chunk = (struct raft_chunk){1, 7, 0, 0, {NULL, 0}, false};
     }
 }
 

@@ -135,12 +135,14 @@ static void snapshots_round_trip(void **state)
     assert_int_equal(got.fetch.bytes, RAFT_CHUNK_BYTES_MAX);
     for (int kind = 14; kind < 16; kind++) {
         struct raft_packet sent = make_sample(kind);
-        struct raft_span span = {.data = body, .bytes = encode_sample(kind, body, ROOM)};
+        sent.chunk.is_waived = kind == 14;
+        struct raft_span span = {body, serializer->ops->encode(serializer, &sent, body, ROOM)};
         got = (struct raft_packet){.kind = RAFT_PACKET_CHUNK};
         assert_int_equal(serializer->ops->decode(serializer, span, &got, NULL, 0), RAFT_OK);
         assert_int_equal(got.chunk.index, sent.chunk.index);
         assert_int_equal(got.chunk.checksum, 7);
         assert_int_equal(got.chunk.offset, sent.chunk.offset);
+        assert_int_equal(got.chunk.is_waived, sent.chunk.is_waived);
         assert_int_equal(got.chunk.data_checksum, sent.chunk.data_checksum);
         assert_int_equal(got.chunk.data.bytes, sent.chunk.data.bytes);
         assert_true(sent.chunk.data.bytes == 0 || memcmp(got.chunk.data.data, "a\0b", 3) == 0);

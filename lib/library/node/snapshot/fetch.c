@@ -43,7 +43,7 @@ static void report_unusable(struct raft_native *node, enum raft_wait_kind kind, 
 /* Ends the node if the app has restored a wrong state. Its former state is gone by then. */
 static bool fail_if_mismatched(struct raft_native *node)
 {
-    if (node->verify.mismatch == 0) {
+    if (node->verify.mismatch.index == 0) {
         return false;
     }
 
@@ -101,6 +101,7 @@ void raft_node_fetch_receive_chunk(struct raft_native *node, const struct raft_p
     if (chunk->data.bytes == 0) { /* The peer no longer has this image. */
         drop_fetch(node);
     } else if (raft_node_chunks_receive(node, packet->id, chunk)) {
+        fetch->is_waived = chunk->is_waived;
         raft_node_fetch_run(node);
         raft_node_chunks_run(node);
     }
@@ -188,6 +189,10 @@ bool raft_node_fetch_accept(struct raft_native *node, const struct raft_event *e
         !raft_log_is_same_snapshot(&fetch->snapshot, &event->received.snapshot) ||
         node->install.seq != 0 || !raft_can_install(node->core, &fetch->snapshot)) {
         return false;
+    }
+
+    if (fetch->is_waived) {
+        node->verify.waived = fetch->snapshot.index;
     }
 
     /* An app with its state on disk gets the snapshot later, in restore_durable_app(). */

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/reader.h"
+#include "base/text.h"
 #include "node/metadata.h"
 
 enum {
@@ -170,6 +171,14 @@ bool raft_image_read(struct raft_span bytes, struct raft_image *image)
     const struct raft_digest noted = raft_metadata_take_digest(&image->metadata);
     image->digest = noted.index == image->index ? noted.digest : 0;
     return true;
+}
+
+void raft_snapshot_sink_fail(struct raft_app_sink *sink, const char *why)
+{
+    if (sink->write == write_from_sink) {
+        struct raft_image_buffer *buffer = (struct raft_image_buffer *)sink;
+        raft_text_format(buffer->failure, sizeof buffer->failure, "%s", why);
+    }
 }
 
 static void write_from_sink(struct raft_app_sink *sink, struct raft_span bytes)

@@ -16,6 +16,7 @@
 #define RAFT_NODE_IMAGE_H
 
 #include "app/app.h"
+#include "node/snapshot/failure.h"
 #include "raft/config.h"
 #include "raft/event.h"
 
@@ -26,6 +27,7 @@ struct raft_image_buffer {
     size_t bytes;
     size_t room; /* allocated bytes */
     uint64_t checksum;
+    char failure[RAFT_SNAPSHOT_FAILURE_TEXT]; /* why the app has given it up; "" = it has not */
 };
 
 struct raft_image {

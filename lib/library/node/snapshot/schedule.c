@@ -66,8 +66,15 @@ bool raft_node_snapshot_is_due(const struct raft_native *node)
         return true;
     }
 
-    /* A snapshot with a waived digest is replaced. After one attempt, the usual rules apply. */
-    if (newest != 0 && newest == node->verify.waived && node->taking.snapshot.index <= newest) {
+    /* With the digest 0, the stored snapshot may hold data that the state lacks. */
+    uint64_t entries = node->applied - newest;
+    bool is_waived = raft_node_digest_waived(&node->base) != 0;
+    if (is_waived && raft_node_verify_digest(node) == 0) {
+        return has_long_log(node, entries);
+    }
+
+    /* A snapshot with an outdated digest is replaced. After one attempt, the usual rules apply. */
+    if (is_waived && newest == node->verify.waived && node->taking.snapshot.index <= newest) {
         return true;
     }
 
@@ -75,7 +82,6 @@ bool raft_node_snapshot_is_due(const struct raft_native *node)
         return true;
     }
 
-    uint64_t entries = node->applied - newest;
     if (!has_long_log(node, entries) && !has_shrunk(node) && !is_due_for_peer(node)) {
         return false;
     }

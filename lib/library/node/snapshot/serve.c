@@ -18,15 +18,9 @@ static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
 static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data);
 
-static bool must_withhold(const struct raft_native *node)
+static bool is_waived(const struct raft_native *node)
 {
-    /* The peer does not know that this digest is waived, so it waits for the replacement. */
-    bool is_taking = node->taking.collecting || node->taking.storing;
-    if (is_taking && node->verify.waived == node->stored.index) {
-        return true;
-    }
-
-    return raft_node_has_diverged(node);
+    return node->verify.waived != 0 && node->verify.waived == node->stored.index;
 }
 
 void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
@@ -37,8 +31,15 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
         .peer = packet->from, .id = packet->id, .token = ++node->token, .fetch = *fetch};
 
     bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
-    if (is_other_snapshot || fetch->offset >= stored->bytes || must_withhold(node)) {
+    if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
+        return;
+    }
+
+    /* Older versions reject a chunk with a waiver, so the peer's features must be known first. It
+     * repeats its request. */
+    if (is_waived(node) && raft_node_features(&node->base, packet->from) == 0) {
+        raft_node_state_query(node, packet->from);
         return;
     }
 
@@ -134,6 +135,7 @@ static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
 static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data)
 {
+    bool reads_waivers = (raft_node_features(&node->base, serve->peer) & RAFT_FEATURE_WAIVERS) != 0;
     struct raft_packet packet = {
         .kind = RAFT_PACKET_CHUNK,
         .to = serve->peer,
@@ -145,6 +147,7 @@ static void send_chunk(struct raft_native *node, const struct raft_node_serve *s
                 .offset = serve->fetch.offset,
                 .data_checksum = raft_hash_bytes(RAFT_HASH_SEED, data.data, data.bytes),
                 .data = data,
+                .is_waived = is_waived(node) && reads_waivers,
             },
     };
     raft_node_send(node, &packet, NULL);

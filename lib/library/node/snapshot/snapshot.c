@@ -32,6 +32,7 @@ enum {
 static bool begin_snapshot(struct raft_native *node, uint64_t keep);
 static void collect_slice(struct raft_native *node);
 static bool collect_piece(struct raft_native *node, size_t bytes_max);
+static void abandon(struct raft_native *node);
 static bool is_endless(struct raft_node_taking *taking, uint64_t cursor, size_t begin);
 static raft_index choose_first(const struct raft_native *node, uint64_t keep);
 static bool finish_recovery(struct raft_native *node);
@@ -202,7 +203,7 @@ bool raft_node_is_recovering(const struct raft_native *node)
 bool raft_node_has_state(const struct raft_native *node)
 {
     return !raft_node_is_recovering(node) && !node->recovery.is_refused &&
-           !node->install.is_awaited && node->verify.mismatch == 0;
+           !node->install.is_awaited && node->verify.mismatch.index == 0;
 }
 
 void raft_node_snapshot_stop(struct raft_native *node)
@@ -261,6 +262,7 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
         .first = choose_first(node, keep),
         .state_bytes = raft_node_measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
+        .failure = taking->failure,
     };
 
     raft_image_buffer_init(&taking->buffer);
@@ -306,19 +308,47 @@ static bool collect_piece(struct raft_native *node, size_t bytes_max)
     const struct raft_app *app = node->ports.app;
     uint64_t cursor = taking->cursor;
     size_t begin = taking->buffer.bytes;
-    if (!app->ops->snapshot(app, &taking->cursor, bytes_max, &taking->buffer.sink)) {
+    bool has_more = app->ops->snapshot(app, &taking->cursor, bytes_max, &taking->buffer.sink);
+
+    if (taking->buffer.failure[0] != '\0') {
+        taking->failure.index = taking->snapshot.index;
+        memcpy(taking->failure.why, taking->buffer.failure, sizeof taking->failure.why);
+        abandon(node);
+        return true;
+    }
+
+    if (!has_more) {
         return false;
     }
 
     if (is_endless(taking, cursor, begin)) {
         NOTIFY(node, trace, RAFT_TRACE_SNAPSHOT_ABANDONED, 0, taking->snapshot.index,
                taking->buffer.bytes);
-        taking->abandoned = node->applied; /* The next one is due after as many entries again. */
-        taking->bytes = 0;
-        node->full_peer.since = node->now;
-        node->full_peer.snapshots++;
-        raft_node_snapshot_stop(node);
+        abandon(node);
     }
+    return true;
+}
+
+/* Gives up a snapshot that the app cannot write. The next one is due after as many entries again.
+ */
+static void abandon(struct raft_native *node)
+{
+    node->taking.abandoned = node->applied;
+    node->taking.bytes = 0;
+    node->full_peer.since = node->now;
+    node->full_peer.snapshots++;
+    raft_node_snapshot_stop(node);
+}
+
+bool raft_node_take_snapshot_failure(struct raft_node *base, struct raft_snapshot_failure *failure)
+{
+    struct raft_snapshot_failure *noted = &raft_native_of(base)->taking.failure;
+    if (noted->index == 0) {
+        return false;
+    }
+
+    *failure = *noted;
+    noted->index = 0;
     return true;
 }
 

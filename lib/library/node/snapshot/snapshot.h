@@ -17,6 +17,7 @@
 
 #include "base/rto.h"
 #include "comms/flow.h"
+#include "node/digest.h"
 #include "node/native.h"
 #include "node/sessions_image.h"
 #include "node/snapshot/download.h"
@@ -43,6 +44,7 @@ struct raft_node_taking {
     uint64_t app_bytes;            /* of the app alone: the most since it began */
     bool is_due_for_space;         /* the disk has become full since it began */
     raft_index abandoned; /* the last snapshot was abandoned at this index; 0 = it was not */
+    struct raft_snapshot_failure failure; /* until the host takes it */
 };
 
 /* A leader's peers that lag behind because their disks are full (schedule.c). */
@@ -91,16 +93,21 @@ bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
 /* Frees what was read and not taken. */
 void raft_node_load_end(struct raft_native *node, struct raft_node_load *load);
 
-/* The indexes of snapshots with a digest that needs attention (node/digest.h); 0 = none. */
+/* Snapshots with a digest that needs attention (node/digest.h). The index 0 stands for none. */
 struct raft_node_verify {
-    raft_index mismatch; /* the app has restored another state: the node has none, and must end */
+    struct raft_mismatch mismatch; /* the node has no state, and must end */
     raft_index waived;
+    raft_index zero_since; /* the digest must stay 0, as it was after this snapshot's restore */
+    bool is_unverified;    /* the last check was waived */
+    uint64_t digest;       /* of the app at that check */
 };
 
 /* verify.c. Returns the digest to store in a snapshot of the present state; 0 = none. */
 uint64_t raft_node_verify_digest(const struct raft_native *node);
 /* Call it when the app should have the state of an image. False: it has another one. */
 bool raft_node_verify_state(struct raft_native *node, const struct raft_image *image);
+/* Call it after each command. False: the command shows that the restored state was wrong. */
+bool raft_node_verify_applied(struct raft_native *node);
 
 /* The stored snapshot, while a node loads it after its start. */
 struct raft_node_recovery {
@@ -126,10 +133,11 @@ struct raft_node_fetch {
     raft_time progress_at;           /* when the last new chunk came, or the fetch began */
     bool whole;                      /* complete and checked; image has its parts */
     struct raft_image image;
-    bool storing; /* the writer has the image */
-    bool stored;  /* it is in the log's store, but not yet part of the log */
-    bool refused; /* there was no room for it; the next offer tries again */
-    bool is_full; /* the last attempt to store it found the disk full */
+    bool is_waived; /* its sender has waived the check of its digest */
+    bool storing;   /* the writer has the image */
+    bool stored;    /* it is in the log's store, but not yet part of the log */
+    bool refused;   /* there was no room for it; the next offer tries again */
+    bool is_full;   /* the last attempt to store it found the disk full */
     struct raft_node_load load;
 };
 

@@ -3,8 +3,11 @@
  * Which threads write and run callbacks while the disk hangs, with and without any_thread.
  */
 #include <stdatomic.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
 #include "server/internal.h"
+#include "server/program.h"
 #include "unit/library/embed/join_fixture.h"
 
 enum trap { NO_WRITE, ANY_WRITE, OWN_WRITE /* one on the thread of raft_server_run() */ };
@@ -269,6 +272,54 @@ static void commands_apply_once_across_forced_takeovers(void **state)
     assert_int_equal(unsetenv("RAFTCTL_FORCE_TAKEOVERS"), 0);
 }
 
+enum { CHAIN_COMMANDS = 20, CHAIN_COMMAND_MS = 20 };
+
+static struct {
+    uint32_t replies;
+    uint32_t unwatched;     /* replies since a turn has run to its end */
+    uint32_t unwatched_max; /* of these */
+} chain;
+
+static void watch_chain(void *context, const struct raft_node *node,
+                        const struct raft_shm_node *record)
+{
+    (void)context, (void)node, (void)record;
+    chain.unwatched = 0;
+}
+
+/* Submits the next command within the turn, which then has a write to keep. */
+static void continue_chain(void *context, const struct raft_server_reply *reply)
+{
+    (void)reply;
+    chain.unwatched++;
+    chain.unwatched_max = MAX(chain.unwatched_max, chain.unwatched);
+    if (++chain.replies == CHAIN_COMMANDS) {
+        assert_int_equal(sem_post(&scene.progress), 0);
+        return;
+    }
+
+    for (uint64_t end_ms = raft_clock_ms() + CHAIN_COMMAND_MS; raft_clock_ms() < end_ms;) {
+    }
+    const struct raft_span command = {"x", 1};
+    assert_int_equal(raft_server_submit(scene.server, command, continue_chain, context), RAFT_OK);
+}
+
+static void begin_chain(void *context, struct raft_node *node)
+{
+    (void)node;
+    raft_server_watch_turns(scene.server, watch_chain, NULL);
+    continue_chain(context, NULL);
+}
+
+static void a_node_that_keeps_every_write_still_publishes_its_state(void **state)
+{
+    (void)state;
+    start(true);
+    run_task(begin_chain);
+    end_loop(&scene.server, scene.owner);
+    assert_in_range(chain.unwatched_max, 1, 3);
+}
+
 static void raftctl_open_starts_a_stand_in_only_with_any_thread(void **state)
 {
     (void)state;
@@ -301,6 +352,7 @@ int main(void)
         TEST(a_write_that_finds_the_disk_full_is_repeated_in_order),
         TEST(nothing_is_written_or_acknowledged_after_a_failed_write),
         TEST(a_stand_in_can_stop_the_server),
+        TEST(a_node_that_keeps_every_write_still_publishes_its_state),
         TEST(commands_apply_once_across_forced_takeovers),
         cmocka_unit_test_setup_teardown(raftctl_open_starts_a_stand_in_only_with_any_thread,
                                         make_directory, remove_nodes),

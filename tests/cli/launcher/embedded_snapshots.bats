@@ -1,0 +1,260 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# up --embedded: a wrong snapshot or restore must not cost data, and upgrades that change the digest must work.
+# bats file_tags=launcher
+# shellcheck disable=SC1083 # The braces are placeholders of raftctl.
+load ../cli.bash
+load ../embedded.bash
+
+snapshot_all() {
+  local node
+  raftctl wait converged
+  for node in $(raftctl status -o id); do raftctl snapshot "$node" --keep 0; done
+}
+
+# store_rows: puts four rows into a snapshot on each node.
+store_rows() {
+  local key
+  for key in a b c d; do raftctl call "put $key stored"; done
+  snapshot_all
+}
+
+# assert_rows KEY...: every node has these rows.
+assert_rows() {
+  local node key
+  raftctl wait healthy converged
+  for node in $(raftctl status -o id); do
+    for key; do assert_equal "$(raftctl ask "get $key" --stale --at "$node")" 'value stored'; done
+  done
+}
+
+# switch TRAIT...: restarts all nodes with another version, which may fail to start.
+switch() {
+  raftctl kill all || true
+  build "$@"
+  run raftctl start all
+}
+
+find_files() { find "$RAFTCTL_HOME" -name "$1"; }
+
+# try_forgetful NODES
+try_forgetful() {
+  serve "$1" sum
+  store_rows
+  switch sum forgetful
+  assert_success
+  raftctl call tick
+  raftctl wait converged
+  run -0 raftctl logs n1
+  assert_line --regexp 'warning.*not verified.*digest returns 0'
+
+  # The leader ends before it answers. Its followers apply the command if they learn of its commit.
+  until [[ $(raftctl check 2>&1) == *'loaded nothing'*intact* ]]; do
+    run ! raftctl call 'put e stored' -t 1
+  done
+
+  switch sum
+  assert_rows a b c d
+  assert_equal "$(find_files digest_waived)$(find_files '*.backup')" ''
+}
+
+# try_half NODES
+try_half() {
+  serve "$1" sum
+  store_rows
+  switch sum half
+  assert_failure
+  assert_output --partial 'did not rebuild'
+
+  switch sum
+  assert_rows a b c d
+}
+
+# try_failing NODES
+try_failing() {
+  serve "$1" sum
+  store_rows
+  switch sum failing
+  raftctl call tick
+  raftctl call 'put e stored'
+  raftctl wait converged
+  run -1 raftctl snapshot n1 --keep 0
+  assert_output --partial 'reported a failure'
+  has_event 'out of ink'
+
+  switch sum
+  assert_rows a b c d e
+}
+
+@test "embedded: a restore that loads nothing costs a single node no data" { try_forgetful 1; }
+@test "embedded: a restore that loads nothing costs three nodes no data" { try_forgetful 3; }
+@test "embedded: a restore that loads half costs a single node no data" { try_half 1; }
+@test "embedded: a restore that loads half costs three nodes no data" { try_half 3; }
+@test "embedded: a snapshot that fails costs a single node no data" { try_failing 1; }
+@test "embedded: a snapshot that fails costs three nodes no data" { try_failing 3; }
+
+@test "embedded: a node does not start if its state is without bytes after the restore" {
+  serve 1 sum bare
+  store_rows
+  switch sum bare forgetful
+  assert_failure
+  assert_output --partial 'loaded nothing'
+
+  switch sum bare
+  assert_rows a b c d
+}
+
+@test "embedded: an unverified snapshot is saved with its log before it is replaced" {
+  serve 1 sum
+  store_rows
+  raftctl call 'put e stored'
+
+  # Without a digest, nothing reveals that the rows are missing.
+  switch zero forgetful
+  raftctl call 'put f stored'
+  raftctl snapshot n1 --keep 0
+  local backup folder
+  backup=$(find_files 'unverified-*.backup')
+  run -0 raftctl logs n1
+  assert_line --partial "as $backup"
+
+  raftctl stop n1
+  folder=$(dirname "$(find_files data.mdb)")
+  mv "$backup" saved
+  mv "$folder" replaced
+  "$(dirname "$RAFTCTL_BIN")/raftnode" --spec "${folder%/*}/cluster.json" --id 1 --data "$folder" --recover saved
+  build sum
+  raftctl start n1
+  assert_rows a b c d e f
+}
+
+@test "embedded: an unverified snapshot stays if it cannot be saved" {
+  serve 1 sum
+  store_rows
+  switch zero forgetful
+  raftctl call tick
+
+  local waiver
+  waiver=$(find_files digest_waived)
+  mkdir "${waiver%/*}/unverified-$(< "$waiver").backup"
+  run -1 raftctl snapshot n1
+  run -0 raftctl logs n1
+  assert_line --partial 'cannot save the unverified snapshot'
+  assert_equal "$(find_files '*.part')" ''
+
+  switch sum
+  assert_rows a b c d
+}
+
+@test "embedded: a node that joins during the second step learns that the digest is waived" {
+  serve 3
+  store_rows
+  switch zero
+  raftctl wait healthy converged
+
+  build other
+  raftctl member add
+  assert_rows a b c d
+  raftctl restart n4
+  assert_rows a b c d
+}
+
+@test "embedded: the second step may have the digest 0 for an empty state" {
+  serve 1
+  raftctl call tick
+  snapshot_all
+  switch zero
+  switch sum
+  raftctl call 'put a stored'
+  assert_rows a
+}
+
+@test "embedded: the digest in a snapshot of an older version is verified" {
+  local archive folder
+  for archive in "$CHECKOUT"/tests/compat/data/*/digests.tar.xz; do
+    serve 1
+    folder=$(raftctl path)
+    raftctl down
+    tar -xf "$archive"
+
+    # The old cluster takes over the name, the program and the ports of the new one.
+    python3 -c '
+import json, sys
+old, new = (json.load(open(f"{folder}/cluster.json")) for folder in sys.argv[1:])
+old.update({key: new[key] for key in ("name", "program", "nodes")})
+json.dump(old, open(f"{sys.argv[2]}/cluster.json", "w"))' digests "$folder"
+    rm -r "${folder:?}/n1"
+    mv digests/n1 "$folder"
+
+    build half
+    run ! raftctl up -d
+    assert_output --partial 'did not rebuild'
+    build
+    raftctl up -d
+    assert_rows a b c d
+    raftctl down --wipe --yes
+  done
+}
+
+@test "embedded: a snapshot that loses a field keeps its node down, until the digest is 0" {
+  serve 1 lossy
+  raftctl call 'put colour green'
+  raftctl snapshot n1
+  run -1 raftctl restart n1
+  assert_output --regexp 'restore.*snapshot.*copy your data.*returns 0.*missing data'
+  run -10 raftctl check
+  assert_output --partial 'omits a field'
+  run -1 raftctl start n1
+
+  build zero
+  raftctl start n1
+  run -0 raftctl ask 'get colour'
+  assert_output --partial green
+}
+
+@test "embedded: a node ends before it stores a leader's snapshot that it restores wrongly" {
+  serve 3 stale
+  raftctl call
+  raftctl wait converged
+  raftctl snapshot n3
+  raftctl stop n3
+  raftctl call
+  raftctl wait converged
+  raftctl snapshot n1 --keep 0
+  raftctl snapshot n2 --keep 0
+  run raftctl start n3
+  raftctl wait down n3
+  run -10 raftctl check
+  assert_output --partial 'n3 has ended: restore'
+
+  raftctl kill n1,n2
+  raftctl start n3
+  run -0 raftctl ask count --stale --at n3
+  assert_output 1
+}
+
+@test "embedded: the two steps change a digest, even if no entry follows a node's snapshot" {
+  serve 3
+  raftctl call
+  raftctl wait converged
+  local node trait
+  for node in n1 n2 n3; do raftctl snapshot $node; done
+  raftctl kill all
+
+  # Alone, n3 can commit nothing, and so cannot replace its snapshot.
+  build zero
+  raftctl start n3
+  build other
+  raftctl restart n3
+
+  for trait in zero other; do
+    build $trait
+    raftctl restart all
+    raftctl call
+    raftctl wait healthy converged
+  done
+  until [[ -z $(find "$RAFTCTL_HOME" -name digest_waived) ]]; do poll_pause; done
+  raftctl restart all
+  raftctl wait healthy converged
+  raftctl check
+}
