@@ -50,6 +50,8 @@ struct raft_hunt_plan {
     bool has_cas;               /* the nodes know cas */
     bool has_sockets;           /* the program is a socket server */
     bool has_setup;             /* .. which must be set up before the first fault */
+    bool has_snapshot;          /* .. whose recipe has a snapshot step */
+    bool has_transfer;          /* .. or a transfer step */
     bool lacks_requests;        /* no client can write or read, so the story has no `ask` */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */

@@ -1,46 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * The last rounds of a story. Each builds one situation that random faults seldom reach.
- *
- * A round begins without faults and with equal logs, and order[0] leads. `verify all` follows it.
- * tests/programs/own/situations has an example of each round, which finds a planted mistake.
+ * The last rounds of a story (rounds.h), for every kind of node. tests/programs/own/situations has
+ * examples of these rounds, each of which finds a planted mistake.
  */
 #include <inttypes.h>
 
-#include "hunt/steps.h"
+#include "hunt/rounds.h"
 
-enum { HANDOVER_KEY = 4 }; /* It has few requests, so the history check does not give up. */
-
-struct situation {
-    void (*write)(struct story_writer *writer);
-    enum raft_sim_fault needs; /* besides the faults of `elect` */
-};
-
-static void run_beats(struct story_writer *writer, uint32_t beats)
+/* Waits until the newest write is confirmed, which the situation needs. */
+static void await_answer(struct story_writer *writer)
 {
-    raft_hunt_run(writer, beats * writer->beat_ms + 10);
-}
-
-static void wait_for_event(struct story_writer *writer, const char *event)
-{
-    raft_hunt_step(writer, "until %s within=%" PRIu64 "ms", event, 2 * writer->beat_ms + 10);
-}
-
-static void write_entries(struct story_writer *writer, raft_id leader, uint32_t count)
-{
-    raft_hunt_step(writer, "ask n%u write key=%s count=%u", leader,
-                   writer->plan->is_sequel ? "2" : "new", count);
-}
-
-/* The leader is cut off and gets entries that no other node has. Then order[1] leads the others. */
-static void leave_stale_tail(struct story_writer *writer)
-{
-    raft_id old = writer->order[0];
-    raft_hunt_step(writer, "partition isolate n%u", old);
-    write_entries(writer, old, 1 + raft_hunt_below(writer, 8));
-    raft_hunt_run(writer, 5);
-
-    raft_hunt_step(writer, "elect n%u voters=!n%u", writer->order[1], old);
+    raft_hunt_step(writer, "until answer");
+    raft_hunt_require(writer);
 }
 
 /* Demands progress while the largest minority is down, from this place of the order on. */
@@ -55,9 +26,9 @@ static void verify_without_minority(struct story_writer *writer, uint32_t first)
  * often the longest. */
 static void write_bare_majority(struct story_writer *writer)
 {
-    leave_stale_tail(writer);
-    write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
-    run_beats(writer, 2);
+    raft_hunt_leave_stale_tail(writer);
+    raft_hunt_write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
+    raft_hunt_run_beats(writer, 2);
     verify_without_minority(writer, 1);
 }
 
@@ -67,8 +38,8 @@ static void write_restarted_leader(struct story_writer *writer)
 {
     uint32_t majority = writer->plan->nodes / 2 + 1;
     raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, majority).text);
-    write_entries(writer, writer->order[0], 1);
-    run_beats(writer, 1);
+    raft_hunt_write_entries(writer, writer->order[0], 1);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_restart(writer, raft_hunt_names(writer, 0, 1).text);
     verify_without_minority(writer, 1);
@@ -82,16 +53,22 @@ static void write_read_at_handover(struct story_writer *writer)
     raft_id next = writer->order[1];
 
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
-    wait_for_event(writer, "confirm");
+    raft_hunt_await(writer, "confirm");
     raft_hunt_step(writer, "run for 1ms\ncut n%u>*", old);
-    run_beats(writer, raft_hunt_below(writer, 2));
+    raft_hunt_run_beats(writer, raft_hunt_below(writer, 2));
 
-    raft_hunt_step(writer, "elect n%u voters=!n%u\nask all read key=%d", next, old, HANDOVER_KEY);
-    run_beats(writer, 1);
+    raft_hunt_elect_without(writer, next, old);
+    raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
-    wait_for_event(writer, "commit");
+    raft_hunt_await(writer, "commit");
     raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
+    raft_hunt_run(writer, 10);
+
+    /* A slow leader answers the write only now, so the reads above were concurrent with it. */
+    await_answer(writer);
+    raft_hunt_step(writer, "ask n%u read key=%d", old, HANDOVER_KEY);
     raft_hunt_run(writer, 10);
 }
 
@@ -108,12 +85,14 @@ static void write_overtaken_append(struct story_writer *writer)
     }
     raft_hunt_step(writer, "link n%u>n%u delay=%" PRIu64 "ms", leader, follower,
                    BEATS * writer->beat_ms + 20);
-    write_entries(writer, leader, 1);
-    wait_for_event(writer, "confirm");
+    raft_hunt_write_entries(writer, leader, 1);
+    raft_hunt_await(writer, "confirm");
+    raft_hunt_require(writer);
 
     raft_hunt_step(writer, "heal");
-    write_entries(writer, leader, 3); /* The rules allow a log's end to be miscounted by one. */
-    run_beats(writer, BEATS);
+    raft_hunt_write_entries(writer, leader,
+                            3); /* The rules allow a log's end to be miscounted by one. */
+    raft_hunt_run_beats(writer, BEATS);
 
     raft_hunt_step(writer, "hold n%u>*", leader); /* A cut would also lose the late append. */
     raft_hunt_run(writer, 20);
@@ -123,7 +102,7 @@ static void write_overtaken_append(struct story_writer *writer)
 static void start_campaign(struct story_writer *writer, raft_id id)
 {
     raft_hunt_step(writer, "clock n%u +%" PRIu64 "ms", id, 3 * writer->timeout_ms);
-    wait_for_event(writer, "campaign");
+    raft_hunt_await(writer, "campaign");
     raft_hunt_run(writer, 5);
 }
 
@@ -135,13 +114,13 @@ static void write_unequal_rivals(struct story_writer *writer)
     raft_id worse = writer->order[1];
 
     if (raft_hunt_chance(writer, 50)) {
-        leave_stale_tail(writer);
+        raft_hunt_leave_stale_tail(writer);
         better = writer->order[1];
         worse = writer->order[0];
     }
 
     raft_hunt_step(writer, "partition isolate n%u", better);
-    write_entries(writer, better, 1 + raft_hunt_below(writer, 3));
+    raft_hunt_write_entries(writer, better, 1 + raft_hunt_below(writer, 3));
     raft_hunt_run(writer, 5);
 
     /* A third node gives all nodes the same term. It hears nothing, so it cannot win. */
@@ -151,10 +130,12 @@ static void write_unequal_rivals(struct story_writer *writer)
     raft_hunt_step(writer, "heal\nhold *>n%u,n%u", better, worse);
     bool is_worse_first = raft_hunt_chance(writer, 75);
     start_campaign(writer, is_worse_first ? worse : better);
+    raft_hunt_require(writer);
     start_campaign(writer, is_worse_first ? better : worse);
+    raft_hunt_require(writer);
 
     raft_hunt_step(writer, "release n%u-n%u\nrelease *>*", better, worse);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
 }
 
 /* A follower with a stale tail gets heartbeats with a higher commit index, while the entries that
@@ -162,14 +143,15 @@ static void write_unequal_rivals(struct story_writer *writer)
 static void write_commit_before_entries(struct story_writer *writer)
 {
     raft_id stale = writer->order[0];
-    leave_stale_tail(writer);
-    write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
-    run_beats(writer, 2);
+    raft_hunt_leave_stale_tail(writer);
+    raft_hunt_write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
+    raft_hunt_run_beats(writer, 2);
 
     raft_hunt_step(writer, "break add before-process type=append node=n%u then=drop\nheal", stale);
-    run_beats(writer, 4);
+    raft_hunt_run_beats(writer, 4);
 
     raft_hunt_step(writer, "verify all\nelect n%u voters=!leader?", stale);
+    raft_hunt_require(writer);
 }
 
 /* The answers of a follower are lost while it takes a snapshot, and the leader takes none. So it
@@ -182,7 +164,7 @@ static void write_unequal_snapshots(struct story_writer *writer)
     raft_hunt_step(writer, "cut n%u>*", follower);
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
                    writer->plan->snapshot_every);
-    run_beats(writer, 3);
+    raft_hunt_run_beats(writer, 3);
 
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
         verify_without_minority(writer, 2);
@@ -198,18 +180,20 @@ static void write_second_term(struct story_writer *writer)
     raft_id follower = writer->order[nodes - 1];
 
     raft_hunt_step(writer, "partition n%u,n%u", first, follower);
-    write_entries(writer, first, 6);
-    run_beats(writer, 1);
+    raft_hunt_write_entries(writer, first, 6);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "elect n%u voters=%s\npartition isolate n%u", writer->order[1],
                    raft_hunt_names(writer, 2, nodes - 1).text, follower);
-    write_entries(writer, writer->order[1], 1);
-    run_beats(writer, 3);
+    raft_hunt_require(writer);
+    raft_hunt_write_entries(writer, writer->order[1], 1);
+    raft_hunt_run_beats(writer, 3);
 
     raft_hunt_step(writer, "elect n%u voters=!n%u\npartition %s", first, writer->order[1],
                    raft_hunt_names(writer, 0, nodes / 2).text);
-    write_entries(writer, first, 1);
-    run_beats(writer, 2);
+    raft_hunt_require(writer);
+    raft_hunt_write_entries(writer, first, 1);
+    raft_hunt_run_beats(writer, 2);
 }
 
 /* Replies to heartbeats wait while another leader confirms a write. They reach the old leader just
@@ -220,13 +204,13 @@ static void write_old_replies(struct story_writer *writer)
     raft_id next = writer->order[1];
 
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "hold *>n%u", old);
-    run_beats(writer, 1);
-    raft_hunt_step(writer, "elect n%u voters=!n%u\nask n%u write key=%d", next, old, next,
-                   HANDOVER_KEY);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
+    raft_hunt_elect_without(writer, next, old);
+    raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
+    await_answer(writer);
 
     raft_hunt_step(writer, "ask n%u read key=%d\nrun for 1ms", old, HANDOVER_KEY);
     raft_hunt_step(writer, "partition one-way n%u:all\nrelease *>*", old);
@@ -240,18 +224,18 @@ static void write_rival_cas(struct story_writer *writer)
     raft_id old = writer->order[0];
 
     raft_hunt_step(writer, "ask n%u write key=%d", old, CAS_KEY);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
     raft_hunt_step(writer, "ask n%u cas key=%d count=2", old, CAS_KEY);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
-    wait_for_event(writer, "confirm");
-    raft_hunt_step(writer, "elect n%u voters=!n%u\nask all cas key=%d", writer->order[1], old,
-                   CAS_KEY);
-    run_beats(writer, 1);
+    raft_hunt_await(writer, "confirm");
+    raft_hunt_elect_without(writer, writer->order[1], old);
+    raft_hunt_step(writer, "ask all cas key=%d", CAS_KEY);
+    raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "ask n%u write key=%d", writer->order[1], CAS_KEY);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
     raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
     raft_hunt_run(writer, 10);
 }
@@ -261,11 +245,11 @@ static void write_equal_halves(struct story_writer *writer)
 {
     uint32_t nodes = writer->plan->nodes;
     raft_hunt_step(writer, "partition %s", raft_hunt_names(writer, 0, nodes / 2).text);
-    write_entries(writer, writer->order[0], 1);
-    run_beats(writer, 1);
+    raft_hunt_write_entries(writer, writer->order[0], 1);
+    raft_hunt_run_beats(writer, 1);
 
     start_campaign(writer, writer->order[nodes - 1]);
-    run_beats(writer, 1);
+    raft_hunt_run_beats(writer, 1);
 }
 
 /* A follower gets many committed entries, and a later snapshot shortly after them. Its slow service
@@ -282,35 +266,12 @@ static void write_snapshot_overtakes(struct story_writer *writer)
                    10 + raft_hunt_below(writer, 20));
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY,
                    2 * plan->snapshot_every);
-    run_beats(writer, 2);
+    raft_hunt_run_beats(writer, 2);
 
     raft_hunt_step(writer, "ask n%u write key=%d count=%u", leader, BURST_KEY, longest);
     raft_hunt_step(writer, "until snapshot\nrelease *>*");
-    run_beats(writer, 1);
-}
-
-/* A follower neither reads nor answers, like a machine that hangs, while the leader sends it more
- * than a socket holds. The others must go on without it. */
-static void write_silent_follower(struct story_writer *writer)
-{
-    enum { BURSTS = 3, WRITES = 100 };
-    raft_hunt_step(writer, "freeze n%u", writer->order[1]);
-
-    for (unsigned i = 0; i < BURSTS; i++) {
-        raft_hunt_step(writer, "ask leader? write key=%d count=%d", BURST_KEY, WRITES);
-        raft_hunt_run(writer, writer->timeout_ms);
-    }
-    raft_hunt_step(writer, "verify\nthaw");
-}
-
-static void write_round(struct story_writer *writer, void (*write)(struct story_writer *))
-{
-    /* Nodes with pre-vote give no vote while they hear their leader. */
-    raft_hunt_step(writer, "elect n%u voters=!leader?\nheal", writer->order[0]);
-    run_beats(writer, 2);
-
-    write(writer);
-    raft_hunt_step(writer, "verify all");
+    raft_hunt_require(writer);
+    raft_hunt_run_beats(writer, 1);
 }
 
 /* The leader has the longest interval between snapshots, and the follower the shortest. */
@@ -321,52 +282,66 @@ static void order_by_intervals(struct story_writer *writer)
     }
 }
 
+#define ROUND(name, write, fault)                                                                  \
+    [RAFT_HUNT_##name] = {RAFT_HUNT_##name, write, RAFT_SIM_FAULT_##fault}
+static const struct raft_hunt_round rounds[] = {
+    ROUND(BARE_MAJORITY, write_bare_majority, CRASH),
+    ROUND(READ_AT_HANDOVER, write_read_at_handover, PARTITION),
+    ROUND(OVERTAKEN_APPEND, write_overtaken_append, REORDER),
+    ROUND(UNEQUAL_RIVALS, write_unequal_rivals, REORDER),
+    ROUND(COMMIT_BEFORE_ENTRIES, write_commit_before_entries, LOSS),
+    ROUND(SECOND_TERM, write_second_term, PARTITION),
+    ROUND(SNAPSHOT_OVERTAKES, write_snapshot_overtakes, REORDER),
+    ROUND(UNEQUAL_SNAPSHOTS, write_unequal_snapshots, PARTITION),
+    ROUND(EQUAL_HALVES, write_equal_halves, PARTITION),
+    ROUND(RESTARTED_LEADER, write_restarted_leader, CRASH),
+    ROUND(OLD_REPLIES, write_old_replies, REORDER),
+    ROUND(RIVAL_CAS, write_rival_cas, PARTITION)};
+#undef ROUND
+
 void raft_hunt_situations(struct story_writer *writer)
 {
-    static const struct situation situations[] = {
-        {write_bare_majority, RAFT_SIM_FAULT_CRASH},
-        {write_read_at_handover, RAFT_SIM_FAULT_PARTITION},
-        {write_overtaken_append, RAFT_SIM_FAULT_REORDER},
-        {write_unequal_rivals, RAFT_SIM_FAULT_REORDER},
-        {write_commit_before_entries, RAFT_SIM_FAULT_LOSS},
-    };
+    static const enum raft_hunt_situation turns[] = {
+        RAFT_HUNT_BARE_MAJORITY, RAFT_HUNT_READ_AT_HANDOVER, RAFT_HUNT_OVERTAKEN_APPEND,
+        RAFT_HUNT_UNEQUAL_RIVALS, RAFT_HUNT_COMMIT_BEFORE_ENTRIES};
 
     /* The seeds take them in turn, so that a short search has each of them. */
     uint64_t seed = writer->plan->seed;
     raft_random_seed(&writer->random, seed); /* Changes of a generator leave these steps alone. */
-    const struct situation *chosen = &situations[seed % (sizeof situations / sizeof situations[0])];
+    const struct raft_hunt_round *chosen = &rounds[turns[seed % (sizeof turns / sizeof turns[0])]];
     if (raft_hunt_allows(writer, chosen->needs)) {
         raft_hunt_shuffle(writer);
-        write_round(writer, chosen->write);
+        raft_hunt_write_round(writer, chosen);
     }
 
     if (writer->plan->nodes >= 5 && raft_hunt_chance(writer, 33)) {
         raft_hunt_shuffle(writer);
-        write_round(writer, write_second_term);
+        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_SECOND_TERM]);
     }
 
-    bool reorders = raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER);
     if (writer->plan->snapshot_stagger != 0) {
-        bool overtakes = writer->plan->has_slow_service && reorders;
+        bool overtakes =
+            writer->plan->has_slow_service && raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER);
         order_by_intervals(writer);
-        write_round(writer, overtakes ? write_snapshot_overtakes : write_unequal_snapshots);
+        raft_hunt_write_round(
+            writer,
+            &rounds[overtakes ? RAFT_HUNT_SNAPSHOT_OVERTAKES : RAFT_HUNT_UNEQUAL_SNAPSHOTS]);
     }
 
     raft_hunt_shuffle(writer);
     if (writer->plan->nodes % 2 == 0) {
-        write_round(writer, write_equal_halves);
-    } else if (seed % 6 >= 3 && raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
-        write_round(writer, write_restarted_leader);
+        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_EQUAL_HALVES]);
+    } else if (seed % 6 >= 3) {
+        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_RESTARTED_LEADER]);
     }
 
-    if (seed % 6 == 1 && reorders) {
-        write_round(writer, write_old_replies);
+    if (seed % 6 == 1) {
+        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_OLD_REPLIES]);
     } else if (seed % 6 == 2 && writer->plan->has_cas) {
-        write_round(writer, write_rival_cas);
+        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_RIVAL_CAS]);
     }
 
-    if (writer->plan->has_sockets && seed % 6 == 0 &&
-        raft_hunt_allows(writer, RAFT_SIM_FAULT_PAUSE)) {
-        write_round(writer, write_silent_follower);
+    if (writer->plan->has_sockets) {
+        raft_hunt_server_rounds(writer);
     }
 }

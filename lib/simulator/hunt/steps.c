@@ -4,16 +4,49 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <string.h>
 
+#include "base/assert.h"
 #include "base/text.h"
+
+enum { STEP_BYTES = 1024 };
+
+static void write_line(struct story_writer *writer, const char *line)
+{
+    if (writer->plan->lacks_requests && raft_text_starts_with(line, "ask ")) {
+        return;
+    }
+
+    (void)fprintf(writer->out, "%s\n", line); /* fclose() reports an error. */
+    writer->lines++;
+    if (raft_text_starts_with(line, "elect ") || raft_text_starts_with(line, "until ")) {
+        writer->goal = writer->lines;
+    }
+}
 
 void raft_hunt_step(struct story_writer *writer, const char *format, ...)
 {
+    char text[STEP_BYTES];
     va_list arguments;
     va_start(arguments, format);
-    (void)vfprintf(writer->out, format, arguments); /* fclose() reports an error. */
+    int bytes = vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    (void)fputc('\n', writer->out);
+    ASSERT(bytes >= 0 && bytes < STEP_BYTES);
+
+    for (char *rest = text; rest != NULL;) {
+        write_line(writer, strsep(&rest, "\n"));
+    }
+}
+
+void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_scene *scene)
+{
+    ASSERT(writer->scenes->count < RAFT_HUNT_SCENES_MAX);
+    struct raft_hunt_scene *added = &writer->scenes->list[writer->scenes->count++];
+    *added = *scene;
+    added->last_line = writer->lines;
+
+    /* Each situation needs entries in the logs. */
+    added->is_missed = writer->plan->lacks_requests;
 }
 
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound)

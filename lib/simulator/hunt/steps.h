@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "base/random.h"
-#include "hunt/hunt.h"
+#include "hunt/scenes.h"
 
 enum { BURST_KEY = 3 }; /* Bursts have their own key: the history check gives up on them. */
 enum { CAS_KEY = 5 };   /* So has cas: it makes that check slower. */
@@ -24,7 +24,11 @@ struct story_writer {
     raft_time beat_ms;
     bool can_elect; /* the plan allows the faults of `elect` */
     uint32_t restarts;
-    bool has_backlog; /* the logs may differ in more entries than fit into a message */
+    bool has_backlog;             /* the logs may differ in more entries than fit into a message */
+    uint32_t lines;               /* so far */
+    uint32_t goal;                /* the line of the newest `elect` or `until` */
+    struct raft_hunt_scene scene; /* of the present round */
+    struct raft_hunt_scenes *scenes;
 };
 
 /* A set of nodes or a time, as a word of a story. */
@@ -32,9 +36,12 @@ struct story_word {
     char text[4 * RAFT_NODES_MAX + 1];
 };
 
-/* Writes one or more lines of the story. */
+/* Writes one or more lines of the story. If no client can send requests, it leaves out those with
+ * `ask`, so that a seed has the same faults with and without them. */
 void raft_hunt_step(struct story_writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Lists a scene that ends with the newest line. */
+void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_scene *scene);
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound);
 bool raft_hunt_chance(struct story_writer *writer, uint32_t percent);
 bool raft_hunt_allows(const struct story_writer *writer, enum raft_sim_fault fault);

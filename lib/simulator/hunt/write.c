@@ -7,7 +7,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -55,6 +54,9 @@ static void write_head(struct story_writer *writer)
     /* A race of threads may show with only 1 of 20 seeds. The runs of a server take longer. */
     if (!plan->is_builtin_raft) {
         raft_text_append(more, sizeof more, " tries=%d", plan->has_sockets ? 40 : 200);
+    }
+    if (plan->has_sockets) {
+        raft_text_append(more, sizeof more, " elect=voters");
     }
 
     raft_hunt_step(
@@ -189,22 +191,13 @@ static void write_faults(struct story_writer *writer)
     generators[choose_kind(writer)](writer);
 }
 
-/* The requests are removed afterwards, so that a seed has the same faults with and without them. */
-static void remove_requests(char *story)
+char *raft_hunt_write(const struct raft_hunt_plan *plan)
 {
-    char *end = story;
-    for (const char *line = story; *line != '\0';) {
-        size_t bytes = strcspn(line, "\n") + 1;
-        if (!raft_text_starts_with(line, "ask ")) {
-            memmove(end, line, bytes);
-            end += bytes;
-        }
-        line += bytes;
-    }
-    *end = '\0';
+    struct raft_hunt_scenes unused;
+    return raft_hunt_write_scenes(plan, &unused);
 }
 
-char *raft_hunt_write(const struct raft_hunt_plan *plan)
+char *raft_hunt_write_scenes(const struct raft_hunt_plan *plan, struct raft_hunt_scenes *scenes)
 {
     ASSERT(plan->nodes >= 1 && plan->nodes <= RAFT_NODES_MAX);
 
@@ -213,8 +206,10 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
     struct story_writer writer = {.plan = plan,
                                   .out = open_memstream(&story, &bytes),
                                   .timeout_ms = (plan->election_timeout + 999) / 1000,
-                                  .beat_ms = (plan->heartbeat + 999) / 1000};
+                                  .beat_ms = (plan->heartbeat + 999) / 1000,
+                                  .scenes = scenes};
     ASSERT(writer.out != NULL);
+    scenes->count = 0;
     raft_random_seed(&writer.random, plan->seed);
 
     /* `elect` cuts links to choose the voters, and moves the clock of the candidate. */
@@ -234,10 +229,6 @@ char *raft_hunt_write(const struct raft_hunt_plan *plan)
 
     int closed = fclose(writer.out);
     ASSERT(closed == 0);
-
-    if (plan->lacks_requests) {
-        remove_requests(story);
-    }
     return story;
 }
 
@@ -425,6 +416,15 @@ static void write_term(struct story_writer *writer, raft_id leader, enum term_ki
     raft_hunt_step(writer, "until commit within=%" PRIu64 "ms", wait);
 }
 
+/* Figure 8 takes place if a node leads again after both have got entries that no other node has. */
+static void note_figure_8(struct story_writer *writer, const uint32_t elections[3])
+{
+    const struct raft_hunt_scene scene = {.situation = RAFT_HUNT_FIGURE_8,
+                                          .goals = {elections[0], elections[1], elections[2]},
+                                          .goals_count = 3};
+    raft_hunt_add_scene(writer, &scene);
+}
+
 /* Two nodes lead in turn and overwrite each other's entries (figure 8 of the Raft paper). */
 static void write_alternating_leaders(struct story_writer *writer)
 {
@@ -435,6 +435,8 @@ static void write_alternating_leaders(struct story_writer *writer)
 
     writer->has_backlog = style == WITH_BACKLOG;
     unsigned rounds = writer->has_backlog ? 2 + raft_hunt_below(writer, 2) : ROUNDS;
+    uint32_t elections[ROUNDS];  /* their lines */
+    unsigned isolated_terms = 0; /* in a row, before the present one */
 
     for (unsigned round = 0; round < rounds; round++) {
         raft_id leader = writer->order[round % 2];
@@ -444,6 +446,11 @@ static void write_alternating_leaders(struct story_writer *writer)
         }
 
         raft_hunt_step(writer, "elect n%u voters=%s", leader, voters.text);
+        elections[round] = writer->goal;
+        if (isolated_terms >= 2) {
+            note_figure_8(writer, &elections[round - 2]);
+        }
+
         if (writer->has_backlog && round == 0) {
             raft_hunt_step(writer, "heal\nask n%u write key=%d count=%d", leader, BURST_KEY, BURST);
             raft_hunt_run(writer, 4 * writer->beat_ms);
@@ -454,6 +461,7 @@ static void write_alternating_leaders(struct story_writer *writer)
             kind = BUSY;
         }
         write_term(writer, leader, kind, style == WITH_BURSTS);
+        isolated_terms = kind == ISOLATED ? isolated_terms + 1 : 0;
     }
 }
 

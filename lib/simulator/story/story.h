@@ -31,6 +31,8 @@ struct raft_story {
     struct raft_limits limits;
     uint32_t tries;       /* with how many seeds a caller should play it; 0 = not given */
     uint32_t seed_offset; /* the caller adds it to the seed of the story */
+    bool moves_voters;    /* `elect` may also move the clocks of the voters: elect=voters */
+    uint32_t misses;      /* how often `until` or `elect` has not reached its goal */
     bool described;       /* the command `nodes` ran */
     FILE *out;            /* gets the copy of the story; NULL = nothing */
     unsigned line;
@@ -103,8 +105,8 @@ bool raft_story_transfer(struct raft_story *story);
 bool raft_story_kv_command(struct raft_story *story); /* put, get, del, cas */
 bool raft_story_snapshot(struct raft_story *story);
 
-/* story_aim.c. until, elect and verify run events, and change the world only by playing other
- * commands, so a player can repeat them step by step. */
+/* story_aim.c and story_elect.c. until, elect and verify run events, and change the world only by
+ * playing other commands, so a player can repeat them step by step. */
 bool raft_story_until(struct raft_story *story);
 bool raft_story_elect(struct raft_story *story);
 bool raft_story_sender(struct raft_story *story);
@@ -127,6 +129,8 @@ struct raft_story_asked {
     uint32_t newest[RAFT_STORY_KEYS + 1];   /* by key: number of the newest request; 0 = none */
     uint32_t answered[RAFT_STORY_KEYS + 1]; /* by key: number of the newest read with a result */
     uint32_t written[RAFT_STORY_KEYS + 1];  /* by key: number of the newest confirmed write */
+    uint32_t sent_write;                    /* number of the newest write or cas of any key */
+    uint32_t confirmed_write;               /* the same, among those that were confirmed */
     bool has_absent;                        /* a read has found no such key */
     bool has_number;                        /* a read has found a number, as writes store */
     bool has_text;                          /* a read has found another kind of value */

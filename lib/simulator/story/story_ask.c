@@ -186,6 +186,9 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
     if (key <= RAFT_STORY_KEYS) {
         asks->asked.newest[key] = request->number;
     }
+    if (!request->is_read) {
+        asks->asked.sent_write = request->number;
+    }
 
     /* A write that no node gets has no effect, so it stays a read without a result. */
     struct raft_history_operation operation = {.call = request->call,
@@ -254,6 +257,10 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
         operation->status = RAFT_HISTORY_MISMATCH;
         (void)snprintf(request->result, sizeof request->result, "another value");
         return;
+    }
+
+    if (!request->is_read && request->number > asked->confirmed_write) {
+        asked->confirmed_write = request->number;
     }
 
     if (request->key <= RAFT_STORY_KEYS && request->number > newest_by_key[request->key]) {

@@ -38,11 +38,12 @@ static const struct story_command commands[] = {
      "nodes N [T=100ms] [beat=10ms] [prevote=off] [checkquorum=off] [net=1ms] "
      "[disk=1ms] [batch=K] [inflight=K] [tail=BYTES] [sessions=K] [snapshot=K] "
      "[trailing=K] [voters=K] [fresh] [forgetful] [seed=S loss=P twice=P late=P] [tries=K] "
-     "[without=LIST] [fastfailover=on] [stagger=K] [service=slow] [flood=K]",
+     "[without=LIST] [fastfailover=on] [stagger=K] [service=slow] [flood=K] "
+     "[elect=voters|candidate]",
      2, 2,
      "T= beat= prevote= checkquorum= net= disk= batch= inflight= tail= sessions= snapshot= "
      "trailing= tries= voters= fresh forgetful seed= loss= twice= dup= late= without= "
-     "fastfailover= drain= stagger= service= flood=",
+     "fastfailover= drain= stagger= service= flood= elect=",
      raft_story_nodes_command},
     {"seed", "seed S nodes=N time=60000ms [faults=LIST] [churn=1] [without=LIST] [fastfailover=on]",
      2, 2, "nodes= time= faults= churn= without= fastfailover=", raft_story_seed},
@@ -80,8 +81,8 @@ static const struct story_command commands[] = {
     {"timer", "timer n1 NAME|all pause|resume", 4, 4, "", raft_story_timer},
     {"run", "run for 100ms | run for N events | run to TIME | run until CONDITION [within=10s]", 3,
      0, free_words, run_run},
-    {"until", "until campaign|vote|lead|append|confirm|commit|snapshot [within=TIME]", 2, 2,
-     "within=", raft_story_until},
+    {"until", "until campaign|vote|lead|append|confirm|commit|snapshot|resign|answer [within=TIME]",
+     2, 2, "within=", raft_story_until},
     {"sender", "sender n1", 2, 2, "", raft_story_sender},
     {"elect", "elect n1 [voters=SET]", 2, 2, "voters=", raft_story_elect},
     {"clock", "clock SET +TIME", 3, 3, "rate= offset=", raft_story_clock},

@@ -15,6 +15,7 @@ enum { CLIENT_TIMEOUT_US = 200 * 1000 };
 
 static bool read_fast_failover(struct raft_story *story);
 static bool read_service(struct raft_story *story);
+static bool read_elect(struct raft_story *story);
 static bool read_times(struct raft_story *story);
 static bool read_number_options(struct raft_story *story);
 static bool read_switch_option(struct raft_story *story, const char *key, bool *value);
@@ -53,7 +54,25 @@ bool raft_story_nodes_command(struct raft_story *story)
     return read_times(story) && read_switch_option(story, "prevote", &options->pre_vote) &&
            read_switch_option(story, "checkquorum", &options->check_quorum) &&
            read_switch_option(story, "drain", &options->drains) && read_fast_failover(story) &&
-           read_service(story) && read_number_options(story);
+           read_service(story) && read_elect(story) && read_number_options(story);
+}
+
+static bool read_elect(struct raft_story *story)
+{
+    const char *word = raft_story_value(story, "elect");
+    if (word != NULL && strcmp(word, "voters") != 0 && strcmp(word, "candidate") != 0) {
+        return raft_story_fail(story, "invalid value for elect=: expected voters or candidate");
+    }
+    if (word != NULL) {
+        story->moves_voters = strcmp(word, "voters") == 0;
+        return true;
+    }
+
+    /* A search writes tries= into each story for a server. Those without elect= were found while
+     * only the candidate's clock moved, and may need that to show their finding. */
+    bool is_saved = raft_story_value(story, "tries") != NULL;
+    story->moves_voters = story->guest != NULL && story->guest->has_sockets && !is_saved;
+    return true;
 }
 
 static bool read_service(struct raft_story *story)

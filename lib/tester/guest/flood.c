@@ -8,7 +8,8 @@
  * because a correct leader may search for the end of a log one entry at a time.
  *
  * A leader that waits for each reply sends too few messages for that. Its loop shows as a long row
- * of refusals by one follower.
+ * of refusals by one follower. Some libraries send "blank" heartbeats beside their appends, without
+ * entries or a previous entry. A follower accepts those whatever its log holds, so they end no row.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -68,10 +69,28 @@ static void report_flood(struct raft_guest *guest)
 static void note_place(struct raft_guest_refusals *refusals, const struct raft_message *append)
 {
     raft_index prev = append->append.prev_index;
+    if (append->term != refusals->term) {
+        *refusals = (struct raft_guest_refusals){.term = append->term, .lowest = UINT64_MAX};
+    }
 
-    /* After a new term or a lower index the leader is not in a loop, so the row begins again. */
-    if (append->term != refusals->term || prev < refusals->lowest) {
-        *refusals = (struct raft_guest_refusals){.term = append->term, .lowest = prev};
+    if (prev == 0 && append->append.count == 0) {
+        refusals->blanks++;
+    } else if (prev < refusals->lowest) {
+        /* The leader is not in a loop, so the row begins again. */
+        *refusals =
+            (struct raft_guest_refusals){.term = append->term, .lowest = prev, .newest = prev};
+    } else {
+        refusals->has_circled |= prev > refusals->newest && refusals->count > 0;
+        refusals->newest = prev;
+    }
+}
+
+static void note_acceptance(struct raft_guest_refusals *refusals, const struct raft_message *reply)
+{
+    if (refusals->blanks > 0 && reply->append_reply.index == 0) {
+        refusals->blanks--;
+    } else {
+        *refusals = (struct raft_guest_refusals){.term = 0};
     }
 }
 
@@ -82,7 +101,7 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
     struct raft_sim *sim = guest->sim;
     if (reply->append_reply.ok) {
         flood->has_acceptance = true;
-        *refusals = (struct raft_guest_refusals){.term = 0};
+        note_acceptance(refusals, reply);
         return;
     }
 
@@ -99,9 +118,11 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
         sim->suspect = reply->from;
         raft_sim_fail(sim, &raft_check_liveness,
                       "the nodes flood each other: n%u has refused %u appends in a row in %.1f s, "
-                      "and n%u does not retry with a lower index",
+                      "and n%u %s",
                       reply->from, refusals->count, (double)(sim->now - refusals->since) / US_PER_S,
-                      reply->to);
+                      reply->to,
+                      refusals->has_circled ? "tries the same indexes again and again"
+                                            : "does not retry with a lower index");
     }
 }
 

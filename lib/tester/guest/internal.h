@@ -66,8 +66,11 @@ enum { RAFT_GUEST_PLACES = 1024 };
 struct raft_guest_refusals {
     raft_term term;
     raft_index lowest; /* previous index of the appends */
+    raft_index newest; /* previous index of the last one */
+    bool has_circled;  /* the leader has gone back to a higher index */
     raft_time since;   /* of the first one */
     uint32_t count;
+    uint32_t blanks; /* blank heartbeats that the follower has not answered yet */
 };
 
 /* The messages that have arrived since the cluster last made progress (flood.c). */

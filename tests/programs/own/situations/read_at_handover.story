@@ -17,4 +17,7 @@ ask n2 write key=4
 until commit within=210ms
 ask all read key=4
 run for 10ms
+until answer
+ask n1 read key=4
+run for 10ms
 verify all

@@ -14,7 +14,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "hunt/hunt.h"
+#include "hunt/scenes.h"
 #include "player/player.h"
 #include "story/story.h"
 
@@ -221,6 +221,86 @@ static void test_each_place_has_a_turn_in_the_first_30_seeds(void **state)
     }
 }
 
+/* Plays a story on our Raft, without the lines that begin with `left_out`, which count as misses.
+ */
+static void play_scenes(const struct raft_hunt_plan *plan, const char *left_out,
+                        struct raft_hunt_outcome *outcome)
+{
+    static struct raft_story story;
+    struct raft_hunt_scenes scenes;
+    char *text = raft_hunt_write_scenes(plan, &scenes);
+    uint32_t number = 0;
+    raft_story_init(&story);
+    story.options.topics = 0;
+
+    for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1) {
+        uint32_t misses = story.misses;
+        bool is_left_out = strncmp(line, left_out, strlen(left_out)) == 0;
+        assert_true(is_left_out || raft_story_play_line(&story, line, strcspn(line, "\n")));
+
+        number++;
+        if (is_left_out || story.misses != misses) {
+            raft_hunt_note_miss(&scenes, number);
+        }
+    }
+
+    raft_hunt_judge_scenes(&scenes, number, story.sim->counts.snapshots > 0, outcome);
+    raft_story_finish(&story);
+    free(text);
+}
+
+static void test_a_situation_counts_only_if_its_elections_succeed(void **state)
+{
+    struct raft_hunt_plan search = make_plan(1, 3);
+    struct raft_hunt_outcome played = {0};
+    struct raft_hunt_outcome missed = {0};
+    (void)state;
+    search.draws_four = search.draws_five = search.draws_snapshots = search.has_cas = true;
+
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        const struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+        play_scenes(&plan, "no such step", &played);
+        play_scenes(&plan, "elect ", &missed);
+    }
+
+    for (enum raft_hunt_situation i = 0; i < RAFT_HUNT_SITUATION_COUNT; i++) {
+        assert_int_equal(played.reached >> i & 1, raft_hunt_concerns(&search, i));
+    }
+    assert_int_equal(missed.planned, played.planned);
+    assert_int_equal(missed.reached, 0);
+}
+
+static void test_a_server_gets_only_the_steps_of_its_recipe(void **state)
+{
+    (void)state;
+    for (unsigned steps = 0; steps < 4; steps++) {
+        struct raft_hunt_plan search = make_plan(0, 3);
+        struct raft_hunt_outcome outcome = {0};
+        bool has_snapshot = false;
+        bool has_transfer = false;
+        search.draws_four = search.draws_five = search.has_sockets = true;
+        search.has_snapshot = (steps & 1) != 0;
+        search.has_transfer = (steps & 2) != 0;
+
+        for (uint64_t seed = 1; seed <= 60; seed++) {
+            struct raft_hunt_scenes scenes;
+            const struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+            char *story = raft_hunt_write_scenes(&plan, &scenes);
+            raft_hunt_judge_scenes(&scenes, UINT32_MAX, true, &outcome);
+            assert_non_null(strstr(story, " elect=voters\n"));
+            has_snapshot |= strstr(story, "\nsnapshot ") != NULL;
+            has_transfer |= strstr(story, "\ntransfer ") != NULL;
+            free(story);
+        }
+
+        assert_int_equal(has_snapshot, search.has_snapshot);
+        assert_int_equal(has_transfer, search.has_transfer);
+        for (enum raft_hunt_situation i = 0; i < RAFT_HUNT_SITUATION_COUNT; i++) {
+            assert_int_equal(outcome.planned >> i & 1, raft_hunt_concerns(&search, i));
+        }
+    }
+}
+
 static bool has_the_steps(void *context, const char *story)
 {
     const char *first = strstr(story, "\nelect n2");
@@ -275,7 +355,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x3cb5f44a0c6db6a2));
+    assert_int_equal(hash, UINT64_C(0x938d438b0728f5f5));
 }
 
 /* The same for what the seeds of a search draw. The bits of `options` choose the kind of search. */
@@ -301,7 +381,7 @@ static void test_a_search_draws_the_same_stories_as_ever(void **state)
         free(story);
     }
 
-    assert_int_equal(hash, UINT64_C(0xff04f9c881368c64));
+    assert_int_equal(hash, UINT64_C(0xbc800b5838709b10));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
@@ -354,6 +434,8 @@ int main(void)
         cmocka_unit_test(test_a_seed_draws_only_the_settings_that_are_not_given),
         cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
         cmocka_unit_test(test_each_place_has_a_turn_in_the_first_30_seeds),
+        cmocka_unit_test(test_a_situation_counts_only_if_its_elections_succeed),
+        cmocka_unit_test(test_a_server_gets_only_the_steps_of_its_recipe),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_shrinking_first_tries_the_last_round_alone),
         cmocka_unit_test(test_a_seed_gives_the_same_story_as_ever),
