@@ -12,6 +12,7 @@
 
 #include "chaos/random/disks.h"
 #include "common/run.h"
+#include "notes/program.h"
 #include "raft/effect.h"
 
 struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq)
@@ -36,11 +37,10 @@ bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event
 static void add_notes(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
 {
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        struct raft_json *note = raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_COVERAGE, slot);
+        const struct raft_note_coverage note = raft_note_coverage_read(chaos->call->shm, slot);
         for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
-            counts[i] += (uint64_t)raft_json_integer(note, raft_situation_key(i), 0);
+            counts[i] += note.counts[i];
         }
-        raft_json_free(&note);
     }
 }
 

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "comms/endpoint.h"
 #include "data/ask.h"
+#include "notes/probed.h"
 #include "raft/config.h"
 #include "raft/known.h"
 #include "spec/recipe.h"
@@ -269,18 +270,16 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
 {
     bool is_forced = options_given(&call->options, "force");
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
-    struct raft_json *note =
-        leader != NULL ? raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, leader->slot) : NULL;
+    struct raft_note_probed note;
+    bool has_note = leader != NULL && raft_note_probed_read(call->shm, leader->slot, &note);
     char probed[ADDRESS_BYTES];
-    char name[16];
-    snprintf(name, sizeof name, "n%u", id);
 
     bool is_answering = find_probed_address(call, id, probed) && is_node_answering(call, id);
-    const char *leader_has = raft_json_string(raft_json_get(note, "http"), name, probed);
+    const char *leader_has = has_note ? raft_note_probed_http(&note, id, probed) : probed;
     if (!is_forced && is_answering && (verb->takes_address || strcmp(leader_has, probed) != 0)) {
         /* The node answers there. A promotion sends it only if the leader lists another one. */
         raft_json_add_string(member, "http", probed);
-    } else if (verb->takes_address && raft_json_bool(note, "has_one_port", false)) {
+    } else if (verb->takes_address && has_note && note.has_one_port) {
         /* A member has one port number for Raft and HTTP. Assumes the same for this node. */
         raft_json_add_bytes(member, "http", call->argv[ARG_ADDRESS],
                             strnlen(call->argv[ARG_ADDRESS], ADDRESS_BYTES));
@@ -291,8 +290,6 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
               "HOST:HTTP_PORT to this command",
               id);
     }
-
-    raft_json_free(&note);
 }
 
 /* Makes one change, with the addresses of the command line. */

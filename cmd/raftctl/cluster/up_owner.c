@@ -28,7 +28,7 @@ void up_refuse_other_owner(const struct up *up)
         return;
     }
 
-    const struct raft_owner present = raft_owner_read(call->shm);
+    const struct raft_owner present = raft_note_owner_read(call->shm);
     if (present.pid != up->owner.pid || present.start_ticks != up->owner.start_ticks) {
         fatal(call, EXIT_USAGE,
               "cluster %s is already running %s; stop it with raftctl -c %s down, which keeps the "

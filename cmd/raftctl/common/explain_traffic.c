@@ -1,102 +1,88 @@
 /* SPDX-License-Identifier: MIT
  *
  * Says what the nodes have understood of their servers' traffic, and what the user can add. It
- * reads their notes, which cmd/raftserver/traffic_note.h describes.
+ * reads their notes, which traffic/note.h describes.
  */
 #include "common/explain_traffic.h"
 
 #include <string.h>
 
+#include "base/text.h"
 #include "dialect/names.h"
-#include "view/checks.h"
+#include "traffic/note.h"
 
-struct traffic_notes {
-    struct raft_json *list[RAFT_NODES_MAX];
-    uint32_t count;
-};
-
-static struct traffic_notes read_notes(const struct call *call)
+static void keep_first(char *kept, const char *text)
 {
-    struct traffic_notes notes = {.count = call->shm != NULL ? call->view->nodes_count : 0};
-    for (uint32_t i = 0; i < notes.count; i++) {
-        notes.list[i] = raft_view_note(call->shm, RAFT_SHM_NOTE_CHECKED, call->view->nodes[i].slot);
-    }
-    return notes;
-}
-
-static void free_notes(struct traffic_notes *notes)
-{
-    for (uint32_t i = 0; i < notes->count; i++) {
-        raft_json_free(&notes->list[i]);
+    if (kept[0] == 0) {
+        raft_text_format(kept, RAFT_TRAFFIC_NOTE_TEXT, "%s", text);
     }
 }
 
-static const char *find_text(const struct traffic_notes *notes, const char *key)
+/* Returns the texts and hints of all nodes as one note, which is valid until the next call. A field
+ * that any node has found needs no hint. */
+static const struct raft_traffic_note *read_notes(const struct call *call)
 {
-    const char *text = NULL;
-    for (uint32_t i = 0; i < notes->count && text == NULL; i++) {
-        text = raft_json_string(notes->list[i], key, NULL);
-    }
-    return text;
-}
+    static struct raft_traffic_note all;
+    static struct raft_traffic_note note;
+    memset(&all, 0, sizeof all);
 
-/* Returns NULL if no node has a hint, or if one has found the field: its hint is null then. */
-static const char *find_hint(const struct traffic_notes *notes, enum raft_program_field field)
-{
-    const char *name = raft_program_field_name(field);
-    const char *hint = NULL;
-    for (uint32_t i = 0; i < notes->count; i++) {
-        const struct raft_json *hints = raft_json_get(notes->list[i], "hints");
-        if (raft_json_kind(raft_json_get(hints, name)) == RAFT_JSON_NULL) {
-            return NULL;
+    for (uint32_t i = 0; call->shm != NULL && i < call->view->nodes_count; i++) {
+        (void)raft_traffic_note_read(call->shm, call->view->nodes[i].slot, &note);
+        keep_first(all.format, note.format);
+        keep_first(all.unread, note.unread);
+        keep_first(all.needs_proto, note.needs_proto);
+        keep_first(all.group, note.group);
+        keep_first(all.mixed, note.mixed);
+
+        all.hints.has_term |= note.hints.has_term;
+        all.hints.found |= note.hints.found;
+        all.hints.hinted = (all.hints.hinted | note.hints.hinted) & ~all.hints.found;
+        for (uint32_t left = note.hints.hinted; left != 0; left &= left - 1) {
+            int field = __builtin_ctz(left);
+            memcpy(all.hints.texts[field], note.hints.texts[field], RAFT_TRAFFIC_NOTE_TEXT);
         }
-        hint = raft_json_string(hints, name, hint);
     }
-    return hint;
+    return &all;
+}
+
+static bool has_note(const struct call *call)
+{
+    struct raft_note_checked note;
+    return call->shm != NULL && call->view->nodes_count > 0 &&
+           raft_note_checked_read(call->shm, call->view->nodes[0].slot, &note, NULL);
 }
 
 enum traffic_progress explain_traffic_progress(const struct call *call)
 {
-    struct traffic_notes notes = read_notes(call);
-    enum traffic_progress progress = TRAFFIC_NOT_SEEN;
-
-    if (find_text(&notes, "format") != NULL) {
-        progress = TRAFFIC_UNDERSTOOD;
-    } else if (find_text(&notes, "unread") != NULL) {
-        progress = TRAFFIC_UNREADABLE;
+    const struct raft_traffic_note *notes = read_notes(call);
+    if (notes->format[0] != 0) {
+        return TRAFFIC_UNDERSTOOD;
     }
 
-    free_notes(&notes);
-    return progress;
+    return notes->unread[0] != 0 ? TRAFFIC_UNREADABLE : TRAFFIC_NOT_SEEN;
 }
 
 bool explain_traffic_is_whole(const struct call *call)
 {
-    struct traffic_notes notes = read_notes(call);
-    bool is_whole = find_text(&notes, "format") != NULL && find_text(&notes, "unread") == NULL &&
-                    find_text(&notes, "mixed") == NULL;
-    free_notes(&notes);
-    return is_whole;
+    const struct raft_traffic_note *notes = read_notes(call);
+    return notes->format[0] != 0 && notes->unread[0] == 0 && notes->mixed[0] == 0;
 }
 
 bool explain_traffic_lacks_proto(const struct call *call)
 {
-    struct traffic_notes notes = read_notes(call);
-    bool lacks_proto = find_text(&notes, "needs_proto") != NULL;
-    free_notes(&notes);
-    return lacks_proto;
+    return read_notes(call)->needs_proto[0] != 0;
 }
 
 /* Prints a hint for each field that no node has found, and a line `program_fields` to complete.
  * Returns whether there was a hint. */
-static bool print_hints(const struct call *call, const struct traffic_notes *notes)
+static bool print_hints(const struct call *call, const struct raft_traffic_hints *hints)
 {
     static struct raft_spec spec;
     char line[RAFT_SPEC_FIELDS_BYTES] = "";
     for (enum raft_program_field field = 0; field < RAFT_PROGRAM_FIELD_COUNT; field++) {
         const char *name = raft_program_field_name(field);
-        const char *hint = find_hint(notes, field);
-        if (hint == NULL) {
+        const char *hint = hints->texts[field];
+        if ((hints->hinted >> field & 1) == 0) {
             continue;
         }
 
@@ -122,56 +108,41 @@ static bool print_hints(const struct call *call, const struct traffic_notes *not
     return true;
 }
 
-static bool has_seen_term(const struct traffic_notes *notes)
-{
-    bool has_term = false;
-    for (uint32_t i = 0; i < notes->count; i++) {
-        has_term |= raft_json_bool(notes->list[i], "has_term", false);
-    }
-    return has_term;
-}
-
 void explain_traffic(const struct call *call)
 {
-    struct traffic_notes notes = read_notes(call);
-    const char *format = find_text(&notes, "format");
-    const char *unread = find_text(&notes, "unread");
-    const char *group = find_text(&notes, "group");
-    const char *mixed = find_text(&notes, "mixed");
+    const struct raft_traffic_note *notes = read_notes(call);
 
-    if (format != NULL) {
+    if (notes->format[0] != 0) {
         bool has_commit = (call->view->unknown & RAFT_KNOWN_COMMIT) == 0;
         say(call, "%s read from the traffic (%s)%s",
-            has_commit ? "roles, terms and commit indexes are" : "roles and terms are", format,
-            call->view->leader == 0 ? "; no leader was seen" : "");
+            has_commit ? "roles, terms and commit indexes are" : "roles and terms are",
+            notes->format, call->view->leader == 0 ? "; no leader was seen" : "");
     }
-    if (group != NULL) {
-        say(call, "only the messages with %s are shown and checked", group);
+    if (notes->group[0] != 0) {
+        say(call, "only the messages with %s are shown and checked", notes->group);
     }
-    if (mixed != NULL) {
-        say(call, "%s", mixed);
+    if (notes->mixed[0] != 0) {
+        say(call, "%s", notes->mixed);
     }
-    if (unread != NULL) {
-        say(call, "%s", unread);
+    if (notes->unread[0] != 0) {
+        say(call, "%s", notes->unread);
     }
 
     /* If some traffic is unreadable and no message had a term, the readable messages are probably
      * not Raft's. Then they get no hints. */
-    bool is_raft_unread = format == NULL && unread != NULL;
-    bool has_hints = (!is_raft_unread || has_seen_term(&notes)) && print_hints(call, &notes);
-    if (is_raft_unread && explain_traffic_lacks_proto(call)) {
+    bool is_raft_unread = notes->format[0] == 0 && notes->unread[0] != 0;
+    bool has_hints = (!is_raft_unread || notes->hints.has_term) && print_hints(call, &notes->hints);
+    if (is_raft_unread && notes->needs_proto[0] != 0) {
         say(call, "the roles are not known; " TRAFFIC_PROTO_ADVICE);
     } else if (is_raft_unread) {
         say(call, "the roles are not known; add a probe that reads them from a request or from the "
                   "log (see raftctl help servers)");
-    } else if (!has_hints && format == NULL) {
-        if (call->view->nodes_count == 1 || notes.list[0] == NULL) {
+    } else if (!has_hints && notes->format[0] == 0) {
+        if (call->view->nodes_count == 1 || !has_note(call)) {
             say(call, "the roles are not known, because there is no probe (raftctl help servers)");
         } else {
             say(call, "the roles are not known yet: no message between the nodes was seen "
                       "(raftctl wait leader waits for an election)");
         }
     }
-
-    free_notes(&notes);
 }

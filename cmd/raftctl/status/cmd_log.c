@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "common/command.h"
 #include "common/print.h"
+#include "notes/checked.h"
 #include "status/log_fetch.h"
 #include "view/checks.h"
 
@@ -143,17 +144,15 @@ static void explain_empty(const struct call *call, raft_id id)
 /* Warns and returns true if an adapter cannot read the entries of its program completely. */
 static bool warn_of_unread(const struct call *call)
 {
-    bool has_warned = false;
-    for (uint32_t slot = 0; call->view != NULL && slot < RAFT_NODES_MAX && !has_warned; slot++) {
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_CHECKED, slot);
-        const char *why = raft_json_string(note, raft_live_name(RAFT_LIVE_LOG_MATCHING), NULL);
-        has_warned = why != NULL;
-        if (has_warned) {
+    for (uint32_t slot = 0; call->view != NULL && slot < RAFT_NODES_MAX; slot++) {
+        struct raft_note_checked note;
+        const char *why = note.unchecked[RAFT_LIVE_LOG_MATCHING];
+        if (raft_note_checked_read(call->shm, slot, &note, NULL) && why[0] != 0) {
             call_warn(call, "%s", why);
+            return true;
         }
-        raft_json_free(&note);
     }
-    return has_warned;
+    return false;
 }
 
 static int show(struct call *call, raft_id id, const struct log_range *range)

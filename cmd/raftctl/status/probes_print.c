@@ -9,31 +9,27 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "view/checks.h"
+#include "notes/probed.h"
 
 enum { FRESH_MS = 3000 };
 
-/* Returns the node's probe results, a JSON note in the status table. Waits up to FRESH_MS until all
- * of them are newer than `began`. */
-static struct raft_json *await_results(struct call *call, const struct raft_view_node *node,
-                                       uint64_t began)
+/* Reads the node's probe results. Waits up to FRESH_MS until all of them are newer than `began`. */
+static void await_results(struct call *call, const struct raft_view_node *node, uint64_t began,
+                          struct raft_note_probed *note)
 {
     for (;;) {
         uint32_t bell = raft_shm_bell(call->shm); /* read first, so that no change is missed */
         uint64_t now = raft_clock_ms();
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, node->slot);
-
-        if (note != NULL && raft_json_integer(note, "read_ms", INT64_MAX) > (int64_t)began) {
-            return note;
+        if (raft_note_probed_read(call->shm, node->slot, note) && note->read_ms > (int64_t)began) {
+            return;
         }
 
         if (now >= began + FRESH_MS) {
             say(call, "a probe of n%u got no new response within %d s, so its values are stale",
                 node->id, FRESH_MS / 1000);
-            return note;
+            return;
         }
 
-        raft_json_free(&note);
         (void)raft_shm_bell_wait(call->shm, bell, (began + FRESH_MS - now) * 1000000);
     }
 }
@@ -73,15 +69,17 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     uint64_t began = raft_clock_ms();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_is_up(node) ? await_results(call, node, began) : NULL;
-        struct raft_json *probes = raft_json_get(note, "probes");
-        for (size_t k = 0; k < raft_json_count(probes); k++) {
-            raft_json_add_id(raft_json_at(probes, k), "node", 'n', node->id);
+        if (!raft_view_is_up(node)) {
+            continue;
         }
-        if (probes != NULL) {
-            raft_json_extend(list, raft_json_take(note, "probes"));
+
+        struct raft_note_probed note;
+        await_results(call, node, began, &note);
+        for (uint32_t k = 0; k < note.probes_count; k++) {
+            struct raft_json *probe = raft_note_probe_encode(&note.probes[k]);
+            raft_json_add_id(probe, "node", 'n', node->id);
+            raft_json_add(list, NULL, probe);
         }
-        raft_json_free(&note);
     }
     return list;
 }
@@ -96,30 +94,27 @@ static void print_escaped(const char *before, const char *text)
 void probes_print(const struct call *call, struct raft_json *list)
 {
     for (size_t i = 0; i < raft_json_count(list); i++) {
-        const struct raft_json *probe = raft_json_at(list, i);
-        const struct raft_json *read = raft_json_get(probe, "read");
-        const char *failure = raft_json_string(probe, "failure", NULL);
+        struct raft_note_probe probe;
         bool has_all_values = true;
+        raft_note_probe_decode(raft_json_at(list, i), &probe);
 
-        printf("%s, probe of line %lld:", raft_json_string(probe, "node", ""),
-               (long long)raft_json_integer(probe, "line", 0));
-        for (size_t k = 0; failure == NULL && raft_json_key(read, k) != NULL; k++) {
-            const char *value = raft_json_string(read, raft_json_key(read, k), NULL);
-            printf("%s %s", k > 0 ? "," : "", raft_json_key(read, k));
-            print_escaped(value != NULL ? "=" : " ", value != NULL ? value : "not found");
-            has_all_values &= value != NULL;
+        printf("%s, probe of line %u:", raft_json_string(raft_json_at(list, i), "node", ""),
+               probe.line);
+        for (uint32_t k = 0; !probe.has_failed && k < probe.values_count; k++) {
+            const struct raft_note_value *value = &probe.values[k];
+            printf("%s %s", k > 0 ? "," : "", value->rule);
+            print_escaped(value->is_found ? "=" : " not found", value->text);
+            has_all_values &= value->is_found;
         }
 
-        if (failure != NULL) {
-            print_escaped(" it fails: ", failure);
+        if (probe.has_failed) {
+            print_escaped(" it fails: ", probe.failure);
         }
-        if (raft_json_integer(probe, "http_status", 0) >= 300) {
-            printf(" (HTTP %lld)", (long long)raft_json_integer(probe, "http_status", 0));
+        if (probe.http_status >= 300) {
+            printf(" (HTTP %u)", probe.http_status);
         }
-
-        const char *answer = raft_json_string(probe, "answer", "");
-        if (answer[0] != 0 && (!has_all_values || call->verbose)) {
-            print_escaped("\n  in: ", answer);
+        if (probe.answer[0] != 0 && (!has_all_values || call->verbose)) {
+            print_escaped("\n  in: ", probe.answer);
         }
 
         printf("\n");

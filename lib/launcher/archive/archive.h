@@ -12,6 +12,7 @@
 #ifndef RAFT_ARCHIVE_ARCHIVE_H
 #define RAFT_ARCHIVE_ARCHIVE_H
 
+#include "shm/notes.h"
 #include "view/checks.h"
 
 /* Of the events from `first` to `last`, some or all are missing. */
@@ -79,7 +80,7 @@ struct raft_archive_end {
     struct raft_archive_state state; /* the last stored one; all 0 = none */
     struct raft_archive_check {
         struct raft_live_result result;    /* UNCHECKED if it was not stored */
-        char verdict[RAFT_SHM_NOTE_BYTES]; /* JSON, as in view/checks.h; "" = none */
+        char verdict[RAFT_SHM_NOTE_BYTES]; /* as in notes/verdict.h; "" = none */
     } checks[RAFT_LIVE_COUNT];
 };
 

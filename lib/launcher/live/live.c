@@ -270,7 +270,8 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
     live->has_node = true;
 }
 
-/* Counts a comparison. Stores its index and terms for raft_live_proof(), until one has failed. */
+/* Counts a comparison. Stores its index and terms for raft_live_is_about(), until one has failed.
+ */
 static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
                        raft_term other)
 {
@@ -282,15 +283,20 @@ static void count_pair(struct raft_live_result *result, raft_index index, raft_t
     }
 }
 
+bool raft_live_is_about(const struct raft_live_result *result, raft_index index, raft_term term)
+{
+    bool has_term = term == result->terms[0] || term == result->terms[1];
+    bool has_place = index != 0 || term != 0;
+    return has_place && index == result->index && has_term;
+}
+
 const char *raft_live_proof(const struct raft_live_result *result, const char *note)
 {
     /* A note is "INDEX TERM MESSAGE". With the index 0 it shows a leader of that term. */
     char *rest;
     raft_index index = strtoull(note, &rest, 10);
     raft_term term = strtoull(rest, &rest, 10);
-    bool has_term = term == result->terms[0] || term == result->terms[1];
-    bool has_place = index != 0 || term != 0;
-    return has_place && index == result->index && has_term && *rest == ' ' ? rest + 1 : NULL;
+    return raft_live_is_about(result, index, term) && *rest == ' ' ? rest + 1 : NULL;
 }
 
 /* A user's program may show an entry of term 0 only because it has left a field at 0. */

@@ -55,6 +55,10 @@ struct raft_live_result {
     raft_term terms[2];
 };
 
+/* Returns whether a broken result is about this entry or, with index 0, about a leader of this
+ * term. */
+bool raft_live_is_about(const struct raft_live_result *result, raft_index index, raft_term term);
+
 /* An adapter (the process that runs a user's program) notes the message that first carried an
  * entry, as "INDEX TERM MESSAGE". Returns the message if the result is about that entry, else
  * NULL. */

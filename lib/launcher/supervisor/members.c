@@ -26,6 +26,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "notes/probed.h"
 #include "raft/config.h"
 #include "shm/clients.h"
 #include "shm/event_fields.h"
@@ -194,18 +195,16 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
 static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
                         const struct raft_config *config, bool is_config_new)
 {
-    struct raft_json *note = raft_view_note(supervisor->shm, RAFT_SHM_NOTE_PROBED, slot);
+    struct raft_note_probed note;
+    (void)raft_note_probed_read(supervisor->shm, slot, &note);
     for (uint32_t i = 0; i < config->count; i++) {
         struct raft_endpoint http = {.port = 0};
-        char name[16];
-        snprintf(name, sizeof name, "n%u", config->members[i].id);
-        if (raft_endpoint_read_name(raft_json_string(raft_json_get(note, "http"), name, ""),
+        if (raft_endpoint_read_name(raft_note_probed_http(&note, config->members[i].id, ""),
                                     &http) == RAFT_OK) {
             http.id = config->members[i].id;
             watch_host(supervisor, &http, is_config_new);
         }
     }
-    raft_json_free(&note);
 }
 
 /* -- removing ----------------------------------------------------------------------------------*/

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the owner of a run, and stores it in the status table. */
+/* Finds the owner of a run, and remembers that it has exited. */
 #include "supervisor/owner.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/process.h"
 #include "base/text.h"
-#include "view/checks.h"
 
 bool raft_owner_find(uint32_t pid, struct raft_owner *owner)
 {
@@ -28,23 +26,6 @@ bool raft_owner_find(uint32_t pid, struct raft_owner *owner)
     raft_file_close(&pidfd);
     *owner = (struct raft_owner){pid, start_ticks};
     return true;
-}
-
-bool raft_owner_write(const struct raft_shm *shm, struct raft_owner owner)
-{
-    char note[80];
-    raft_text_format(note, sizeof note, "{\"pid\":%" PRIu32 ",\"start_ticks\":%" PRIu64 "}",
-                     owner.pid, owner.start_ticks);
-    return raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_OWNER_NOTE, note);
-}
-
-struct raft_owner raft_owner_read(const struct raft_shm *shm)
-{
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_OWNER_NOTE);
-    const struct raft_owner owner = {(uint32_t)raft_json_integer(note, "pid", 0),
-                                     (uint64_t)raft_json_integer(note, "start_ticks", 0)};
-    raft_json_free(&note);
-    return owner;
 }
 
 static const char *find_exit_file(const struct raft_paths *paths, char path[PATH_MAX])

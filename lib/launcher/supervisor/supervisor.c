@@ -189,8 +189,8 @@ static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run)
 
     struct raft_owner owner = supervisor->options->owner;
     if (!is_new_run) {
-        owner = raft_owner_read(supervisor->shm);
-    } else if (!raft_owner_write(supervisor->shm, owner)) {
+        owner = raft_note_owner_read(supervisor->shm);
+    } else if (!raft_note_owner_write(supervisor->shm, owner)) {
         fprintf(stderr, "supervisor: cannot store the owner of the cluster\n");
     }
 

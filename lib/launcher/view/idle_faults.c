@@ -1,41 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* In the note, "began" maps the id of each active fault to the last log index at its beginning. The
- * other fields describe the newest idle faults that have ended. */
+/* Compares the last log index at the beginning of a fault with that at its end. */
 #include "view/idle_faults.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/text.h"
 #include "faults/kinds.h"
-#include "view/checks.h"
-
-enum { IDLE_NOTE = RAFT_NODES_MAX }; /* Its number follows those of the nodes. */
-
-struct fault_key {
-    char text[24];
-};
-
-static struct fault_key name_fault(const struct raft_fault *fault)
-{
-    struct fault_key key;
-    raft_text_format(key.text, sizeof key.text, "f%" PRIu64, fault->id);
-    return key;
-}
-
-static struct raft_json *read_note(const struct raft_shm *shm)
-{
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_MISSED, IDLE_NOTE);
-    return note != NULL ? note : raft_json_object();
-}
-
-static void write_note(const struct raft_shm *shm, const struct raft_json *note)
-{
-    char *text = raft_json_text(note);
-    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_MISSED, IDLE_NOTE, text); /* Faults still work. */
-    free(text);
-}
+#include "notes/run.h"
 
 static int64_t find_last_index(const struct raft_shm *shm)
 {
@@ -50,9 +20,14 @@ static int64_t find_last_index(const struct raft_shm *shm)
 }
 
 /* Returns -1 if the note does not have the fault. */
-static int64_t find_first_index(const struct raft_json *note, const struct raft_fault *fault)
+static int64_t find_first_index(const struct raft_note_idle *note, const struct raft_fault *fault)
 {
-    return raft_json_integer(raft_json_get(note, "began"), name_fault(fault).text, -1);
+    for (uint32_t i = 0; i < note->starts_count; i++) {
+        if (note->starts[i].fault == fault->id) {
+            return note->starts[i].index;
+        }
+    }
+    return -1;
 }
 
 static bool is_disk_fault(const struct raft_fault *fault)
@@ -87,56 +62,54 @@ void raft_idle_faults_begin(const struct raft_shm *shm, const struct raft_faults
         return;
     }
 
-    struct raft_json *note = read_note(shm);
-    struct raft_json *began = raft_json_object();
+    /* The faults that have ended leave the note. */
+    const struct raft_note_idle former = raft_note_idle_read(shm);
+    struct raft_note_idle note = former;
+    note.starts[0] = (struct raft_note_start){fault->id, find_last_index(shm)};
+    note.starts_count = 1;
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *active = &faults->list[__builtin_ctzll(left)];
-        raft_json_add_integer(began, name_fault(active).text, find_first_index(note, active));
+        if (active->id != fault->id) {
+            note.starts[note.starts_count++] =
+                (struct raft_note_start){active->id, find_first_index(&former, active)};
+        }
     }
-
-    raft_json_add_integer(began, name_fault(fault).text, find_last_index(shm));
-    raft_json_add(note, "began", began);
-    write_note(shm, note);
-    raft_json_free(&note);
+    raft_note_idle_write(shm, &note);
 }
 
 void raft_idle_faults_end(const struct raft_shm *shm, const struct raft_fault *fault, uint64_t seq)
 {
-    struct raft_json *note = read_note(shm);
-    bool is_idle = find_first_index(note, fault) == find_last_index(shm);
+    struct raft_note_idle note = raft_note_idle_read(shm);
+    bool is_idle = find_first_index(&note, fault) == find_last_index(shm);
 
     if (is_idle && is_disk_fault(fault)) {
-        raft_json_add_count(note, "disk", fault->id);
-        raft_json_add_count(note, "disk_began", fault->made);
-        raft_json_add_count(note, "disk_ended", raft_shm_now(shm));
-        raft_json_add_count(note, "disk_seq", seq);
-        write_note(shm, note);
+        note.disk = fault->id;
+        note.disk_began = fault->made;
+        note.disk_ended = raft_shm_now(shm);
+        note.disk_seq = seq;
+        raft_note_idle_write(shm, &note);
     } else if (is_idle && is_brief_partition(shm, fault)) {
-        raft_json_add_count(note, "partition", fault->id);
-        write_note(shm, note);
+        note.partition = fault->id;
+        raft_note_idle_write(shm, &note);
     }
-
-    raft_json_free(&note);
 }
 
 struct raft_idle_faults raft_idle_faults_read(const struct raft_shm *shm,
                                               const struct raft_faults *faults)
 {
-    struct raft_json *note = read_note(shm);
-    struct raft_idle_faults idle = {
-        .ended_disk = {.id = (uint64_t)raft_json_integer(note, "disk", 0),
-                       .began = (raft_time)raft_json_integer(note, "disk_began", 0),
-                       .ended = (raft_time)raft_json_integer(note, "disk_ended", 0),
-                       .seq = (uint64_t)raft_json_integer(note, "disk_seq", 0)},
-        .brief_partition = (uint64_t)raft_json_integer(note, "partition", 0)};
+    const struct raft_note_idle note = raft_note_idle_read(shm);
+    struct raft_idle_faults idle = {.ended_disk = {.id = note.disk,
+                                                   .began = note.disk_began,
+                                                   .ended = note.disk_ended,
+                                                   .seq = note.disk_seq},
+                                    .brief_partition = note.partition};
 
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
-        if (is_disk_fault(fault) && find_first_index(note, fault) == find_last_index(shm)) {
+        if (is_disk_fault(fault) && find_first_index(&note, fault) == find_last_index(shm)) {
             idle.active_disk = fault->id;
         }
     }
 
-    raft_json_free(&note);
     return idle;
 }

@@ -7,33 +7,23 @@
 #include "base/text.h"
 #include "faults/clients.h"
 #include "faults/kinds.h"
-#include "view/checks.h"
+#include "notes/missed.h"
+#include "notes/program.h"
 
-/* Returns the first report whose key begins with this word, or NULL. */
-static const char *find_report(const struct raft_json *note, const char *word)
-{
-    const char *key;
-    for (size_t i = 0; (key = raft_json_key(note, i)) != NULL; i++) {
-        if (raft_text_starts_with(key, word)) {
-            return raft_json_string(note, key, "");
-        }
-    }
-    return NULL;
-}
-
-static const char *find_obstacle(const struct raft_json *note, const struct raft_fault *fault)
+static const char *find_obstacle(const struct raft_note_missed *note,
+                                 const struct raft_fault *fault)
 {
     static const struct {
-        const char *word;
+        enum raft_note_obstacle obstacle;
         bool stops_all; /* otherwise it stops only the faults of single messages */
-    } obstacles[] = {{RAFT_MISSED_RELAY, true},
-                     {RAFT_MISSED_WIRE, false},
-                     {RAFT_MISSED_STREAM, false},
-                     {RAFT_MISSED_BYPASS, true}};
+    } obstacles[] = {{RAFT_NOTE_NO_RELAY, true},
+                     {RAFT_NOTE_NO_WIRE, false},
+                     {RAFT_NOTE_STREAM, false},
+                     {RAFT_NOTE_BYPASS, true}};
     bool needs_messages = raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL;
 
     for (size_t i = 0; i < sizeof obstacles / sizeof obstacles[0]; i++) {
-        const char *report = find_report(note, obstacles[i].word);
+        const char *report = raft_note_missed_find(note, obstacles[i].obstacle);
         if (report != NULL && (obstacles[i].stops_all || needs_messages)) {
             return report;
         }
@@ -44,28 +34,21 @@ static const char *find_obstacle(const struct raft_json *note, const struct raft
 static bool misses_traffic(const struct raft_shm *shm, uint32_t slot,
                            const struct raft_fault *fault, char why[RAFT_SHM_DETAIL])
 {
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_MISSED, slot);
-    const char *obstacle = find_obstacle(note, fault);
-    bool is_missed = obstacle != NULL;
-    if (is_missed) {
+    struct raft_note_missed note;
+    raft_note_missed_read(shm, slot, &note);
+    const char *obstacle = find_obstacle(&note, fault);
+    if (obstacle != NULL) {
         raft_text_format(why, RAFT_SHM_DETAIL, "%s", obstacle);
     }
-
-    raft_json_free(&note);
-    return is_missed;
+    return obstacle != NULL;
 }
 
 static bool misses_timer(const struct raft_shm *shm, uint32_t slot, char why[RAFT_SHM_DETAIL])
 {
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_CLOCK, slot);
-    const char *timer = raft_json_string(note, "real_timer", NULL);
-    bool is_missed = timer != NULL;
-    if (is_missed) {
-        raft_text_format(why, RAFT_SHM_DETAIL, "it uses %s, which keeps its real speed", timer);
-    }
-
-    raft_json_free(&note);
-    return is_missed;
+    const struct raft_note_clock note = raft_note_clock_read(shm, slot);
+    raft_text_format(why, RAFT_SHM_DETAIL, "it uses %s, which keeps its real speed",
+                     note.real_timer);
+    return note.real_timer[0] != 0;
 }
 
 bool raft_missed_by_fault(const struct raft_shm *shm, const raft_id ids[RAFT_NODES_MAX],
@@ -130,9 +113,8 @@ bool raft_missed_by_break(const struct raft_shm *shm, const raft_id ids[RAFT_NOD
 
 bool raft_missed_messages(const struct raft_shm *shm, uint32_t slot)
 {
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_MISSED, slot);
-    bool is_missed =
-        find_report(note, RAFT_MISSED_WIRE) != NULL || find_report(note, RAFT_MISSED_RELAY) != NULL;
-    raft_json_free(&note);
-    return is_missed;
+    struct raft_note_missed note;
+    raft_note_missed_read(shm, slot, &note);
+    return raft_note_missed_find(&note, RAFT_NOTE_NO_WIRE) != NULL ||
+           raft_note_missed_find(&note, RAFT_NOTE_NO_RELAY) != NULL;
 }

@@ -26,9 +26,9 @@
 #include "server/internal.h"
 #include "server/side_files.h"
 #include "server/simulated.h"
-#include "shm/app_notes.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
+#include "shm/node_notes.h"
 
 enum { KEY_DROPS = 3 }; /* so many dropped messages show that the others have another key */
 
@@ -202,9 +202,7 @@ bool raft_server_report_mismatch(struct raft_server *server, char *message, size
 
     char note[RAFT_SHM_DETAIL];
     raft_text_format(note, sizeof note, "n%u has ended: %s", server->publisher.record.id, message);
-    (void)raft_shm_note_write_once(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
-                                   RAFT_SHM_CONTRADICTED_STATE,
-                                   note); /* A private table has none. */
+    raft_shm_contradiction_write(server->options.shm, RAFT_SHM_CONTRADICTED_STATE, note);
     raft_simulated_report(server, RAFT_SIMULATED_MISMATCH,
                           "restore has not brought back the state that snapshot saved");
     return true;
@@ -250,8 +248,11 @@ static void note_failed(void *context, enum raft_error error, const char *why)
         raft_node_status(server->node, &status);
         raft_text_format(text, sizeof text, "n%u has ended: %s", server->publisher.record.id, why);
         if (!raft_shm_is_edited(server->options.shm)) { /* Another node may just be edited. */
-            (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_CONTRADICTED,
-                                      status.core.role == RAFT_ROLE_LEADER ? 1 : 0, text);
+            raft_shm_contradiction_write(server->options.shm,
+                                         status.core.role == RAFT_ROLE_LEADER
+                                             ? RAFT_SHM_CONTRADICTED_TERM
+                                             : RAFT_SHM_CONTRADICTED_COMMIT,
+                                         text);
         }
 
         /* This file keeps the node from starting again: see check_commit_lost(). */

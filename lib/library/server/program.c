@@ -10,7 +10,7 @@
 #include "node/digest.h"
 #include "node/snapshot/failure.h"
 #include "server/internal.h"
-#include "shm/app_notes.h"
+#include "shm/node_notes.h"
 
 /* The rate limit for events about callbacks that are too short to cause an election. */
 enum { SLOW_BURST = 8, SLOW_INTERVAL_US = 5000000 };
@@ -32,14 +32,7 @@ void raft_server_describe_digest(struct raft_server *server, enum raft_server_di
     server->has_callbacks = true;
     server->watchdog.slowest = &server->slow;
     raft_waiver_recall(server);
-
-    char note[32];
-    raft_text_format(note, sizeof note, "{\"" RAFT_SHM_HAS_DIGEST "\":%s}",
-                     server->compares_results ? "false" : "true");
-
-    /* A private table has no notes. */
-    (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_COVERAGE, server->options.slot,
-                              note);
+    raft_shm_digest_write(server->options.shm, server->options.slot, !server->compares_results);
 }
 
 void raft_server_report_slow(struct raft_server *server)

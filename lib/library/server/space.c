@@ -11,7 +11,7 @@
 #include "log/log_journal.h"
 #include "node/native.h"
 #include "shm/event_text.h"
-#include "shm/notes.h"
+#include "shm/node_notes.h"
 
 enum { REMOVAL_BYTES = 256 }; /* on disk, for a command that removes an item of the app */
 enum { MEBIBYTE = 1 << 20 };
@@ -74,8 +74,7 @@ static void report_full(struct raft_server *server)
     }
 
     /* Without the note, `status` says that the disk is full. */
-    (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_SPACE, server->options.slot,
-                              map_bytes != 0 ? text : "");
+    raft_shm_space_write(server->options.shm, server->options.slot, map_bytes != 0 ? text : "");
     raft_errors_handled(server->errors, RAFT_TROUBLE_DISK_FULL, text);
     publish_event(server, true, text);
 }

@@ -13,7 +13,7 @@
 #include "raft/members.h"
 #include "server/internal.h"
 #include "server/open.h"
-#include "shm/notes.h"
+#include "shm/node_notes.h"
 
 #define TRUST_FILE "trust_once"
 
@@ -76,14 +76,12 @@ static void check_trust(struct raft_server *server)
 /* Without the note, `status` shows a general sentence. */
 static void write_note(const struct raft_server *server, const char *text)
 {
-    (void)raft_shm_note_write(server->options.shm, RAFT_SHM_NOTE_ADVICE, server->options.slot,
-                              text);
+    raft_shm_advice_write(server->options.shm, server->options.slot, text);
 }
 
 void raft_waits_init(struct raft_server *server, const struct raft_server_parts *parts)
 {
     struct raft_server_waits *waits = &server->waits;
-    char former[RAFT_SHM_NOTE_BYTES];
     waits->host = parts->host;
 
     if (raft_errors_path(server->errors) != NULL) {
@@ -100,8 +98,7 @@ void raft_waits_init(struct raft_server *server, const struct raft_server_parts 
     }
 
     /* The note of this node's former process is outdated. */
-    if (raft_shm_note_read(server->options.shm, RAFT_SHM_NOTE_ADVICE, server->options.slot,
-                           former) > 0) {
+    if (raft_shm_advice_read(server->options.shm, server->options.slot).text[0] != 0) {
         write_note(server, "");
     }
 }

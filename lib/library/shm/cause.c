@@ -15,7 +15,7 @@
 #include "raft/known.h"
 #include "raft/persist.h"
 #include "shm/layout.h"
-#include "shm/notes.h"
+#include "shm/node_notes.h"
 
 enum {
     PPM = 1000000,              /* the unit of the clock's rate */
@@ -177,12 +177,10 @@ bool raft_shm_cause_has_advice(const struct raft_shm_cause *cause,
 }
 
 /* Replaces the general sentences by the node's own advice, if it has published one. */
-static void read_advice(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint32_t slot,
-                        struct raft_shm_cause *cause)
+static void use_advice(struct raft_shm_sentence advice, struct raft_shm_cause *cause)
 {
-    char advice[RAFT_SHM_NOTE_BYTES];
-    if (raft_shm_note_read(shm, kind, slot, advice) > 0) {
-        raft_text_format(cause->text, sizeof cause->text, "%s", advice);
+    if (advice.text[0] != '\0') {
+        raft_text_format(cause->text, sizeof cause->text, "%s", advice.text);
         cause->more[0] = '\0';
     }
 }
@@ -207,7 +205,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
         cause->kind = RAFT_SHM_CAUSE_DISK_FULL;
         write_text(cause->text, "the disk is full");
         write_text(cause->more, "Free some space, and the node resumes automatically.");
-        read_advice(shm, RAFT_SHM_NOTE_SPACE, slot, cause);
+        use_advice(raft_shm_space_read(shm, slot), cause);
     } else if (record->send_error != 0 && now < record->send_failed + SEND_RECENT_US) {
         cause->kind = RAFT_SHM_CAUSE_NETWORK;
         write_text(cause->text, "no message leaves: %s", strerror((int)record->send_error));
@@ -240,7 +238,7 @@ void raft_shm_cause(const struct raft_shm *shm, uint32_t slot, const struct raft
     }
 
     if (raft_shm_cause_has_advice(cause, record)) {
-        read_advice(shm, RAFT_SHM_NOTE_ADVICE, slot, cause);
+        use_advice(raft_shm_advice_read(shm, slot), cause);
     }
 
     diagnose_disk(shm, slot, record, cause);

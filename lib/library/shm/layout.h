@@ -139,9 +139,6 @@ struct raft_shm_table {
     alignas(RAFT_SHM_LINE) raft_shm_word history[RAFT_SHM_HISTORY][2]; /* column, commit */
 };
 
-/* In the file, the notes (notes.h) follow the table, and the claims (owners.h) begin here. */
-#define RAFT_SHM_CLAIMS_OFFSET (sizeof(struct raft_shm_table) + ((size_t)16 << 20))
-
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2 && ATOMIC_INT_LOCK_FREE == 2, "words must be lock-free");
 _Static_assert(sizeof(raft_shm_word) == sizeof(uint64_t), "a word is 8 bytes");
 _Static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * sizeof(uint64_t),
@@ -210,8 +207,7 @@ static inline uint64_t raft_shm_wall_store(const struct raft_shm *shm, uint64_t 
 /* The time that this clock shows at a moment of CLOCK_BOOTTIME. */
 raft_time raft_shm_clock_at(const struct raft_shm_clock *clock, uint64_t real);
 
-/* Only nodes store what their faults miss, so that note's room is free in the slot of a client.
- * These functions access it as plain bytes, which read as 0 until they are written. */
+/* Access the note CONTACTS (notes.h) as plain bytes, which read as 0 until they are written. */
 void raft_shm_client_room_write(const struct raft_shm *shm, uint32_t slot, size_t offset,
                                 const void *data, size_t bytes);
 void raft_shm_client_room_read(const struct raft_shm *shm, uint32_t slot, void *data, size_t bytes);

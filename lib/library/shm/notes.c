@@ -7,29 +7,65 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/hash.h"
 #include "shm/layout.h"
+#include "shm/node_notes.h"
+#include "shm/owners.h"
 
-enum { SLOTS = 64 }; /* notes of each kind; the small kinds have RAFT_SHM_NOTE_SMALL_SLOTS */
+/* The offsets are part of RAFT_SHM_ABI. They count in blocks of 64 large notes. */
+#define AT(block, number) (((size_t)(block)*64 + (number)) * LARGE)
 
-_Static_assert((int)RAFT_NODES_MAX < (int)SLOTS, "one number is free after those of the nodes");
+enum { LARGE = RAFT_SHM_NOTE_BYTES, SMALL = 1024, NODES = RAFT_NODES_MAX, MANY = 4096 };
 
-/* Returns the room for one note, which is an 8-byte checksum, the text and a NUL. */
+enum {
+    CLIENTS = 0,
+    NATIVE = 1 << RAFT_KIND_BUILT_IN | 1 << RAFT_KIND_EMBEDDED,
+    STDIO = 1 << RAFT_KIND_STDIO,
+    SERVERS = 1 << RAFT_KIND_SERVER | 1 << RAFT_KIND_CONNECTED,
+    ALL = NATIVE | STDIO | SERVERS
+};
+
+const struct raft_shm_note_place raft_shm_note_places[RAFT_SHM_NOTE_KINDS] = {
+    [RAFT_SHM_NOTE_PROVED] = {AT(0, 0), LARGE, RAFT_SHM_NOTE_CHECKS, STDIO | SERVERS},
+    [RAFT_SHM_NOTE_FOUND] = {AT(1, 0), LARGE, RAFT_SHM_NOTE_CHECKS, ALL},
+    [RAFT_SHM_NOTE_PASSED] = {AT(1, 9), LARGE, 1, ALL},
+    [RAFT_SHM_NOTE_SITUATIONS] = {AT(1, 10), LARGE, 1, ALL},
+    [RAFT_SHM_NOTE_OWNER] = {AT(1, 11), LARGE, 1, ALL},
+    [RAFT_SHM_NOTE_CHECKED] = {AT(2, 0), LARGE, NODES, STDIO | SERVERS},
+    [RAFT_SHM_NOTE_GROUP] = {AT(2, 63), LARGE, 1, SERVERS},
+    [RAFT_SHM_NOTE_APPLIED] = {AT(3, 0), SMALL, MANY, STDIO},
+    [RAFT_SHM_NOTE_PROBED] = {AT(7, 0), LARGE, NODES, SERVERS},
+    [RAFT_SHM_NOTE_ENTRY] = {AT(8, 0), SMALL, MANY, STDIO},
+    [RAFT_SHM_NOTE_LEADERSHIP] = {AT(8, 0), SMALL, MANY, SERVERS},
+    [RAFT_SHM_NOTE_MISSED] = {AT(12, 0), LARGE, NODES, SERVERS},
+    [RAFT_SHM_NOTE_CONTACTS] = {AT(12, 0), LARGE, NODES, CLIENTS},
+    [RAFT_SHM_NOTE_IDLE_FAULTS] = {AT(12, 63), LARGE, 1, ALL},
+    [RAFT_SHM_NOTE_CLOCK] = {AT(13, 0), LARGE, NODES, STDIO | SERVERS},
+    [RAFT_SHM_NOTE_CONTRADICTED] = {AT(14, 0), LARGE, RAFT_SHM_CONTRADICTIONS, NATIVE},
+    [RAFT_SHM_NOTE_PROGRESS] = {AT(15, 0), LARGE, NODES, STDIO},
+    [RAFT_SHM_NOTE_ADVICE] = {AT(16, 0), LARGE, NODES, NATIVE},
+    [RAFT_SHM_NOTE_COVERAGE] = {AT(17, 0), LARGE, NODES, STDIO},
+    [RAFT_SHM_NOTE_DIGEST] = {AT(17, 0), LARGE, NODES, NATIVE},
+    [RAFT_SHM_NOTE_SPACE] = {AT(18, 0), LARGE, NODES, NATIVE},
+    [RAFT_SHM_NOTE_CAMPAIGN] = {AT(19, 0), LARGE, NODES, STDIO},
+    [RAFT_SHM_NOTE_PORT_CLAIMS] = {AT(16, 0), sizeof(struct raft_shm_claim), UINT32_MAX, SERVERS},
+};
+
 static size_t find_size(enum raft_shm_note_kind kind)
 {
-    bool is_small = kind == RAFT_SHM_NOTE_APPLIED || kind == RAFT_SHM_NOTE_ENTRY;
-    return is_small ? RAFT_SHM_NOTE_SMALL_BYTES : RAFT_SHM_NOTE_BYTES;
+    return raft_shm_note_places[kind].bytes;
 }
 
-static off_t find_offset(enum raft_shm_note_kind kind, uint64_t number)
+off_t raft_shm_note_offset(enum raft_shm_note_kind kind, uint64_t number)
 {
-    size_t first = sizeof(struct raft_shm_table) + (size_t)kind * SLOTS * RAFT_SHM_NOTE_BYTES;
-    number %= find_size(kind) == RAFT_SHM_NOTE_SMALL_BYTES ? RAFT_SHM_NOTE_SMALL_SLOTS : SLOTS;
-    return (off_t)(first + number * find_size(kind));
+    const struct raft_shm_note_place *place = &raft_shm_note_places[kind];
+    return (off_t)(sizeof(struct raft_shm_table) + place->offset +
+                   number % MAX(place->count, 64) * place->bytes);
 }
 
 /* shm->fd may be read-only, so the same file is opened again. */
@@ -51,7 +87,7 @@ bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kin
 
     int fd = bytes <= find_size(kind) ? open_for_writing(shm) : -1;
     bool is_written =
-        fd >= 0 && pwrite(fd, note, bytes, find_offset(kind, number)) == (ssize_t)bytes;
+        fd >= 0 && pwrite(fd, note, bytes, raft_shm_note_offset(kind, number)) == (ssize_t)bytes;
     return fd >= 0 && close(fd) == 0 && is_written;
 }
 
@@ -59,7 +95,8 @@ bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kin
                               uint64_t number, const char *text)
 {
     char earlier[RAFT_SHM_NOTE_BYTES];
-    struct flock lock = {.l_type = F_WRLCK, .l_start = find_offset(kind, number), .l_len = 1};
+    struct flock lock = {
+        .l_type = F_WRLCK, .l_start = raft_shm_note_offset(kind, number), .l_len = 1};
     int fd = open_for_writing(shm);
     if (fd < 0) {
         return false;
@@ -79,17 +116,21 @@ size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind ki
 {
     uint64_t sum = 0;
     const struct iovec parts[] = {{&sum, sizeof sum}, {text, find_size(kind) - sizeof sum}};
-    ssize_t got = preadv(shm->fd, parts, 2, find_offset(kind, number)) - (ssize_t)sizeof sum;
+    ssize_t got =
+        preadv(shm->fd, parts, 2, raft_shm_note_offset(kind, number)) - (ssize_t)sizeof sum;
     text[got > 0 ? got : 0] = '\0';
 
     /* A note that was never written, or is being written, has a wrong checksum. */
-    return sum == raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text)) ? strlen(text) : 0;
+    if (sum != raft_hash_bytes(RAFT_HASH_SEED, text, strlen(text))) {
+        text[0] = '\0';
+    }
+    return strlen(text);
 }
 
 /* Version 0.7 keeps a short note at the start of the room. */
 static off_t find_client_room(uint32_t slot)
 {
-    return find_offset(RAFT_SHM_NOTE_MISSED, slot) + RAFT_SHM_LINE;
+    return raft_shm_note_offset(RAFT_SHM_NOTE_CONTACTS, slot) + RAFT_SHM_LINE;
 }
 
 void raft_shm_client_room_write(const struct raft_shm *shm, uint32_t slot, size_t offset,

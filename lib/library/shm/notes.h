@@ -1,56 +1,81 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores the results of safety checks as texts ("notes"). Unlike events, they do not expire: a note
- * lasts as long as the status table, or until another one is written to its slot.
+ * Stores "notes": texts that one process of a cluster leaves for the others. Unlike events, they do
+ * not expire: a note lasts as long as the status table, or until another one takes its place.
  *
  * They lie after the table in its file, each at a fixed offset, and take no space until they are
- * written. Any process may write one, without a lock. Readers ignore a note with a wrong checksum,
- * such as one that is being written. A private table has no notes.
+ * written. They are written without a lock. Readers ignore a note with a wrong checksum, such as
+ * one that is being written. A private table has no notes.
+ *
+ * This file knows only the place of each kind. Its content has one struct, one reader and one
+ * writer, in node_notes.h or in lib/launcher/notes, and no other file may call the functions below.
  */
 #ifndef RAFT_SHM_NOTES_H
 #define RAFT_SHM_NOTES_H
 
+#include <sys/types.h>
+
+#include "shm/node_kinds.h"
 #include "shm/shm.h"
 
-/* Each comment says what the `number` of such a note stands for, and what its text is. */
+/* Each comment says what the `number` of such a note stands for, and which header defines it. */
 enum raft_shm_note_kind {
-    RAFT_SHM_NOTE_PROVED,  /* a check: its first violation that raftadapter saw, with the proof */
-    RAFT_SHM_NOTE_FOUND,   /* a check: its first violation that a raftctl command saw */
-    RAFT_SHM_NOTE_CHECKED, /* a node's slot: the checks that lack facts, and when the node led */
-    RAFT_SHM_NOTE_APPLIED, /* a log index: the first command that any node applied there */
-    /* A node's slot: what its probes have read. The + 4 leaves room for the many APPLIED notes. */
-    RAFT_SHM_NOTE_PROBED = RAFT_SHM_NOTE_APPLIED + 4,
-    /* The hash of an entry: "INDEX TERM MESSAGE", with an append that has carried it. */
-    RAFT_SHM_NOTE_ENTRY,
-    /* A node's slot: its relay's first report of each kind. RAFT_NODES_MAX: the faults during
-     * which nothing was written. The + 4 leaves room for ENTRY. */
-    RAFT_SHM_NOTE_MISSED = RAFT_SHM_NOTE_ENTRY + 4,
-    RAFT_SHM_NOTE_CLOCK, /* a node's slot: whether its program was started without a clock */
-    /* Why a node has ended. 0: its leader lacked a committed entry; 1: its term had two leaders. */
-    RAFT_SHM_NOTE_CONTRADICTED,
-    RAFT_SHM_NOTE_PROGRESS, /* a node's slot: the last index that its program reported as applied */
-    /* The kinds from here on are not for servers, whose claims (owners.h) use the same room. */
-    RAFT_SHM_NOTE_ADVICE,   /* a node's slot: what it waits for, and what to do */
-    RAFT_SHM_NOTE_COVERAGE, /* a node's slot: how often its program was in each rare situation */
-    RAFT_SHM_NOTE_SPACE,    /* a node's slot: why it has no space, if the disk is not the cause */
-    RAFT_SHM_NOTE_CAMPAIGN  /* a node's slot: the last term in which its program asked for votes */
+    RAFT_SHM_NOTE_PROVED,       /* a check; notes/verdict.h */
+    RAFT_SHM_NOTE_FOUND,        /* a check; notes/verdict.h */
+    RAFT_SHM_NOTE_PASSED,       /* there is only one; notes/run.h */
+    RAFT_SHM_NOTE_SITUATIONS,   /* there is only one; notes/run.h */
+    RAFT_SHM_NOTE_OWNER,        /* there is only one; notes/run.h */
+    RAFT_SHM_NOTE_CHECKED,      /* a node's slot; notes/checked.h */
+    RAFT_SHM_NOTE_GROUP,        /* there is only one; notes/checked.h */
+    RAFT_SHM_NOTE_APPLIED,      /* a log index; notes/program.h */
+    RAFT_SHM_NOTE_PROBED,       /* a node's slot; notes/probed.h */
+    RAFT_SHM_NOTE_ENTRY,        /* the hash of an entry; notes/verdict.h */
+    RAFT_SHM_NOTE_LEADERSHIP,   /* a term and a slot; notes/verdict.h */
+    RAFT_SHM_NOTE_MISSED,       /* a node's slot; notes/missed.h */
+    RAFT_SHM_NOTE_CONTACTS,     /* a client's slot; plain bytes of shm/clients.h */
+    RAFT_SHM_NOTE_IDLE_FAULTS,  /* there is only one; notes/run.h */
+    RAFT_SHM_NOTE_CLOCK,        /* a node's slot; notes/program.h */
+    RAFT_SHM_NOTE_CONTRADICTED, /* enum raft_shm_contradiction; node_notes.h */
+    RAFT_SHM_NOTE_PROGRESS,     /* a node's slot; notes/program.h */
+    RAFT_SHM_NOTE_ADVICE,       /* a node's slot; node_notes.h */
+    RAFT_SHM_NOTE_COVERAGE,     /* a node's slot; notes/program.h */
+    RAFT_SHM_NOTE_DIGEST,       /* a node's slot; node_notes.h */
+    RAFT_SHM_NOTE_SPACE,        /* a node's slot; node_notes.h */
+    RAFT_SHM_NOTE_CAMPAIGN,     /* a node's slot; notes/program.h */
+    RAFT_SHM_NOTE_PORT_CLAIMS,  /* plain bytes of owners.h, up to the end of the file */
+    RAFT_SHM_NOTE_KINDS
 };
 
-/* The notes of applied commands and of entries are small and many. */
 enum {
-    RAFT_SHM_NOTE_BYTES = 16384,
+    RAFT_SHM_NOTE_BYTES = 16384, /* of the largest notes */
     RAFT_SHM_NOTE_SMALL_BYTES = 1024,
-    RAFT_SHM_NOTE_SMALL_SLOTS = 4096
+    RAFT_SHM_NOTE_SMALL_SLOTS = 4096,
+    RAFT_SHM_NOTE_CHECKS = 9 /* the checks that have room for a verdict */
 };
 
-/* Returns false if the text is too long or cannot be written. */
+/* Two kinds may share bytes if no kind of node has both. */
+struct raft_shm_note_place {
+    size_t offset;  /* of the first note, from the end of the table */
+    size_t bytes;   /* of each: an 8-byte checksum, the text and a NUL */
+    uint32_t count; /* Larger numbers wrap around. */
+    /* A bit for each enum raft_kind whose clusters may write it. Without a bit, it is written in
+     * the slot of a client, which no node has. */
+    uint32_t writers;
+};
+extern const struct raft_shm_note_place raft_shm_note_places[RAFT_SHM_NOTE_KINDS];
+
+/* Returns the offset of a note in the file. */
+off_t raft_shm_note_offset(enum raft_shm_note_kind kind, uint64_t number);
+
+/* Returns false if the text is too long or cannot be written, or if the cluster's kind of node has
+ * no such note. */
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                          const char *text);
 /* Keeps a note that exists. Of several processes that call this at the same time, only one writes.
  * Returns false if there is still no note. */
 bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kind kind,
                               uint64_t number, const char *text);
-/* Returns the length of the text; 0 = there is none. Large numbers share a slot. */
+/* Returns the length of the text; 0 = there is none, and the text is "". */
 size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                           char text[RAFT_SHM_NOTE_BYTES]);
 

@@ -6,13 +6,13 @@
 #include <unistd.h>
 
 #include "shm/layout.h"
+#include "shm/notes.h"
 
 /* The claims are a sparse array with the indexes [place][slot][protocol][16-bit port number]. */
 static off_t find_offset(uint32_t slot, const struct raft_shm_port *port, uint32_t place)
 {
     size_t row = ((size_t)place * RAFT_NODES_MAX + slot) * RAFT_SHM_PROTOCOLS + port->protocol;
-    size_t number = row << 16 | port->port;
-    return (off_t)(RAFT_SHM_CLAIMS_OFFSET + number * sizeof(struct raft_shm_claim));
+    return raft_shm_note_offset(RAFT_SHM_NOTE_PORT_CLAIMS, row << 16 | port->port);
 }
 
 /* Returns the place of this address, or else the first unused one. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "notes/checked.h"
 
 const struct raft_traffic_claim *raft_traffic_find_claim(const struct raft_traffic_record *record,
                                                          raft_term term)
@@ -126,7 +127,7 @@ static void write_sample(const struct raft_traffic_sample *sample, struct raft_j
 struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *record)
 {
     struct raft_json *json = raft_json_object();
-    struct raft_json *claims = raft_json_add_object(json, "claims");
+    struct raft_json *claims = raft_json_add_object(json, RAFT_NOTE_CLAIMS);
     struct raft_json *promise = raft_json_add_object(json, "promise");
     struct raft_json *commit = raft_json_add_object(json, "commit");
 
@@ -192,7 +193,7 @@ static void read_sample(const struct raft_json *json, struct raft_traffic_sample
 
 void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_record *record)
 {
-    const struct raft_json *claims = raft_json_get(json, "claims");
+    const struct raft_json *claims = raft_json_get(json, RAFT_NOTE_CLAIMS);
     const struct raft_json *promise = raft_json_get(json, "promise");
     const struct raft_json *commit = raft_json_get(json, "commit");
     const char *term = NULL;

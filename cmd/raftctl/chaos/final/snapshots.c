@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "chaos/final/liveness.h"
 #include "chaos/random/apply.h"
-#include "shm/app_notes.h"
+#include "shm/node_notes.h"
 
 /* Without a digest, a wrong state shows only in the results of later commands. */
 enum { LATER_ENTRIES = 20 };
@@ -135,16 +135,11 @@ const char *chaos_explain_uncompared(const struct chaos *chaos)
             continue;
         }
 
-        struct raft_json *note =
-            raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_COVERAGE, node->slot);
-        bool is_known = note != NULL;
-        bool has_digest = raft_json_bool(note, RAFT_SHM_HAS_DIGEST, false);
-        raft_json_free(&note);
-
-        if (!is_known) {
+        enum raft_shm_digest digest = raft_shm_digest_read(chaos->call->shm, node->slot);
+        if (digest == RAFT_SHM_DIGEST_UNKNOWN) {
             return "the program's library is older than 0.10, and does not verify snapshots";
         }
-        if (!has_digest) {
+        if (digest == RAFT_SHM_DIGEST_ABSENT) {
             return "only the results of apply were compared; add a digest callback to compare the "
                    "states and to verify snapshots";
         }

@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "chaos/setup.h"
+#include "notes/run.h"
 
 static const struct {
     const char *key;
@@ -155,10 +156,7 @@ void chaos_rows_report(const struct chaos *chaos, struct raft_json *json)
 
     /* Without the note, only `report` lacks the rows. */
     struct raft_json *list = list_rows(chaos);
-    char *text = raft_json_text(list);
-    (void)raft_shm_note_write(chaos->call->shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_SITUATIONS_NOTE,
-                              text);
-    free(text);
+    raft_note_situations_write(chaos->call->shm, list);
 
     if (!chaos->call->json) {
         print_commands(chaos, list);
