@@ -181,6 +181,24 @@ static void drop_variables(void)
     }
 }
 
+/* Adds a likely way out to the message about a server that has ended while it started. */
+static void add_hint(struct parts *parts)
+{
+    const struct raft_spec *spec = &parts->spec;
+    char missing[128];
+    const char *hint = "";
+
+    if (raft_spec_missing_file_hint(spec->program, adapter_errors(), missing, sizeof missing)) {
+        hint = missing;
+    } else if (spec->program_folder[0] == 0 && !spec->disk_faults) {
+        hint = raft_spec_module_hint(adapter_errors(), "");
+    }
+
+    if (hint[0] != 0) {
+        raft_text_append(parts->message, sizeof parts->message, "; %s", hint);
+    }
+}
+
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
     char why[RAFT_SHM_DETAIL];
@@ -217,9 +235,8 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
         error = await_port(parts->message, sizeof parts->message);
     }
 
-    if (error == RAFT_INVALID &&
-        raft_spec_missing_file_hint(parts->spec.program, adapter_errors(), why, sizeof why)) {
-        raft_text_append(parts->message, sizeof parts->message, "; %s", why);
+    if (error == RAFT_INVALID) {
+        add_hint(parts);
     }
 
     if (error != RAFT_OK) {

@@ -320,7 +320,9 @@ const char *raft_spec_module_hint(const char *errors, const char *for_file)
         return "check that command's name, and the script's #! line";
     }
 
+    /* `python3 -m` prints only the sentence, and an import prints it after the exception's name. */
     bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != NULL ||
+                        strstr(errors, ": No module named ") != NULL ||
                         strstr(errors, "Error: Cannot find module '") != NULL;
     if (lacks_module) {
         return "install the module, or if it is yours, add --folder .";

@@ -283,6 +283,7 @@ static void the_cause_of_an_end_is_found(void **state)
     raft_adapter_explain_end("harmless\n", 0, 9, text, sizeof text);
     assert_string_equal(text, "signal 9 ended its program");
     assert_non_null(strstr(raft_spec_module_hint("ModuleNotFoundError: a", ""), "install"));
+    assert_non_null(strstr(raft_spec_module_hint("python3: No module named raft", ""), "--folder"));
     assert_string_equal(raft_spec_module_hint("no such file", "folder"), "folder");
     assert_string_equal(raft_spec_module_hint("./a.sh: 2: ./node: not found", "folder"), "folder");
     assert_string_equal(raft_spec_module_hint("config: not found", "folder"), "folder");
