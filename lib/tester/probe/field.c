@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "spec/recipe.h"
+#include "json/scalar.h"
 
 /* A search may use this processor time and memory. It reads the clock after so many steps. */
 enum { SEARCH_NS = 100000000, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
@@ -79,8 +80,8 @@ void raft_probe_field_free(struct raft_probe_field **field)
     *field = NULL;
 }
 
-/* Returns the value at a path such as ".a.0.b" as allocated text; NULL = there is none. */
-static char *read_path(const char *path, struct raft_probe_text *text)
+/* Returns the value at a path such as ".a.0.b"; NULL = there is none. */
+static const struct raft_json *find_path(const char *path, struct raft_probe_text *text)
 {
     struct raft_json_mistake mistake;
     /* An id may be too large for int64_t. The second try reads all numbers as doubles, so equal ids
@@ -92,21 +93,27 @@ static char *read_path(const char *path, struct raft_probe_text *text)
     text->is_parsed = true;
 
     const struct raft_json *value = text->json;
-    const char *string = NULL;
     for (size_t length = 0; value != NULL && *path == '.'; path += 1 + length) {
         char key[128];
         uint64_t index = 0;
         length = strcspn(path + 1, ".");
         (void)snprintf(key, sizeof key, "%.*s", (int)length, path + 1);
         bool is_item = raft_json_kind(value) == RAFT_JSON_ARRAY && raft_text_number(key, &index);
-        string = is_item ? raft_json_string_at(value, index) : raft_json_string(value, key, NULL);
         value = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
     }
 
-    if (value == NULL || raft_json_kind(value) == RAFT_JSON_NULL) {
+    return raft_json_kind(value) != RAFT_JSON_NULL ? value : NULL;
+}
+
+/* Returns the same as allocated text. */
+static char *read_path(const char *path, struct raft_probe_text *text)
+{
+    const struct raft_json *value = find_path(path, text);
+    if (value == NULL) {
         return NULL;
     }
 
+    const char *string = raft_json_as_string(value);
     char *found = string != NULL ? strdup(string) : raft_json_text(value);
     size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
     if (string == NULL && digits > 0 && strcmp(found + digits, ".0") == 0) {
@@ -238,8 +245,26 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
     return is_found && !may_be_cut;
 }
 
+static bool is_default(const struct raft_json *value)
+{
+    enum raft_json_kind kind = raft_json_kind(value);
+    if (kind == RAFT_JSON_INTEGER || kind == RAFT_JSON_NUMBER) {
+        return raft_json_as_number(value) == 0;
+    }
+    if (kind == RAFT_JSON_STRING) {
+        return raft_json_as_string(value)[0] == 0;
+    }
+    return kind == RAFT_JSON_ARRAY && raft_json_count(value) == 0;
+}
+
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)
 {
+    /* The response of a remote call shows every field, so a default value means "not set". */
+    bool is_path = field != NULL && raft_recipe_is_path(field->rule);
+    if (is_path && text->grpc_status != NULL && is_default(find_path(field->rule, text))) {
+        return false;
+    }
+
     char *value = raft_probe_field_read(field, text);
     bool holds = value != NULL && (field->code != NULL || strcmp(value, "false") != 0);
     free(value);

@@ -29,7 +29,7 @@ struct raft_probe_text {
     bool has_hit_limit;     /* a rule was given up, so it is not known whether it matches */
     bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
-    const struct raft_grpc_status *grpc_status; /* NULL = none */
+    const struct raft_grpc_status *grpc_status; /* of a grpc or netrpc step (rpc.h); NULL = none */
 };
 
 /* Returns NULL if the rule is wrong; `why` then has the reason. */
@@ -54,7 +54,8 @@ struct raft_probe_list {
 bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
                            struct raft_probe_list *list);
 
-/* Is there a value, other than `false` of JSON? */
+/* Is there a value, other than `false` of JSON? In the response of a grpc or netrpc step, a path to
+ * 0, "" or [] has none either. */
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text);
 /* Returns whether the rule `until` says that the answer so far is whole. */
 bool raft_probe_meets_until(const struct raft_probe_field *until, struct raft_probe_text *text);

@@ -79,6 +79,34 @@ static void test_lists_and_conditions(void **state)
     raft_json_free(&text.json);
 }
 
+static void test_a_path_does_not_match_an_unset_field_of_a_remote_call(void **state)
+{
+    static const struct {
+        const char *value;
+        bool holds;
+    } rows[] = {{"0", false}, {"-0.0", false}, {"\"\"", false}, {"[]", false},
+                {"7", true},  {"\"0\"", true}, {"[0]", true},   {"{}", true}};
+    char why[64];
+    struct raft_probe_field *field = raft_probe_field_make(".a", why, sizeof why);
+    (void)state;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char json[32];
+        raft_text_format(json, sizeof json, "{\"a\":%s}", rows[i].value);
+        struct raft_probe_text text = {.bytes = {json, strlen(json)}};
+        assert_true(raft_probe_field_holds(field, &text));
+
+        text.grpc_status = raft_grpc_status_named("OK");
+        assert_int_equal(raft_probe_field_holds(field, &text), rows[i].holds);
+
+        char *value = raft_probe_field_read(field, &text);
+        assert_non_null(value);
+        free(value);
+        raft_json_free(&text.json);
+    }
+    raft_probe_field_free(&field);
+}
+
 static void test_a_value_is_whole_or_missing(void **state)
 {
     static char words[sizeof(struct raft_probe_list)];
@@ -336,6 +364,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rules_find_values),
         cmocka_unit_test(test_lists_and_conditions),
+        cmocka_unit_test(test_a_path_does_not_match_an_unset_field_of_a_remote_call),
         cmocka_unit_test(test_a_value_is_whole_or_missing),
         cmocka_unit_test(test_a_slow_search_ends),
         cmocka_unit_test_setup_teardown(test_a_request_arrives_as_it_was_given, open_mock,
