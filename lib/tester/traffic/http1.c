@@ -140,6 +140,11 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
         return used;
     }
 
+    if (raft_http_find_header(http, "X-Etcd-Cluster-ID", NULL) != NULL) {
+        flow->connection->is_etcd = true;
+        return raft_traffic_stop(flow, "it is etcd's protocol, so add wire: etcd to a recipe");
+    }
+
     if (is_response && strcmp(http->target, "/101") == 0) {
         return raft_traffic_stop(flow, "it changes to another protocol, such as WebSocket");
     }
@@ -161,6 +166,8 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
     }
 
     if (strcmp(http->method, "CONNECT") == 0) { /* Go's rpc.DialHTTP() */
+        raft_text_escape((struct raft_span){http->target, strlen(http->target)},
+                         flow->connection->tunnel, sizeof flow->connection->tunnel);
         flow->read = NULL;
     } else {
         emit_message(flow);

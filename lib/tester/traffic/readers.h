@@ -35,7 +35,7 @@ struct raft_traffic_flow {
     char greeting[RAFT_TRAFFIC_NAME_BYTES]; /* the bytes before its first value */
     bool has_told_lines; /* values.c has reported that it has text without objects */
     struct raft_http_reader http;
-    struct raft_traffic_gob *gob;
+    struct raft_gob_stream *gob;
     struct raft_traffic_grpc *grpc;
 };
 
@@ -43,6 +43,8 @@ struct raft_traffic_connection {
     struct raft_traffic_sink sink;
     struct raft_traffic_flow flows[2]; /* by side */
     bool is_stopped;
+    char tunnel[RAFT_TRAFFIC_NAME_BYTES]; /* the path of its CONNECT request; "" = none */
+    bool is_etcd;
     bool lacks_proto; /* it has carried a gRPC call that no .proto file describes */
 };
 
@@ -67,7 +69,7 @@ void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc); /* NULL is fine */
 
 bool raft_traffic_is_gob(struct raft_span first);
 size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span bytes);
-void raft_traffic_free_gob(struct raft_traffic_gob *gob); /* NULL is fine */
+void raft_traffic_free_gob(struct raft_gob_stream *gob); /* NULL is fine */
 
 size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes);
 

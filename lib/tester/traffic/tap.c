@@ -20,6 +20,14 @@ void raft_traffic_tap_init(struct raft_traffic_tap *tap, const uint16_t *ports,
     }
 }
 
+static void note_protocol(const struct raft_traffic_tap *tap,
+                          const struct raft_traffic_value *value)
+{
+    if (tap->node->protocol != NULL) {
+        raft_traffic_note_protocol(tap->node->protocol, tap->reader, value, tap->port_kind);
+    }
+}
+
 static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading)
 {
     struct raft_traffic_node *node = tap->node;
@@ -57,6 +65,10 @@ void raft_traffic_tap_take(void *context, const struct raft_traffic_value *value
         return;
     }
 
+    if (value->side == RAFT_TRAFFIC_OPENER) {
+        note_protocol(tap, value);
+    }
+
     raft_traffic_list_keys(&reading, value, node->names, node->layouts);
     raft_traffic_find_group(&reading, group);
     if (group[0] != 0 && raft_traffic_has_type(&reading) &&
@@ -82,6 +94,7 @@ static void skip_bytes(void *context, const char *why, bool is_final)
         return;
     }
 
+    note_protocol(tap, NULL);
     if (tap->node->state != NULL) {
         raft_traffic_miss(tap->node->state);
     }

@@ -7,6 +7,7 @@
 #ifndef RAFT_TRAFFIC_TAP_H
 #define RAFT_TRAFFIC_TAP_H
 
+#include "traffic/protocol.h"
 #include "traffic/witness.h"
 
 struct raft_traffic_tap;
@@ -33,7 +34,8 @@ struct raft_traffic_node {
     raft_id id;
     struct raft_program_names *names;
     struct raft_traffic_layouts *layouts;
-    const struct raft_proto *proto; /* NULL = none */
+    const struct raft_proto *proto;         /* NULL = none */
+    struct raft_traffic_protocol *protocol; /* NULL = it is not noted */
     struct raft_traffic_state *state;
     struct raft_traffic_witness *witness;
     uint64_t life;      /* counts its stops */

@@ -217,15 +217,17 @@ static void what_cannot_be_read_is_reported_once(void **state)
     static const struct {
         struct raft_span first;
         const char *why;
-    } rows[] = {{SPAN("\x16\x03\x01\x02\x00"), "encrypted with TLS; it begins with \"\\x16\\x03"},
-                {SPAN("\x80\x04\x95"), "format is not known"},
-                {SPAN("{\"term\" 7}"), "damaged JSON"},
-                {SPAN("{\"term\":\""), "more than 2 MiB"},
-                {SPAN("\x81\xa1t\xc1"), "damaged msgpack"},
-                {SPAN("\x81\xa1t\xdd\xff\xff\xff\xff"), "more than 2 MiB"},
-                {SPAN("\x20\xff\x81\x03\x01"), "damaged gob"},
-                {SPAN("POST / HTTP/1.1\r\nContent-Length: 3000000\r\n"), "more than 2 MiB"},
-                {SPAN("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), "more than 2 MiB"}};
+    } rows[] = {
+        {SPAN("\x16\x03\x01\x02\x00"), "encrypted with TLS; it begins with \"\\x16\\x03"},
+        {SPAN("\x80\x04\x95"), "format is not known"},
+        {SPAN("{\"term\" 7}"), "damaged JSON"},
+        {SPAN("{\"term\":\""), "more than 2 MiB"},
+        {SPAN("\x81\xa1t\xc1"), "damaged msgpack"},
+        {SPAN("\x81\xa1t\xdd\xff\xff\xff\xff"), "more than 2 MiB"},
+        {SPAN("\x20\xff\x81\x03\x01"), "damaged gob"},
+        {SPAN("GET /raft HTTP/1.1\r\nHost: h\r\nX-Etcd-Cluster-Id: 1\r\n\r\n"), "wire: etcd"},
+        {SPAN("POST / HTTP/1.1\r\nContent-Length: 3000000\r\n"), "more than 2 MiB"},
+        {SPAN("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), "more than 2 MiB"}};
     static char filler[1 << 16];
     (void)state;
     memset(filler, 'x', sizeof filler);
