@@ -148,7 +148,7 @@ void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, ra
 
     const struct raft_virtual_end *end =
         raft_virtual_end(node->guest->cluster, node->adapter.id - 1);
-    if (end->cause == RAFT_VIRTUAL_SPINS) {
+    if (end->cause == RAFT_VIRTUAL_SPINS || end->cause == RAFT_VIRTUAL_LIMIT) {
         (void)raft_guest_read_stacks(node); /* Any number of them helps. */
     }
 

@@ -34,6 +34,11 @@ static char **copy_list(char *const *from, size_t count)
     return list;
 }
 
+char **raft_command_copy_list(char *const *list)
+{
+    return copy_list(list, count_texts(list));
+}
+
 void raft_command_free_list(char **list)
 {
     for (char **text = list; text != NULL && *text != NULL; text++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records the directory, the stdin and the files of a process that is stopped in execve()
- * (execs.h).
+ * Records the command, the directory, the stdin and the files of a process that is stopped in
+ * execve() (execs.h).
  */
 #include "virtual/execs.h"
 
@@ -22,7 +22,7 @@
 #include "process/family.h"
 
 enum { WRITER_MS = 1000 };        /* how long the writer of a piped stdin gets to finish */
-enum { WORD_BYTES = 1 << 13 };    /* how much of an argument or a variable is compared */
+enum { WORD_BYTES = 1 << 13 };    /* how much of a temporary file is compared */
 enum { GROWTH_BYTES = 32 << 20 }; /* More than this is the output of a build, and is not copied. */
 
 bool raft_execs_init(struct raft_execs *execs, const char *parent, const char *source)
@@ -52,6 +52,7 @@ void raft_execs_finish(struct raft_execs *execs)
 {
     for (size_t i = 0; i < execs->count; i++) {
         free(execs->list[i].input.data);
+        raft_arguments_finish(&execs->list[i].arguments);
     }
     free(execs->list);
 }
@@ -190,40 +191,25 @@ static uint64_t hash_word(const struct raft_execs *execs, uint64_t hash, const c
     return hash;
 }
 
-static uint64_t hash_word_at(const struct raft_execs *execs, uint64_t hash, int memory, uint64_t at)
-{
-    char word[WORD_BYTES] = "";
-    return pread(memory, word, sizeof word - 1, (off_t)at) > 0 ? hash_word(execs, hash, word)
-                                                               : hash;
-}
-
-/* Returns the address in this place of a list of texts; 0 at its end. */
-static uint64_t read_pointer(const struct raft_exec *exec, uint64_t list, uint64_t index)
-{
-    uint64_t at = 0;
-    return raft_sockets_read(&exec->call, list + index * sizeof at, &at, sizeof at) ? at : 0;
-}
-
 static uint64_t hash_command(struct raft_execs *execs, const struct raft_exec *exec)
 {
-    char path[64];
-    const uint64_t *arguments = exec->call.arguments;
-    raft_text_format(path, sizeof path, "/proc/%d/mem", exec->call.thread);
-    int memory = open(path, O_RDONLY | O_CLOEXEC);
-
     /* A command that cannot be read equals no other. */
-    uint64_t hash = hash_word(execs, memory >= 0 ? RAFT_HASH_SEED : exec->call.id, exec->working);
-    hash = hash_word_at(execs, hash, memory, arguments[0]);
-    for (uint64_t i = 0, at; (at = read_pointer(exec, arguments[1], i)) != 0; i++) {
-        hash = hash_word_at(execs, hash, memory, at);
+    const struct raft_arguments *arguments = &exec->arguments;
+    if (arguments->argv == NULL) {
+        return exec->call.id;
+    }
+
+    uint64_t hash = hash_word(execs, RAFT_HASH_SEED, exec->working);
+    hash = hash_word(execs, hash, arguments->path);
+    for (char **word = arguments->argv; *word != NULL; word++) {
+        hash = hash_word(execs, hash, *word);
     }
 
     /* The order of the variables does not matter. */
-    for (uint64_t i = 0, at; (at = read_pointer(exec, arguments[2], i)) != 0; i++) {
-        hash += hash_word_at(execs, RAFT_HASH_SEED, memory, at);
+    for (char **variable = arguments->environment; *variable != NULL; variable++) {
+        hash += hash_word(execs, RAFT_HASH_SEED, *variable);
     }
 
-    raft_file_close(&memory);
     return exec->input.bytes > 0 ? raft_hash_bytes(hash, exec->input.data, exec->input.bytes)
                                  : hash;
 }
@@ -254,6 +240,7 @@ void raft_execs_hold(struct raft_execs *execs, const struct raft_sockets_call *c
     struct raft_exec *exec = raft_execs_find(execs, call->thread);
     if (exec != NULL) {
         free(exec->input.data);
+        raft_arguments_finish(&exec->arguments);
     } else {
         execs->list =
             raft_array_reserve(execs->list, &execs->capacity, execs->count + 1, sizeof *exec);
@@ -282,6 +269,7 @@ static bool record(struct raft_execs *execs, struct raft_exec *exec)
 
     copy_folder(execs);
     exec->copy = execs->copies;
+    raft_arguments_read(&exec->arguments, &exec->call);
     exec->hash = hash_command(execs, exec);
     return true;
 }

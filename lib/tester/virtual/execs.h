@@ -3,12 +3,14 @@
  * Records what a start script has set up whenever one of its processes calls execve().
  *
  * The server is recognized only when it opens a port. By then it may have read its stdin, changed
- * its directory and written files, and it must do all that again in virtual time.
+ * its directory, edited its arguments and written files, and it must do all that again in virtual
+ * time.
  */
 #ifndef RAFT_VIRTUAL_EXECS_H
 #define RAFT_VIRTUAL_EXECS_H
 
 #include "process/sockets.h"
+#include "virtual/arguments.h"
 #include "virtual/mirror.h"
 #include "virtual/parts.h"
 
@@ -19,6 +21,7 @@ struct raft_exec {
     bool is_held; /* it waits for the writer of its stdin; the fields below are not yet set */
     uint32_t held_ms;
     uint64_t hash; /* of the command, its directory and its input, without temporary names */
+    struct raft_arguments arguments;
     char working[PATH_MAX];
     struct raft_command_input input;
     uint32_t copy; /* the number of the copy of the node's folder; 0 = the folder is unchanged */

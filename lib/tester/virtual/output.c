@@ -191,7 +191,7 @@ bool raft_output_next_frame(struct raft_output_reader *reader)
 {
     while (find_write(reader)) {
         if (reader->write.kind == RAFT_CHANNEL_FRAME) {
-            return take_frame(reader, &(struct raft_span){NULL, 0});
+            return take_frame(reader, &reader->data);
         }
 
         skip(reader, reader->write.bytes);

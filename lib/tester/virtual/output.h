@@ -20,6 +20,7 @@ struct raft_output_reader {
     struct raft_channel_write write; /* the write() that is being read; `bytes` are left of it */
     struct raft_virtual_partial_line partial_lines[2]; /* of stdout and stderr */
     struct raft_frame frame;                           /* the last one read */
+    struct raft_span data;    /* of that frame, after raft_output_next_frame() */
     uint64_t next_connection; /* the id that the life's next OPEN must have; 0: it has no sockets */
     bool is_damaged;          /* it has met something that the shim cannot have written */
 };

@@ -81,6 +81,7 @@ void raft_virtual_empty_folder(const char *path);
 void raft_virtual_remove_folder(struct raft_virtual_folder *folder);
 
 /* command.c. A list is an array of texts that ends with NULL. */
+char **raft_command_copy_list(char *const *list);
 void raft_command_free_list(char **list);
 /* Returns a copy of a list in which each `old` is replaced by `new`. */
 char **raft_command_replace(char *const *list, const char *old, const char *new);
@@ -98,6 +99,10 @@ void raft_command_find_executable(struct raft_command *command);
 bool raft_command_write_files(const struct raft_command *command, const char *folder,
                               struct raft_virtual_end *end);
 void raft_command_destroy(struct raft_command **command);
+
+/* stored.c. Returns whether a node's folder has a file that is neither empty nor exactly as this
+ * command has provided it. */
+bool raft_command_has_stored(const struct raft_command *command, const char *folder);
 
 /* wrapper.c. Both run a wrapper in real time, and need program->folder. */
 /* Replaces the command by that of the stdio node which it starts. False: *end says why. */

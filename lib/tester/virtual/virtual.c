@@ -14,7 +14,6 @@
 #include "virtual/virtual.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +24,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "disk/cut.h"
+#include "virtual/dialled.h"
 #include "virtual/output.h"
 #include "virtual/parts.h"
 #include "virtual/ports.h"
@@ -47,7 +47,8 @@ struct raft_virtual_templates {
 
 struct raft_virtual_node {
     struct raft_virtual_templates *templates;
-    struct raft_template *template; /* of its last life; NULL: none */
+    struct raft_template *template;   /* of its last life; NULL: none */
+    const struct raft_command *given; /* for its last life; it may be a start script */
     bool is_up;
     bool is_stopped; /* its last turn ended before all its threads waited */
     bool has_folder;
@@ -62,6 +63,7 @@ struct raft_virtual_node {
     uint64_t due;          /* when it needs its next turn, on its clock */
     struct raft_virtual_end end;
     struct raft_output_reader output;
+    struct raft_virtual_dialled dialled;
     char *frames; /* for its next turn, each followed by its data */
     size_t frames_bytes;
     size_t frames_capacity;
@@ -184,6 +186,7 @@ static const struct raft_command *prepare_folder(const struct raft_virtual_progr
     }
 
     struct raft_command *given = program->commands[life->command];
+    node->given = given;
     if (!raft_command_write_files(given, path, end)) {
         return NULL;
     }
@@ -248,6 +251,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     node->is_stopped = false;
     node->start_time = node->last_turn = node->due = life->now;
     node->frames_bytes = 0;
+    node->dialled = (struct raft_virtual_dialled){.count = 0};
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
 
     node->is_up = choose_template(cluster, index, life);
@@ -354,6 +358,7 @@ static bool check_frames(struct raft_virtual *cluster, uint32_t index, struct ra
 {
     struct raft_output_reader ahead = cluster->nodes[index].output;
     while (raft_output_next_frame(&ahead)) {
+        raft_virtual_dialled_note(&cluster->nodes[index].dialled, &ahead.frame, ahead.data);
         if (!note_port(cluster, index, &ahead.frame)) {
             return raft_virtual_fail(end, RAFT_VIRTUAL_LIMIT, "the program has more than %d ports",
                                      RAFT_VIRTUAL_PORTS_MAX);
@@ -417,6 +422,12 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     if (cluster->program->is_server && !check_frames(cluster, index, &node->end)) {
         raft_template_kill(node->template);
         node->is_up = false;
+    }
+
+    if (node->end.cause == RAFT_VIRTUAL_LIMIT) {
+        uint32_t peer = 0;
+        bool has_peer = raft_virtual_route(cluster, index, &node->dialled.last, &peer);
+        raft_virtual_dialled_explain(&node->dialled, has_peer ? peer + 1 : 0, &node->end);
     }
     return node->is_up;
 }
@@ -545,18 +556,11 @@ bool raft_virtual_has_synced(const struct raft_virtual *cluster)
     return cluster->has_synced;
 }
 
-static int is_nonempty_file(const char *path, const struct stat *about, int kind, struct FTW *place)
-{
-    (void)path, (void)place;
-    return kind == FTW_F && about->st_size > 0;
-}
-
 bool raft_virtual_has_file(const struct raft_virtual *cluster)
 {
     for (uint32_t i = 0; i < RAFT_VIRTUAL_NODES; i++) {
         const struct raft_virtual_node *node = &cluster->nodes[i];
-        if (node->has_folder &&
-            nftw(node->disk.folder, is_nonempty_file, 8, FTW_PHYS | FTW_MOUNT) == 1) {
+        if (node->has_folder && raft_command_has_stored(node->given, node->disk.folder)) {
             return true;
         }
     }

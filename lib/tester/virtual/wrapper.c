@@ -2,14 +2,14 @@
  *
  * Finds the program behind a "wrapper": a script, a version manager, `go run` or npm. raftshim
  * cannot run a wrapper, because it starts the program as another process. So the wrapper runs in
- * real time until the program shows itself, and then /proc has its file, arguments and environment.
+ * real time until the program shows itself.
  *
  * A stdio node shows itself by reading the one byte in its stdin. It is the "reader": the last
- * descendant that still has our stdin and stdout.
+ * descendant that still has our stdin and stdout. /proc has its file, arguments and environment.
  *
  * A server shows itself by opening a port. A seccomp filter stops that call, and makes all calls
- * fail that would send to a network. A command that the wrapper has run before is recognized
- * earlier, at its execve() (execs.h).
+ * fail that would send to a network. Its command is the one that was recorded at its execve()
+ * (execs.h). A command that the wrapper has run before is recognized there already.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -175,16 +175,32 @@ static void rename_folder(char ***list, const char *node_folder)
     *list = renamed;
 }
 
+/* Returns the arguments with which a server has started; NULL = they are not known. They are not
+ * those of its executable if its last execve() has failed, or has run a binfmt_misc handler. */
+static const struct raft_arguments *find_arguments(const struct wrapper *wrapper, pid_t pid,
+                                                   const char *executable)
+{
+    const struct raft_exec *exec =
+        wrapper->execs != NULL ? raft_execs_find(wrapper->execs, pid) : NULL;
+    if (exec == NULL || !raft_file_is_same(exec->arguments.path, executable)) {
+        return NULL;
+    }
+    return &exec->arguments;
+}
+
 /* Takes the file, the arguments and the environment of this process as the real program. `folder`
  * is as for raft_command_set(). */
 static bool copy_command_of(struct raft_command *command, pid_t pid, const char *folder,
                             const struct wrapper *wrapper)
 {
     char path[64];
-    char **argv = read_list(pid, "cmdline");
-    char **environment = read_list(pid, "environ");
-
     (void)snprintf(path, sizeof path, "/proc/%d/exe", pid);
+
+    const struct raft_arguments *given = find_arguments(wrapper, pid, path);
+    char **argv = given != NULL ? raft_command_copy_list(given->argv) : read_list(pid, "cmdline");
+    char **environment =
+        given != NULL ? raft_command_copy_list(given->environment) : read_list(pid, "environ");
+
     bool is_taken = argv[0] != NULL && realpath(path, command->path) != NULL;
     if (!is_taken) {
         raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_CHILDREN,

@@ -112,3 +112,47 @@ search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
   run raftctl sim --story s.story --trace -- /usr/bin/python3 my.py '{host}:{port}' '{peers}'
   assert_line --partial 'n1 prints: Your id:'
 }
+
+@test "sim: a server gets the arguments and variables that its wrapper gave it, not its own edits" {
+  cat > title.c << 'END'
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+int main(int argc, char **argv)
+{
+    struct sockaddr_in address = {AF_INET, htons(atoi(argv[1])), {inet_addr("127.0.0.1")}};
+    fprintf(stderr, "got %s and %s\n", argv[2], getenv("LEVEL"));
+    strtok(argv[2], ",");
+    memset(getenv("LEVEL"), 0, strlen("debug"));
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    bind(fd, (struct sockaddr *)&address, sizeof address);
+    for (char byte;;) recv(fd, &byte, 1, 0);
+}
+END
+  cc -w -o title title.c
+  story 'run for 100ms'
+  run -0 raftctl sim --story s.story --trace -- env LEVEL=debug ./title '{port}' a,b,c
+  assert_line --partial 'got a,b,c and debug'
+}
+
+@test "sim: a server with a #! line keeps its interpreter's option behind a wrapper" {
+  begins_with 'assert sys.flags.no_site'
+  sed -i '1i #! /usr/bin/python3  -S ' my.py
+  chmod +x my.py
+  script "exec $PWD/my.py"' "$@"'
+  play 0
+}
+
+@test "sim: the files of a recipe or a start script do not count as stored state" {
+  edit 's/^    def save(self).*/&\n        return/'
+  script 'echo 1 > from-script' 'exec $SERVER "$@"'
+  printf '%s\n' "run: sh $PWD/start.sh {host}:{port} {peers}" 'files: {./from-recipe: "{id}"}' > r.yaml
+  run -0 raftctl sim --nodes 3 --seeds 1..1 --faults all,-crash -f r.yaml
+  assert_line --partial 'stored nothing'
+
+  begins_with 'open("from-recipe", "w").write("0")'
+  sed -i 's/^    def save(self).*/&\n        return/' my.py
+  run -0 raftctl sim --nodes 3 --seeds 1..1 --faults all,-crash -f r.yaml
+  refute_line --partial 'stored nothing'
+}
