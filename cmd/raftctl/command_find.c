@@ -33,7 +33,6 @@ static const struct {
 } synonyms[] = {
     {"add", "member add"},
     {"apply", "up -f FILE"},
-    {"backup", "help troubleshooting"},
     {"bats", "help bats"},
     {"boot", "start"},
     {"breakpoint", "break add"},
@@ -98,7 +97,7 @@ static const struct {
     {"remove", "member remove"},
     {"repair", "heal"},
     {"replace", "member replace"},
-    {"restore", "help troubleshooting"},
+    {"rest", "restart"},
     {"rm", "down --wipe, member remove or del"},
     {"save", "snapshot"},
     {"scale", "member add"},

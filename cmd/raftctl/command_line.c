@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "cluster/cluster_file.h"
+#include "cluster/project.h"
 #include "common/ignored_options.h"
 #include "common/print.h"
 #include "option_advice.h"
@@ -234,7 +235,7 @@ static void join_targets(struct call *call)
 }
 
 /* The name comes from --cluster, else from the cluster file in the working directory, else from
- * raft_paths_choose(). */
+ * raft_paths_choose(). If that cluster does not exist, a parent directory may name one. */
 static void choose_cluster(struct call *call)
 {
     char message[256] = "";
@@ -257,4 +258,5 @@ static void choose_cluster(struct call *call)
     must_succeed(call, raft_paths_choose(asked, name, sizeof name, message, sizeof message),
                  message);
     must(call_choose(call, name));
+    project_choose(call);
 }

@@ -2,13 +2,14 @@
  *
  * The table of all commands, and the options that all of them have.
  */
+#include "cluster/backup/backup.h"
 #include "common/command.h"
 #include "failover/scratch.h"
 #include "inject/named_client.h"
 
 const struct command *const commands[] = {
     &command_up,          &command_down,     &command_ls,        &command_use,
-    &command_path,        &command_config,   &command_export,    &command_connect,
+    &command_path,        &command_config,   &command_export, &command_backup, &command_restore,   &command_connect,
     &command_start,       &command_stop,     &command_restart,   &command_member,
     &command_transfer,    &command_campaign, &command_snapshot,  &command_kill,
     &command_pause,       &command_resume,   &command_partition, &command_link,

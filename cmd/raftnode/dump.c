@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* raftnode --dump: prints the log in a data folder or a backup. A negative --first or --last counts
- * from the end. With --lost it prints only which entries the disk has lost. */
+ * from the end. With --lost it prints only which entries the disk has lost, and with --position
+ * only where the log ends. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -167,9 +168,59 @@ static enum raft_error print_log(struct raft_log *log, const struct node_options
     return print_range(log, options, first, MIN(last, state.last));
 }
 
+static enum raft_error read_last_term(struct copy *copy, raft_term *term)
+{
+    const struct raft_log_state *state = &copy->state;
+    if (state->first > state->last) {
+        *term = state->snapshot.term;
+        return RAFT_OK;
+    }
+
+    struct raft_entry entry = {.term = 0};
+    uint32_t count = 1;
+    void *buffer = raft_malloc(BUFFER_BYTES);
+    enum raft_error error =
+        raft_log_read(copy->from, state->last, state->last, BUFFER_BYTES, &entry, &count, buffer);
+    *term = entry.term;
+    free(buffer);
+    return raft_text_fail(copy->message, sizeof copy->message, error,
+                          "cannot read the last entry: %s", raft_error_text(error));
+}
+
+/* Prints {"index": 45, "term": 2, "founding": "..", "whole": true} for the log that --backup would
+ * copy at this moment. */
+static int print_end(const char *folder, struct copy *copy)
+{
+    raft_term term = 0;
+    enum raft_error error = copy_open_folder(copy, folder);
+    if (error == RAFT_OK) {
+        error = read_last_term(copy, &term);
+    }
+
+    copy_close(copy);
+    if (error != RAFT_OK) {
+        return fail_job("dump", error, copy->message);
+    }
+
+    char founding[24];
+    (void)snprintf(founding, sizeof founding, "%016" PRIx64, copy->label.founding);
+    struct raft_json *json = raft_json_object();
+    raft_json_add_integer(json, "index", (int64_t)copy->state.last);
+    raft_json_add_integer(json, "term", (int64_t)term);
+    raft_json_add_string(json, "founding", founding);
+    raft_json_add_bool(json, "whole", copy->is_checked && copy->state.lost.index == 0);
+    raft_json_print(json, stdout, false);
+    raft_json_free(&json);
+    return finish_output("dump");
+}
+
 int dump_log(const struct node_options *options)
 {
     static struct copy copy;
+    if (options->position) {
+        return print_end(options->dump, &copy);
+    }
+
     bool is_backup = names_backup(options->dump);
     enum raft_error error = is_backup ? open_backup(options, &copy) : open_folder(options, &copy);
     if (error != RAFT_OK) {

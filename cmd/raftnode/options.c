@@ -55,6 +55,8 @@ static const struct option_line rows[] = {
     {"json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object per line"},
     {"lost", NULL, KIND_FLAG, AT(lost),
      "with --dump: print only the last index, before and after any data loss"},
+    {"position", NULL, KIND_FLAG, AT(position),
+     "with --dump DIR: print only where the log ends, even while the node runs"},
     {"backup", "FILE", KIND_TEXT, AT(backup),
      "back up --data, even while its node runs, and exit; - is stdout"},
     {"recover", "COPY", KIND_TEXT, AT(recover),
@@ -194,6 +196,8 @@ static void warn_of_dump_options(const struct node_options *options)
     const char *ignored = NULL;
     if (options->lost) {
         ignored = "--lost";
+    } else if (options->position) {
+        ignored = "--position";
     } else if (options->json) {
         ignored = "--json";
     } else if (options->first != 1) {

@@ -35,6 +35,7 @@ struct node_options {
     bool lease_reads;
     bool json;
     bool lost;        /* with a dump: only what the disk has lost */
+    bool position;    /* with a dump: only where the log ends */
     bool accept_loss; /* let the store go on without the entries that the disk has lost */
     bool check;       /* only report whether spec and table can be used */
     bool status;      /* only print the status of the running node */

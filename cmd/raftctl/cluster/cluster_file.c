@@ -13,17 +13,18 @@
 #include "common/node_program.h"
 #include "dialect/names.h"
 
+const char *const cluster_file_names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml", NULL};
+
 static struct raft_spec_file last_file; /* the file that was read last */
 
 /* Returns the cluster file in the working directory, or NULL. It also returns a broken symbolic
  * link, so that the user gets an error about it. */
 static const char *find_default(void)
 {
-    static const char *const names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml"};
     struct stat about;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (lstat(names[i], &about) == 0) {
-            return names[i];
+    for (const char *const *name = cluster_file_names; *name != NULL; name++) {
+        if (lstat(*name, &about) == 0) {
+            return *name;
         }
     }
     return NULL;
@@ -150,13 +151,13 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX])
            !raft_file_is_same(own, origin);
 }
 
-void cluster_file_protect(const struct call *call)
+void cluster_file_protect(const struct call *call, const char *verb)
 {
     char origin[PATH_MAX];
     if (cluster_file_is_foreign(call, origin)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s was created from %s, not from the file in this directory; pass -c %s to "
-              "delete it anyway, or set name: in this file to get a separate cluster",
-              call->paths.name, origin, call->paths.name);
+              "%s it anyway, or set name: in this file to get a separate cluster",
+              call->paths.name, origin, call->paths.name, verb);
     }
 }

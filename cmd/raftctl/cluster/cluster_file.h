@@ -11,6 +11,9 @@
 
 #define CLUSTER_FILE_DEFAULT "raftctl.yaml"
 
+/* The names under which a directory's cluster file is found. NULL ends the list. */
+extern const char *const cluster_file_names[];
+
 /* Reads the file and prints its notices. With has_hosts its nodes may be on other hosts. An error
  * is fatal: exit code 2, or 126 without permission. The result is valid until another file is read.
  */
@@ -33,8 +36,8 @@ void cluster_file_remember(const struct call *call, const char *path);
  * made the cluster. It must still exist; `origin` gets its path. */
 bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX]);
 
-/* Refuses to delete such a cluster. An error is fatal. */
-void cluster_file_protect(const struct call *call);
+/* Refuses to `verb` such a cluster. An error is fatal. */
+void cluster_file_protect(const struct call *call, const char *verb);
 
 #define LIKE_OPTION                                                                                \
     ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|vault|zookeeper",                           \

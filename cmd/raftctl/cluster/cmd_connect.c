@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
+#include "cluster/project.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
 #include "common/status_table.h"
@@ -231,6 +232,7 @@ static void start_watchers(struct up *up)
 
     raft_paths_spec(&call->paths, path, sizeof path);
     must_succeed(call, raft_spec_write(path, &spec, message, sizeof message), message);
+    project_record_creation(call, NULL);
     up_start_supervisor(up, false);
 }
 

@@ -7,6 +7,7 @@
 
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
+#include "cluster/project.h"
 #include "cluster/remove.h"
 #include "spec/processes.h"
 #include "spec/running.h"
@@ -35,7 +36,8 @@ const struct command command_down = {
                "\n"
                "If the cluster that `./raftctl.yaml` names was created from another directory,\n"
                "it may belong to another project. `--wipe` and `up --fresh` then delete it only\n"
-               "if you name it with `-c`.\n"
+               "if you name it with `-c`. The same applies in a subdirectory of a project; see\n"
+               "\"Projects\" in `raftctl help cluster`.\n"
                "\n"
                "Examples:\n"
                "  raftctl down               # stop the cluster and keep its data\n"
@@ -239,7 +241,8 @@ static int run_down(struct call *call)
             return call_open(call, true); /* complains that there is no such cluster */
         }
 
-        cluster_file_protect(call);
+        cluster_file_protect(call, "delete");
+        project_protect(call, "delete");
         call_confirm(call, "Remove all data of cluster %s?", call->paths.name);
     }
     return stop_and_wipe(call);

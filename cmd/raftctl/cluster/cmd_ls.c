@@ -4,6 +4,7 @@
 
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
+#include "cluster/project.h"
 #include "common/print.h"
 #include "spec/recipe.h"
 #include "status/check_results.h"
@@ -180,6 +181,13 @@ static int run_ls(struct call *call)
     enum raft_error error =
         raft_paths_choose(wanted, current, sizeof current, message, sizeof message);
     must_succeed(call, error, message);
+
+    /* In a subdirectory, the project's cluster stands in for one that does not exist. */
+    struct project project;
+    must(call_choose(call, current));
+    if (!call_exists(call) && project_find_other(call, &project)) {
+        memcpy(current, project.cluster, sizeof current);
+    }
 
     must(clusters_list(call, &clusters));
 

@@ -12,9 +12,11 @@
 #include "app/apps.h"
 #include "base/disk.h"
 #include "base/quote.h"
+#include "cluster/backup/backup.h"
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "cluster/lab.h"
+#include "cluster/project.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
 #include "common/status_table.h"
@@ -181,6 +183,7 @@ const struct command command_up = {
 
 static uint64_t read_node_count(const struct call *call, int count);
 static void read_file(struct up *up);
+static bool is_named_by_file(const struct up *up);
 static void refuse_connected(const struct call *call);
 static void make_current(const struct up *up);
 static void warn_of_data_folder(const struct call *call);
@@ -210,7 +213,10 @@ static void delete_cluster(struct up *up)
               call->paths.name);
     }
 
-    cluster_file_protect(call);
+    cluster_file_protect(call, "delete");
+    if (!is_named_by_file(up)) {
+        project_protect(call, "delete");
+    }
     call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
 
     if (up->runs) {
@@ -260,6 +266,10 @@ static void read_wanted(struct up *up)
     }
 
     read_file(up);
+    if (!is_named_by_file(up)) {
+        project_warn(call);
+    }
+
     up_read_recipe(up);
     up_read_names(up);
 }
@@ -317,6 +327,7 @@ static int run_up(struct call *call)
     bool is_fresh = options_given(&call->options, "fresh");
     if (!is_fresh) {
         refuse_connected(call);
+        swap_resume(call);
         up_check_unstarted(&up);
     }
 
@@ -332,6 +343,9 @@ static int run_up(struct call *call)
     up_prepare_data(&up);
     if (is_new && up.file != NULL) {
         cluster_file_remember(call, up.path);
+    }
+    if (is_new) {
+        project_record_creation(call, up.file != NULL ? up.path : NULL);
     }
 
     lab_build(call);

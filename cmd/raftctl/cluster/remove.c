@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cluster/backup/backup.h"
 #include "common/test_review.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
@@ -40,12 +41,20 @@ static bool is_raftctl_file(const char *name)
                                         "learnt-fields",
                                         "record",
                                         "origin",
+                                        "created-in",
+                                        "created-from",
+                                        RESTORE_COMMITTED,
                                         "client-keys",
                                         "unstarted",
                                         RAFT_OWNER_EXIT_FILE,
                                         RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};
+
+    uint64_t number = 0;
+    if (strncmp(name, RESTORE_KEPT, strlen(RESTORE_KEPT)) == 0) {
+        return raft_text_number(name + strlen(RESTORE_KEPT), &number);
+    }
 
     const char *ending = skip_node_name(name);
     for (size_t i = 0; ending == NULL && i < sizeof names / sizeof names[0]; i++) {
@@ -61,17 +70,24 @@ static bool is_raftctl_file(const char *name)
     return false;
 }
 
+/* What a directory contains at its top level. */
+enum tree_kind {
+    TREE_DATA,   /* a cluster's data, and perhaps files of the user */
+    TREE_RUN,    /* a cluster's run files, and perhaps files of the user */
+    TREE_PRIVATE /* only files of raftctl */
+};
+
 /* Returns whether the user has put this entry into the directory of the walk. */
-static bool is_user_file(const FTSENT *entry, bool is_run_folder)
+static bool is_user_file(const FTSENT *entry, enum tree_kind kind)
 {
     /* Only the entries directly in the directory are judged. Those below them go with their
      * parent. */
-    if (entry->fts_level != 1) {
+    if (entry->fts_level != 1 || kind == TREE_PRIVATE) {
         return false;
     }
 
     /* Only the run folder has a status table, or an unfinished one, table.PID. */
-    if (is_run_folder && strncmp(entry->fts_name, "table", strlen("table")) == 0) {
+    if (kind == TREE_RUN && strncmp(entry->fts_name, "table", strlen("table")) == 0) {
         return false;
     }
 
@@ -96,7 +112,7 @@ static int remove_entry(const struct call *call, const FTSENT *entry)
 
 /* Walks depth first without following links or leaving the file system. The user's own files in the
  * directory stay. */
-static int remove_tree(const struct call *call, const char *path, bool is_run_folder)
+static int remove_tree(const struct call *call, const char *path, enum tree_kind kind)
 {
     char root[PATH_MAX];
     snprintf(root, sizeof root, "%s", path);
@@ -109,7 +125,7 @@ static int remove_tree(const struct call *call, const char *path, bool is_run_fo
     int code = EXIT_DONE;
     bool has_user_files = false;
     for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
-        if (is_user_file(entry, is_run_folder)) {
+        if (is_user_file(entry, kind)) {
             if (entry->fts_info != FTS_DP) { /* not the second visit of a directory */
                 say(call, "%s was kept because raftctl did not create it", entry->fts_path);
                 (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */
@@ -144,9 +160,14 @@ static int remove_data(const struct call *call)
                                           strerror(errno));
     }
 
-    int code = remove_tree(call, real, false);
+    int code = remove_tree(call, real, TREE_DATA);
     (void)unlink(path); /* the link, if it is one */
     return code;
+}
+
+int remove_directory(const struct call *call, const char *path)
+{
+    return remove_tree(call, path, TREE_PRIVATE);
 }
 
 bool remove_has_leftovers(const struct call *call)
@@ -203,7 +224,7 @@ int remove_cluster(const struct call *call)
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
 
-    code = has_run_files ? remove_tree(call, running.run, true) : EXIT_DONE;
+    code = has_run_files ? remove_tree(call, running.run, TREE_RUN) : EXIT_DONE;
     (void)rmdir(call->paths.runs); /* fails if other clusters run */
 
     int data_code = remove_data(call);

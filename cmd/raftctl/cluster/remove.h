@@ -20,6 +20,9 @@ bool remove_has_leftovers(const struct call *call);
 /* Complains, and returns an exit code, if the data directory is a link to another cluster's. */
 int remove_check(const struct call *call);
 
+/* Removes a directory with all that it contains, if it exists. Returns an exit code. */
+int remove_directory(const struct call *call, const char *path);
+
 /* Removes what a cluster left in its data and run directories, and the directories. The
  * user's own files in them stay. Complains when something else stays. */
 int remove_cluster(const struct call *call);

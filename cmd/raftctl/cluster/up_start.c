@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "cluster/backup/backup.h"
 #include "cluster/lab.h"
 #include "common/explain_traffic.h"
 #include "common/waiting.h"
@@ -75,6 +76,10 @@ void up_start_supervisor(struct up *up, bool is_frozen)
 
     raft_shm_close(&call->shm);
     up_lock_data(up);
+
+    /* No restore runs while this command has the lock, so any files of one are leftovers. */
+    swap_resume(call);
+    swap_abandon(call);
 
     const struct raft_supervisor_start start = {.start_all = true,
                                                 .frozen = is_frozen,
@@ -323,6 +328,23 @@ static void start_empty_nodes(struct call *call)
     }
 }
 
+/* Returns whether one of these nodes is empty and may have to wait for start_empty_nodes(). */
+static bool may_await_recovery(const struct call *call, const struct raft_target *down)
+{
+    if (call->view->leader != 0 || !raft_view_can(call->view, RAFT_CAN_REPORT)) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < down->count; i++) {
+        char folder[PATH_MAX];
+        raft_paths_node_data(&call->paths, down->ids[i], folder, sizeof folder);
+        if (!raft_paths_has_log(folder)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Starts the nodes that are down in a cluster that runs. Returns the seq of the newest event. */
 static uint64_t start_missing(struct call *call)
 {
@@ -343,6 +365,13 @@ static uint64_t start_missing(struct call *call)
     uint32_t ms = call_timeout(call, START_MS);
     ms = MIN(MAX(ms, (uint32_t)START_MS), (uint32_t)INT32_MAX);
     raft_json_add_count(request, "timeout_ms", ms);
+
+    /* If no leader appears either, the wait for it explains the refusal. */
+    if (may_await_recovery(call, &down)) {
+        (void)try_supervisor(call, request, ms + 1000);
+        return (uint64_t)raft_json_integer(call->answer, "seq", (int64_t)seq);
+    }
+
     const struct raft_json *answer = must_send_to_supervisor(call, request, ms + 1000);
     return (uint64_t)raft_json_integer(answer, "seq", (int64_t)seq);
 }

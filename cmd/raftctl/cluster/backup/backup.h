@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The parts of `backup` and `restore`. raftnode reads and writes the logs; these commands choose
+ * the node, and move the directories.
+ *
+ * A restore has one commit point, so a crash leaves either the old data or the restored data:
+ *   1. raftnode recovers the source into restoring.new/ in the cluster's directory.
+ *   2. The cluster stops, and restoring.new/ is renamed to restoring/. This commits the restore.
+ *   3. The nodes' directories move to before-restore.N/, and the recovered one takes their place.
+ * Step 3 can be repeated, and every command that uses the data completes it first.
+ */
+#ifndef RAFTCTL_CLUSTER_BACKUP_H
+#define RAFTCTL_CLUSTER_BACKUP_H
+
+#include "common/command.h"
+
+/* Names in the cluster's directory. A number follows RESTORE_KEPT. */
+#define RESTORE_STAGED    "restoring.new"
+#define RESTORE_COMMITTED "restoring"
+#define RESTORE_KEPT      "before-restore."
+
+extern const struct command command_backup, command_restore;
+
+/* -- the nodes' logs (logs.c) -- */
+
+/* Reads the description of the cluster, and opens it if it runs. Refuses kinds of nodes whose data
+ * raftctl cannot read. An error is fatal. */
+void backup_open_cluster(struct call *call, struct raft_spec *spec);
+
+struct log_end {
+    raft_id node;
+    raft_index index; /* of the last entry */
+    raft_term term;   /* likewise */
+    uint64_t founding; /* the id of the bootstrap or recovery that began this history; 0 = unknown */
+    bool is_whole;    /* the log is known to have lost no entries */
+};
+
+/* Reads where the log in PARENT/nID ends. Returns false if it is missing, empty or damaged. */
+bool log_end_read(const char *parent, raft_id id, struct log_end *end);
+
+/* Compares two logs as a voter does (section 5.4.1 of the Raft paper). */
+bool log_end_is_newer(const struct log_end *end, const struct log_end *other);
+
+/* Returns whether two logs may belong to one history. Only then can they be compared. */
+bool log_end_is_related(const struct log_end *end, const struct log_end *other);
+
+/* Returns the id in a name such as "n2", or 0 for any other name. */
+raft_id backup_parse_node_name(const char *name);
+
+/* Runs raftnode --backup or --recover, which prints its own errors. Returns an exit code. */
+int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_output);
+
+/* -- the change of the directories (swap.c) -- */
+
+struct swap {
+    raft_id node;         /* gets the recovered log */
+    char log[PATH_MAX];   /* where to recover it */
+    char kept[PATH_MAX];  /* gets the present directories of the nodes */
+    uint32_t kept_number; /* follows RESTORE_KEPT */
+};
+
+/* Makes an empty staging directory, and chooses the paths. The caller holds the lock of `up`. An
+ * error is fatal. */
+void swap_prepare(const struct call *call, raft_id node, struct swap *swap);
+
+/* Deletes the staging directory, if there is one. */
+void swap_abandon(const struct call *call);
+
+/* Commits the restore of the stopped cluster, and moves the directories. An error is fatal. */
+void swap_commit(const struct call *call, const struct swap *swap);
+
+/* Completes a restore that was interrupted after its commit, if there is one, and says so. An error
+ * is fatal. */
+void swap_resume(const struct call *call);
+
+#endif

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * backup: copies the most up-to-date log of the cluster into a file.
+ *
+ * An acknowledged write is on the disks of a majority. So the most up-to-date log of any majority
+ * contains it, for the same reason that a new leader does (section 5.4.1 of the Raft paper). All
+ * disks are local, so this works without a leader, and also while the cluster is frozen or stopped.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cluster/backup/backup.h"
+
+static int run_backup(struct call *call);
+
+const struct command command_backup = {
+    .name = "backup",
+    .group = GROUP_CLUSTERS,
+    .summary = "save the cluster's data in a file",
+    .usage = "FILE",
+    .details = "Writes the data of the cluster to FILE (`-` for stdout), for `raftctl restore`.\n"
+               "The cluster may be stopped, or clients may keep writing. An existing FILE is\n"
+               "replaced only once the backup is complete.\n"
+               "\n"
+               "The backup contains every write that was acknowledged before the command began.\n"
+               "If too many nodes have lost their data to guarantee that, `backup` still writes\n"
+               "FILE, but says so and exits with 11.\n"
+               "\n"
+               "It requires built-in or embedded nodes. For a deployed cluster, see\n"
+               "`raftctl help hosts`.",
+    .completes = "files",
+    .flags = COMMAND_ANY_VERSION,
+    .args_min = 1,
+    .args_max = 1,
+    .run = run_backup,
+};
+
+struct survey {
+    struct log_end newest;      /* node 0 = no log could be read */
+    struct raft_target unusable; /* the members whose logs may lack what they have acknowledged */
+    uint32_t usable_voters;     /* counted only if there is a leader */
+    bool has_two_histories;     /* there is no leader to tell which of them is in use */
+};
+
+static raft_id find_leader(const struct call *call)
+{
+    return view_runs(call->view) ? call->view->leader : 0;
+}
+
+static void count_log(const struct call *call, const struct log_end *end, struct survey *survey)
+{
+    const struct raft_view_node *node =
+        view_runs(call->view) ? raft_view_find(call->view, end->node) : NULL;
+
+    /* A node that waits for its vote has a new directory, or an old copy. */
+    if (!end->is_whole || (node != NULL && raft_view_lacks_vote(node))) {
+        survey->unusable.ids[survey->unusable.count++] = end->node;
+    } else if (node != NULL && raft_view_is_voter(node)) {
+        survey->usable_voters++;
+    }
+}
+
+/* The leader's log is read last and wins a tie, because a node that has diverged never leads. */
+static void survey_logs(const struct call *call, const struct raft_spec *spec, struct survey *survey)
+{
+    struct log_end ends[RAFT_NODES_MAX];
+    uint32_t count = 0;
+    raft_id leader = find_leader(call);
+
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *node = &spec->nodes[i];
+        if (node->id == leader || node->member == RAFT_SPEC_GONE) {
+            continue;
+        }
+
+        if (log_end_read(call->paths.data, node->id, &ends[count])) {
+            count++;
+        } else {
+            survey->unusable.ids[survey->unusable.count++] = node->id;
+        }
+    }
+
+    bool has_leader_log = leader != 0 && log_end_read(call->paths.data, leader, &survey->newest);
+    if (has_leader_log) {
+        count_log(call, &survey->newest, survey);
+    } else if (leader != 0) {
+        survey->unusable.ids[survey->unusable.count++] = leader;
+    }
+
+    for (uint32_t i = 0; i < count; i++) {
+        /* A directory from before a restore can have a higher term, but has none of the writes. */
+        if (!log_end_is_related(&ends[i], &survey->newest)) {
+            survey->has_two_histories |= !has_leader_log;
+            survey->unusable.ids[survey->unusable.count++] = ends[i].node;
+            continue;
+        }
+
+        count_log(call, &ends[i], survey);
+        if (log_end_is_newer(&ends[i], &survey->newest)) {
+            survey->newest = ends[i];
+        }
+    }
+}
+
+/* Only a leader knows for certain who the voters are. Without one, every log is needed. */
+static bool has_all_writes(const struct call *call, const struct survey *survey)
+{
+    if (survey->unusable.count == 0) {
+        return true;
+    }
+
+    if (find_leader(call) == 0 || call->view->joint) {
+        return false;
+    }
+    return survey->usable_voters >= call->view->quorum;
+}
+
+static void print_backup(const struct call *call, const struct log_end *source, bool is_complete)
+{
+    const char *file = call->argv[0];
+    if (call->json) {
+        char node[16];
+        snprintf(node, sizeof node, "n%u", source->node);
+        struct raft_json *json = new_object("raftctl.backup/1", call->paths.name);
+        raft_json_add_string(json, "file", file);
+        raft_json_add_string(json, "node", node);
+        raft_json_add_bool(json, "complete", is_complete);
+        print_object(json);
+    } else if (!call->quiet && strcmp(file, "-") != 0) {
+        printf("backed up cluster %s from n%u to ", call->paths.name, source->node);
+        raft_text_print(stdout, file);
+        putchar('\n');
+    }
+}
+
+static int run_backup(struct call *call)
+{
+    static struct raft_spec spec; /* large */
+    bool is_stdout = strcmp(call->argv[0], "-") == 0;
+    if (is_stdout && call->json) {
+        fatal(call, EXIT_USAGE, "--json and the backup cannot share stdout; name a file");
+    }
+
+    backup_open_cluster(call, &spec);
+    swap_resume(call);
+
+    struct survey survey = {.usable_voters = 0};
+    survey_logs(call, &spec, &survey);
+    if (survey.newest.node == 0) {
+        fatal(call, EXIT_FALSE, "no node of cluster %s has a readable log with entries",
+              call->paths.name);
+    }
+
+    if (survey.has_two_histories) {
+        fatal(call, EXIT_REFUSED,
+              "the directories in %s contain different histories, such as those from before and "
+              "after a restore; move the outdated ones away",
+              call->paths.data);
+    }
+
+    char directory[PATH_MAX];
+    char file[PATH_MAX];
+    raft_paths_node_data(&call->paths, survey.newest.node, directory, sizeof directory);
+    raft_text_format(file, sizeof file, "%s", call->argv[0]);
+    char *argv[] = {"raftnode", "--data", directory, "--backup", file, NULL};
+    int code = backup_run_raftnode(call, argv, is_stdout);
+    if (code != EXIT_DONE) {
+        fatal(call, code, "no backup was written");
+    }
+
+    bool is_complete = has_all_writes(call, &survey);
+    print_backup(call, &survey.newest, is_complete);
+    if (!is_complete) {
+        return complain(call, EXIT_INCONCLUSIVE,
+                        "the backup may lack acknowledged writes, because the data of %s is "
+                        "missing, damaged or outdated",
+                        names_of(&survey.unusable).text);
+    }
+    return EXIT_DONE;
+}

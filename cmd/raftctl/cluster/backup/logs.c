@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+/* Inspects and copies the logs of the nodes, by running raftnode. */
+#include "cluster/backup/backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/node_program.h"
+
+enum { READ_TRIES = 5 }; /* A node may compact its log while raftnode opens it. */
+
+void backup_open_cluster(struct call *call, struct raft_spec *spec)
+{
+    char raftnode[PATH_MAX];
+    if (!call_exists(call)) {
+        must(call_open(call, true)); /* complains that there is no such cluster */
+    }
+
+    must(call_spec(call, spec));
+    if (raft_spec_is_connected(spec)) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s is remote, so its data is on other hosts (see raftctl help hosts)",
+              call->paths.name);
+    }
+
+    if (raft_spec_is_foreign(spec)) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s runs %s, which store their data in their own format; use their tools, or "
+              "stop the cluster and copy the directory that raftctl path prints",
+              call->paths.name, raft_kinds[raft_spec_kind(spec)].plural);
+    }
+
+    if (!find_installed("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
+        fatal(call, EXIT_FALSE,
+              "raftnode is not in the same directory as raftctl; reinstall raftctl");
+    }
+
+    must(call_open(call, true));
+}
+
+bool log_end_read(const char *parent, raft_id id, struct log_end *end)
+{
+    char raftnode[PATH_MAX];
+    char directory[PATH_MAX];
+    raft_text_format(directory, sizeof directory, "%s/n%u", parent, id);
+    if (!raft_paths_has_log(directory) || !find_installed("raftnode", raftnode, sizeof raftnode)) {
+        return false;
+    }
+
+    char line[256];
+    char *argv[] = {raftnode, "--dump", directory, "--position", NULL};
+    int code = RAFT_SHM_EXIT_TEMPORARY;
+    for (int i = 0; i < READ_TRIES && code == RAFT_SHM_EXIT_TEMPORARY; i++) {
+        code = run_for_line(argv, line, sizeof line);
+    }
+
+    char message[160];
+    struct raft_json *json = NULL;
+    if (code != 0 || raft_json_parse(line, strlen(line), &json, message, sizeof message) != RAFT_OK) {
+        return false;
+    }
+
+    *end = (struct log_end){.node = id,
+                            .index = (raft_index)raft_json_integer(json, "index", 0),
+                            .term = (raft_term)raft_json_integer(json, "term", 0),
+                            .founding = strtoull(raft_json_string(json, "founding", ""), NULL, 16),
+                            .is_whole = raft_json_bool(json, "whole", false)};
+    raft_json_free(&json);
+    return end->index != 0;
+}
+
+bool log_end_is_newer(const struct log_end *end, const struct log_end *other)
+{
+    if (end->term != other->term) {
+        return end->term > other->term;
+    }
+    return end->index > other->index;
+}
+
+bool log_end_is_related(const struct log_end *end, const struct log_end *other)
+{
+    return end->founding == 0 || other->founding == 0 || end->founding == other->founding;
+}
+
+raft_id backup_parse_node_name(const char *name)
+{
+    uint64_t id = 0;
+    bool is_node = name[0] == 'n' && name[1] != '0' && raft_text_number(name + 1, &id);
+    return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
+}
+
+/* The child dies with this process, so that it cannot write into the files of the next attempt. */
+static _Noreturn void become_raftnode(char *const *argv, pid_t parent, bool keeps_output)
+{
+    char raftnode[PATH_MAX];
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
+        _exit(EXIT_FALSE);
+    }
+
+    if (!keeps_output && dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO) < 0) {
+        perror("raftctl: /dev/null");
+        _exit(EXIT_FALSE);
+    }
+
+    if (find_installed("raftnode", raftnode, sizeof raftnode)) {
+        execv(raftnode, argv);
+    }
+    perror("raftctl: cannot run raftnode");
+    _exit(EXIT_FALSE);
+}
+
+int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_output)
+{
+    pid_t parent = getpid();
+    pid_t pid = fork();
+    if (pid == 0) {
+        become_raftnode(argv, parent, keeps_output);
+    }
+
+    int status = 0;
+    if (pid < 0 || waitpid(pid, &status, 0) != pid) {
+        return complain(call, EXIT_FALSE, "cannot run raftnode: %s", strerror(errno));
+    }
+
+    if (!WIFEXITED(status)) {
+        return complain(call, EXIT_FALSE, "raftnode was killed by signal %d", WTERMSIG(status));
+    }
+
+    switch (WEXITSTATUS(status)) {
+    case 0:
+        return EXIT_DONE;
+    case RAFT_SHM_EXIT_CONFIG:
+        return EXIT_USAGE;
+    case RAFT_SHM_EXIT_CORRUPT:
+        return EXIT_REFUSED;
+    default:
+        return EXIT_FALSE;
+    }
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MIT */
+/* Replaces the nodes' directories with a recovered log, in steps that survive a crash (backup.h).
+ *
+ * The staging directory contains that log, under the name of its node, and the file `kept` with the
+ * number of the directory for the previous data. The log moves out last. So as long as it is there,
+ * every node directory of the cluster is a previous one. */
+#include "cluster/backup/backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cluster/remove.h"
+#include "spec/running.h"
+
+struct path {
+    char text[PATH_MAX];
+};
+
+static struct path join(const char *directory, const char *name)
+{
+    struct path path;
+    raft_text_format(path.text, sizeof path.text, "%s/%s", directory, name);
+    return path;
+}
+
+static void format_kept(const struct call *call, uint64_t number, char path[PATH_MAX])
+{
+    raft_text_format(path, PATH_MAX, "%s/" RESTORE_KEPT "%llu", call->paths.data,
+                     (unsigned long long)number);
+}
+
+static bool sync_directory(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_synced = fd >= 0 && fsync(fd) == 0;
+    raft_file_close(&fd);
+    return is_synced;
+}
+
+/* Lists the directories of nodes, also of those that were removed from the cluster. */
+static const char *next_node_directory(DIR **directory)
+{
+    const char *name = raft_file_next(directory);
+    while (name != NULL && backup_parse_node_name(name) == 0) {
+        name = raft_file_next(directory);
+    }
+    return name;
+}
+
+/* Refuses a directory that cannot be renamed, while the cluster is still untouched. */
+static void refuse_mount_points(const struct call *call)
+{
+    struct stat parent;
+    struct stat node;
+    DIR *directory = opendir(call->paths.data);
+    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
+        if (fstat(dirfd(directory), &parent) == 0 &&
+            fstatat(dirfd(directory), name, &node, AT_SYMLINK_NOFOLLOW) == 0 &&
+            node.st_dev != parent.st_dev) {
+            fatal(call, EXIT_REFUSED,
+                  "%s/%s is a mount point, so it cannot be moved aside; unmount it first",
+                  call->paths.data, name);
+        }
+    }
+}
+
+/* Returns a number above all that are in use, so that the numbers show the order of the restores. */
+static uint32_t find_next_number(const struct call *call)
+{
+    uint32_t next = 1;
+    DIR *directory = opendir(call->paths.data);
+    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+        uint64_t number = 0;
+        if (strncmp(name, RESTORE_KEPT, strlen(RESTORE_KEPT)) == 0 &&
+            raft_text_number(name + strlen(RESTORE_KEPT), &number) && number >= next &&
+            number < UINT32_MAX) {
+            next = (uint32_t)number + 1;
+        }
+    }
+    return next;
+}
+
+void swap_prepare(const struct call *call, raft_id node, struct swap *swap)
+{
+    const struct path staged = join(call->paths.data, RESTORE_STAGED);
+    refuse_mount_points(call);
+    swap_abandon(call);
+
+    swap->node = node;
+    swap->kept_number = find_next_number(call);
+    format_kept(call, swap->kept_number, swap->kept);
+    raft_text_format(swap->log, sizeof swap->log, "%s/n%u", staged.text, node);
+
+    char number[16];
+    snprintf(number, sizeof number, "%u", swap->kept_number);
+    const struct raft_span content = {number, strlen(number)};
+    if (mkdir(staged.text, 0700) != 0 ||
+        !raft_file_replace(join(staged.text, "kept").text, content, RAFT_FILE_DURABLE)) {
+        fatal(call, exit_of_errno(errno), "cannot write in %s: %s", staged.text, strerror(errno));
+    }
+}
+
+void swap_abandon(const struct call *call)
+{
+    must(remove_directory(call, join(call->paths.data, RESTORE_STAGED).text));
+}
+
+static _Noreturn void fail_to_move(const struct call *call, const char *verb, const char *path)
+{
+    fatal(call, exit_of_errno(errno),
+          "cannot %s %s: %s; no data is lost, so fix the cause and complete the restore with: "
+          "raftctl -c %s up",
+          verb, path, strerror(errno), call->paths.name);
+}
+
+/* A node that has never run would get its start state, although it must start empty. */
+static void forget_new_nodes(const struct call *call)
+{
+    static struct raft_spec spec; /* large */
+    must(call_spec(call, &spec));
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        char marker[PATH_MAX];
+        raft_paths_node_new(&call->paths, spec.nodes[i].id, marker, sizeof marker);
+        if (unlink(marker) != 0 && errno != ENOENT) {
+            fail_to_move(call, "delete", marker);
+        }
+    }
+}
+
+static void move_previous_data(const struct call *call, const char *kept)
+{
+    const char *data = call->paths.data;
+    if ((mkdir(kept, 0700) != 0 && errno != EEXIST) || !sync_directory(data)) {
+        fail_to_move(call, "create", kept);
+    }
+
+    DIR *directory = opendir(data);
+    if (directory == NULL) {
+        fail_to_move(call, "read", data);
+    }
+
+    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
+        if (rename(join(data, name).text, join(kept, name).text) != 0) {
+            fail_to_move(call, "move", join(data, name).text);
+        }
+    }
+
+    forget_new_nodes(call);
+    if (!sync_directory(kept) || !sync_directory(data)) {
+        fail_to_move(call, "sync", kept);
+    }
+}
+
+/* Returns false if the recovered log has already moved out. */
+static bool find_recovered_log(const char *committed, char name[NAME_MAX + 1])
+{
+    DIR *directory = opendir(committed);
+    name[0] = 0;
+    for (const char *found; (found = next_node_directory(&directory)) != NULL;) {
+        snprintf(name, NAME_MAX + 1, "%s", found);
+    }
+    return name[0] != 0;
+}
+
+/* Performs what is left of a committed restore. `kept` gets the directory of the previous data, or
+ * "" if nothing was left to move. */
+static void complete(const struct call *call, char kept[PATH_MAX])
+{
+    const char *data = call->paths.data;
+    const struct path committed = join(data, RESTORE_COMMITTED);
+    char name[NAME_MAX + 1];
+    kept[0] = 0;
+
+    if (find_recovered_log(committed.text, name)) {
+        const struct path record = join(committed.text, "kept");
+        char text[16];
+        uint64_t number = 0;
+        if (raft_file_read(record.text, text, sizeof text) == 0 || !raft_text_number(text, &number)) {
+            fail_to_move(call, "read", record.text);
+        }
+
+        format_kept(call, number, kept);
+        move_previous_data(call, kept);
+        if (rename(join(committed.text, name).text, join(data, name).text) != 0) {
+            fail_to_move(call, "move", join(committed.text, name).text);
+        }
+
+        if (!sync_directory(data) || !sync_directory(committed.text)) {
+            fail_to_move(call, "sync", data);
+        }
+    }
+
+    /* Unlike a recursive removal, this cannot delete a log that was overlooked. */
+    (void)unlink(join(committed.text, "kept").text); /* rmdir() fails if it stays. */
+    if (rmdir(committed.text) != 0 && errno != ENOENT) {
+        fail_to_move(call, "delete", committed.text);
+    }
+}
+
+/* Keeps the cluster from starting until the result is closed. */
+static int exclude_processes(const struct call *call)
+{
+    char message[PATH_MAX + 64] = "";
+    int lock = -1;
+    if (raft_running_exclude(&call->paths, &lock, message, sizeof message) != RAFT_OK) {
+        fatal(call, EXIT_REFUSED,
+              "cannot replace the data of cluster %s: %s; stop it with raftctl -c %s down, and try "
+              "again",
+              call->paths.name, message, call->paths.name);
+    }
+    return lock;
+}
+
+void swap_commit(const struct call *call, const struct swap *swap)
+{
+    const char *data = call->paths.data;
+    int lock = exclude_processes(call);
+
+    if (rename(join(data, RESTORE_STAGED).text, join(data, RESTORE_COMMITTED).text) != 0) {
+        fatal(call, exit_of_errno(errno),
+              "cannot move %s: %s; the data is unchanged, so start it with: raftctl -c %s up",
+              swap->log, strerror(errno), call->paths.name);
+    }
+
+    if (!sync_directory(data)) {
+        fail_to_move(call, "sync", data);
+    }
+
+    char kept[PATH_MAX];
+    complete(call, kept);
+    raft_file_close(&lock);
+}
+
+void swap_resume(const struct call *call)
+{
+    if (access(join(call->paths.data, RESTORE_COMMITTED).text, F_OK) != 0) {
+        return;
+    }
+
+    char kept[PATH_MAX];
+    int lock = exclude_processes(call);
+    complete(call, kept);
+    raft_file_close(&lock);
+
+    if (kept[0] != 0) {
+        call_warn(call, "completed the interrupted restore of cluster %s; its previous data is in %s",
+                  call->paths.name, kept);
+    }
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT */
+/* Relates the working directory to the cluster of a project (project.h). Two files in a cluster's
+ * data directory record its creation: `created-in` has the working directory, and `created-from`
+ * the cluster file. Clusters of earlier versions have only `origin` (cluster_file.c). */
+#include "cluster/project.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cluster/backup/backup.h"
+#include "cluster/cluster_file.h"
+#include "cluster/clusters.h"
+
+static void write_record(const struct call *call, const char *name, const char *path)
+{
+    char record[PATH_MAX + 16];
+    char real[PATH_MAX];
+    snprintf(record, sizeof record, "%s/%s", call->paths.data, name);
+
+    /* A pipe has no path, and neither has a working directory that was deleted. */
+    if (realpath(path, real) == NULL) {
+        return;
+    }
+
+    if (!raft_file_replace(record, (struct raft_span){real, strlen(real)}, 0)) {
+        call_warn(call, "cannot write %s: %s", record, strerror(errno));
+    }
+}
+
+static bool read_record(const struct raft_paths *paths, const char *name, char path[PATH_MAX])
+{
+    char record[PATH_MAX + 16];
+    snprintf(record, sizeof record, "%s/%s", paths->data, name);
+    return raft_file_read(record, path, PATH_MAX) > 0;
+}
+
+void project_record_creation(const struct call *call, const char *file)
+{
+    write_record(call, "created-in", ".");
+    if (file != NULL) {
+        write_record(call, "created-from", file);
+    }
+}
+
+/* Finds the cluster file in a directory, whose path has no trailing slash. */
+static bool find_file_in(const char *directory, char file[PATH_MAX])
+{
+    for (const char *const *name = cluster_file_names; *name != NULL; name++) {
+        raft_text_format(file, PATH_MAX, "%s/%s", directory, *name);
+        if (access(file, F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_file_above(char file[PATH_MAX])
+{
+    char directory[PATH_MAX];
+    if (getcwd(directory, sizeof directory) == NULL || find_file_in(directory, file)) {
+        return false;
+    }
+
+    for (char *slash; (slash = strrchr(directory, '/')) != NULL;) {
+        *slash = 0;
+        if (find_file_in(directory, file)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool was_created_from(const struct raft_paths *paths, const char *file)
+{
+    char path[PATH_MAX];
+    bool is_recorded = read_record(paths, "created-from", path) || read_record(paths, "origin", path);
+    return is_recorded && raft_file_is_same(path, file);
+}
+
+/* A file that is being edited may be invalid. Its cluster must stay protected in that case too. */
+static bool may_name(const char *file, const char *cluster)
+{
+    static struct raft_spec_file content; /* large */
+    char message[256];
+    if (raft_spec_load_hosts(file, &content, message, sizeof message) != RAFT_OK) {
+        raft_spec_file_finish(&content);
+        return true;
+    }
+
+    bool is_named = (content.given & RAFT_SPEC_GIVEN_NAME) != 0;
+    bool is_same = is_named && strcmp(content.spec.name, cluster) == 0;
+    raft_spec_file_finish(&content);
+    return is_same;
+}
+
+/* Begins with the clusters, so that a file is read only if this user has created a cluster from it.
+ * A parent directory such as /tmp may contain the files of other users. */
+static bool find_project(const struct call *call, struct project *project)
+{
+    static struct call other; /* large */
+    struct clusters clusters;
+    if (options_given(&call->options, "cluster") || !find_file_above(project->file)) {
+        return false;
+    }
+
+    /* The command itself reports a directory that it cannot read. */
+    if (access(call->paths.datas, R_OK | X_OK) != 0) {
+        return false;
+    }
+
+    bool is_found = false;
+    must(clusters_list(call, &clusters));
+    for (uint32_t i = 0; i < clusters.count && !is_found; i++) {
+        must(clusters_call(call, clusters.names[i], &other));
+        memcpy(project->cluster, other.paths.name, sizeof project->cluster);
+        is_found = was_created_from(&other.paths, project->file) &&
+                   may_name(project->file, project->cluster);
+    }
+
+    clusters_free(&clusters);
+    return is_found;
+}
+
+bool project_find_other(const struct call *call, struct project *project)
+{
+    return find_project(call, project) && strcmp(project->cluster, call->paths.name) != 0;
+}
+
+static void warn_of(const struct call *call, const struct project *project)
+{
+    call_warn(call, "using cluster %s, not cluster %s of %s; choose one with -c NAME",
+              call->paths.name, project->cluster, project->file);
+}
+
+void project_warn(const struct call *call)
+{
+    struct project project;
+    if (project_find_other(call, &project)) {
+        warn_of(call, &project);
+    }
+}
+
+/* Returns whether the command works on other clusters than that of the call, or may name its
+ * cluster only after it has read a file. */
+static bool chooses_for_itself(const struct call *call)
+{
+    const struct command *command = call->command;
+    if (command == &command_down) {
+        return options_given(&call->options, "all");
+    }
+
+    if (command == &command_export || command == &command_failover) {
+        return options_given(&call->options, "file");
+    }
+
+    return command == &command_up || command == &command_connect || command == &command_run;
+}
+
+static bool destroys_data(const struct call *call)
+{
+    if (call->command == &command_down) {
+        return options_given(&call->options, "wipe");
+    }
+    return call->command == &command_restore;
+}
+
+void project_choose(struct call *call)
+{
+    struct project project;
+    if (chooses_for_itself(call) || !project_find_other(call, &project)) {
+        return;
+    }
+
+    if (call_exists(call) || destroys_data(call)) {
+        warn_of(call, &project);
+        return;
+    }
+
+    must(call_choose(call, project.cluster));
+
+    /* A script's commands must not print it, because `let` and `expect` read their stderr. */
+    if (!call->quiet && getenv("RAFTCTL_IN_RUN") == NULL) {
+        (void)complain(call, EXIT_DONE, "using cluster %s of %s", project.cluster, project.file);
+    }
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+    size_t bytes = strlen(directory);
+    return strncmp(path, directory, bytes) == 0 && (path[bytes] == 0 || path[bytes] == '/');
+}
+
+/* Returns whether the cluster was created in the working directory, or in one of its parents below
+ * the project's directory. */
+static bool was_created_here(const struct call *call, const struct project *project)
+{
+    char here[PATH_MAX];
+    char there[PATH_MAX];
+    if (getcwd(here, sizeof here) == NULL || !read_record(&call->paths, "created-in", there)) {
+        return false;
+    }
+
+    size_t project_bytes = (size_t)(strrchr(project->file, '/') - project->file);
+    return is_within(here, there) && strlen(there) > project_bytes;
+}
+
+void project_protect(const struct call *call, const char *verb)
+{
+    struct project project;
+    if (project_find_other(call, &project) && !was_created_here(call, &project)) {
+        fatal(call, EXIT_REFUSED,
+              "this would %s the data of cluster %s, but this directory belongs to the project of "
+              "cluster %s; name the cluster with -c %s or -c %s",
+              verb, call->paths.name, project.cluster, project.cluster, call->paths.name);
+    }
+}

@@ -1,0 +1,91 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# raftctl backup. The witness is raftnode --dump, which prints the entries of the file.
+# bats file_tags=launcher
+load ../cli.bash
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+
+teardown() {
+  touch stop
+  [[ -z ${WRITER-} ]] || wait "$WRITER"
+  cluster_down
+}
+
+dump() { "${RAFTCTL_BIN%/*}/raftnode" --dump "$1" 2> /dev/null; }
+
+write_on() {
+  local number=0
+  while [[ ! -e stop ]]; do
+    number=$((number + 1))
+    if raftctl put "key$number" value > /dev/null 2>&1; then echo "put key$number value" >> acknowledged; fi
+  done
+}
+
+@test "a backup has every write that was acknowledged before it began, while a client writes" {
+  cluster_up 3
+  write_on 3>&- &
+  WRITER=$!
+  until [[ -s acknowledged ]]; do poll_pause; done
+
+  for _ in 1 2 3; do
+    cp acknowledged before
+    run -0 raftctl backup file --json
+    assert_equal "$(json '["complete"]' <<< "$output")" True
+    assert_equal "$(dump file | grep -oFf before | sort -u)" "$(sort before)"
+  done
+}
+
+@test "backup takes the most up-to-date log of a stopped cluster, and says if a newer one may be gone" {
+  cluster_up 3
+  raftctl stop n1
+  must_put colour green
+  raftctl down
+
+  raftctl backup - > file
+  run -0 dump file
+  assert_output --partial "put colour green"
+
+  rm -r "$(raftctl path)"/n[23]
+  run -11 raftctl -q backup file
+  assert_output --partial "may lack acknowledged writes, because the data of n2, n3 is"
+  run -0 dump file
+  refute_output --partial "put colour green"
+}
+
+@test "a leader with a majority guarantees a backup, although a node has lost its data" {
+  cluster_up 3 --timing wan
+  follower=$(followers | head -n 1)
+  wait_for converged
+  raftctl stop "$follower"
+  rm -r "$(raftctl path)/${follower:?}"
+  must_put colour green
+
+  raftctl backup file
+  run -0 dump file
+  assert_output --partial "put colour green"
+}
+
+@test "backup does not mistake a directory from before a restore for the newest" {
+  cluster_up 3 --timing wan
+  raftctl backup file
+  kept=$(raftctl -q restore file --yes)
+  raftctl down
+  rm -r "$(raftctl path)/n3"
+  cp -a "$kept/n3" "$(raftctl path)"
+
+  run -5 raftctl backup other
+  assert_output --partial "different histories"
+  assert [ ! -e other ]
+}
+
+@test "backup and restore refuse stdio nodes, also while they are stopped" {
+  cluster_up 1 -- python3 "$CHECKOUT/clusters/own/raft.py"
+  touch file
+  run -2 raftctl backup file
+  assert_output --partial "stdio nodes"
+
+  raftctl down
+  run -2 raftctl restore file --yes
+  assert_output --partial "stdio nodes"
+}
