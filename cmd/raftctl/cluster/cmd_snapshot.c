@@ -21,7 +21,7 @@ const struct command command_snapshot = {
     .summary = "take a snapshot now",
     .usage = "NODE",
     .details = "Makes NODE take a snapshot and compact its log. The exit code is 1 if the\n"
-               "snapshot could not be stored. To back up a node, see `raftctl help hosts`.",
+               "snapshot could not be stored. To save the data in a file, use `raftctl backup`.",
     .options = snapshot_options,
     .completes = "nodes",
     .flags = COMMAND_OWN_NODES,

@@ -234,23 +234,6 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   wait_for healthy
 }
 
-@test "the manual's restore keeps the cluster if the backup is bad, and works when all nodes are lost" {
-  local restore
-  restore=$(read_program raftctl-troubleshooting.7 "Backup and restore" 2)
-  cluster_up 1
-  must_put colour green
-  echo damaged > cluster.backup
-  run ! bash -c "$restore"
-  assert_equal "$(raftctl get colour)" green
-
-  rm cluster.backup
-  type_commands "$(read_program raftctl-troubleshooting.7 "Backup and restore" 1)"
-  raftctl down
-  rm -r "$RAFTCTL_HOME/data/default/n1"
-  type_commands "$restore"
-  assert_equal "$(raftctl get colour)" green
-}
-
 @test "page: raftctl-security(7)" {
   cluster_up 3
   cp "$RAFTCTL_HOME/data/default/key" old

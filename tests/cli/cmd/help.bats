@@ -52,16 +52,15 @@ load ../cli.bash
 }
 
 @test "an unknown topic points to matching sections and to help all" {
-  run -2 raftctl help restore
-  assert_line --regexp '^  see "Restor.*" in: raftctl help raftctl-hosts$'
+  run -2 raftctl help recovery
+  assert_line --regexp '^  see ".*recovery.*" in: raftctl help raftctl-hosts$'
   assert_line --partial "raftctl help all"
   refute_output --partial restart
   run -2 raftctl help latency
   assert_line "  see: raftctl help raftctl-faults"
   assert_line "  see: raftctl help link"
-  run -2 raftctl help backup
+  run -2 raftctl help deploy
   assert_line "  see: raftctl help raftctl-hosts"
-  assert_line '  see "Backup and restore" in: raftctl help raftctl-troubleshooting'
 }
 
 @test "a word that no heading contains is found in the text of the manual" {

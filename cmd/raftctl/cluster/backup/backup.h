@@ -38,7 +38,8 @@ struct log_end {
 /* Reads where the log in PARENT/nID ends. Returns false if it is missing, empty or damaged. */
 bool log_end_read(const char *parent, raft_id id, struct log_end *end);
 
-/* Compares two logs as a voter does (section 5.4.1 of the Raft paper). */
+/* Compares two logs as a voter does (section 5.4.1 of the Raft paper). If they end with the same
+ * entry, a whole log counts as newer. */
 bool log_end_is_newer(const struct log_end *end, const struct log_end *other);
 
 /* Returns whether two logs may belong to one history. Only then can they be compared. */

@@ -80,7 +80,10 @@ bool log_end_is_newer(const struct log_end *end, const struct log_end *other)
     if (end->term != other->term) {
         return end->term > other->term;
     }
-    return end->index > other->index;
+    if (end->index != other->index) {
+        return end->index > other->index;
+    }
+    return end->is_whole && !other->is_whole;
 }
 
 bool log_end_is_related(const struct log_end *end, const struct log_end *other)
