@@ -76,7 +76,8 @@ static bool find_file_above(char file[PATH_MAX])
 static bool was_created_from(const struct raft_paths *paths, const char *file)
 {
     char path[PATH_MAX];
-    bool is_recorded = read_record(paths, "created-from", path) || read_record(paths, "origin", path);
+    bool is_recorded =
+        read_record(paths, "created-from", path) || read_record(paths, "origin", path);
     return is_recorded && raft_file_is_same(path, file);
 }
 

@@ -31,8 +31,9 @@ struct log_end {
     raft_id node;
     raft_index index; /* of the last entry */
     raft_term term;   /* likewise */
-    uint64_t founding; /* the id of the bootstrap or recovery that began this history; 0 = unknown */
-    bool is_whole;    /* the log is known to have lost no entries */
+    uint64_t
+        founding;  /* the id of the bootstrap or recovery that began this history; 0 = unknown */
+    bool is_whole; /* the log is known to have lost no entries */
 };
 
 /* Reads where the log in PARENT/nID ends. Returns false if it is missing, empty or damaged. */

@@ -36,10 +36,10 @@ const struct command command_backup = {
 };
 
 struct survey {
-    struct log_end newest;      /* node 0 = no log could be read */
+    struct log_end newest;       /* node 0 = no log could be read */
     struct raft_target unusable; /* the members whose logs may lack what they have acknowledged */
-    uint32_t usable_voters;     /* counted only if there is a leader */
-    bool has_two_histories;     /* there is no leader to tell which of them is in use */
+    uint32_t usable_voters;      /* counted only if there is a leader */
+    bool has_two_histories;      /* there is no leader to tell which of them is in use */
 };
 
 static raft_id find_leader(const struct call *call)
@@ -61,7 +61,8 @@ static void count_log(const struct call *call, const struct log_end *end, struct
 }
 
 /* The leader's log is read last and wins a tie, because a node that has diverged never leads. */
-static void survey_logs(const struct call *call, const struct raft_spec *spec, struct survey *survey)
+static void survey_logs(const struct call *call, const struct raft_spec *spec,
+                        struct survey *survey)
 {
     struct log_end ends[RAFT_NODES_MAX];
     uint32_t count = 0;

@@ -189,7 +189,8 @@ static int await_members(struct call *call, const struct raft_spec *spec)
     int code = call_open(call, false);
     while (code == EXIT_DONE && !has_voters(call->view, voters)) {
         char condition[48];
-        snprintf(condition, sizeof condition, "commit>%llu", (unsigned long long)call->view->commit);
+        snprintf(condition, sizeof condition, "commit>%llu",
+                 (unsigned long long)call->view->commit);
         waiting.timeout_ms = (uint64_t)raft_clock_left_ms(deadline);
         code = waiting_for(call, &waiting, condition);
     }

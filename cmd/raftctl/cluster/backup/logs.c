@@ -62,7 +62,8 @@ bool log_end_read(const char *parent, raft_id id, struct log_end *end)
 
     char message[160];
     struct raft_json *json = NULL;
-    if (code != 0 || raft_json_parse(line, strlen(line), &json, message, sizeof message) != RAFT_OK) {
+    if (code != 0 ||
+        raft_json_parse(line, strlen(line), &json, message, sizeof message) != RAFT_OK) {
         return false;
     }
 

@@ -68,7 +68,8 @@ static void refuse_mount_points(const struct call *call)
     }
 }
 
-/* Returns a number above all that are in use, so that the numbers show the order of the restores. */
+/* Returns a number above all that are in use, so that the numbers show the order of the restores.
+ */
 static uint32_t find_next_number(const struct call *call)
 {
     uint32_t next = 1;
@@ -179,7 +180,8 @@ static void complete(const struct call *call, char kept[PATH_MAX])
         const struct path record = join(committed.text, "kept");
         char text[16];
         uint64_t number = 0;
-        if (raft_file_read(record.text, text, sizeof text) == 0 || !raft_text_number(text, &number)) {
+        if (raft_file_read(record.text, text, sizeof text) == 0 ||
+            !raft_text_number(text, &number)) {
             fail_to_move(call, "read", record.text);
         }
 
@@ -247,7 +249,8 @@ void swap_resume(const struct call *call)
     raft_file_close(&lock);
 
     if (kept[0] != 0) {
-        call_warn(call, "completed the interrupted restore of cluster %s; its previous data is in %s",
+        call_warn(call,
+                  "completed the interrupted restore of cluster %s; its previous data is in %s",
                   call->paths.name, kept);
     }
 }
