@@ -392,3 +392,21 @@ pid_t raft_spawn_worker(int *fd)
     }
     return pid;
 }
+
+pid_t raft_spawn_attached(const char *program, char *const *argv, int output)
+{
+    int unused = -1;
+    pid_t pid = raft_spawn_worker(&unused);
+    if (pid == 0) {
+        if (dup2(output, STDOUT_FILENO) >= 0) {
+            execv(program, argv);
+        }
+        perror(program);
+        _exit(1);
+    }
+
+    if (pid > 0) {
+        (void)close(unused);
+    }
+    return pid;
+}

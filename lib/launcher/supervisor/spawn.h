@@ -61,6 +61,10 @@ enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_
  * does. *fd is an end of a pipe: the child writes, the parent reads. */
 pid_t raft_spawn_worker(int *fd);
 
+/* Starts a program with our stdin and stderr, and with `output` as its stdout. It is killed when
+ * the calling thread ends. Returns its pid, or -1 with errno. */
+pid_t raft_spawn_attached(const char *program, char *const *argv, int output);
+
 /* What a command tells the raftctl that started it, beside its output and its exit code. */
 struct raft_spawn_result {
     uint64_t seq; /* the last event number that the command has printed */

@@ -33,7 +33,6 @@ up_with_backup() {
 @test "restore stops nothing for a bad file, another cluster's data, or without confirmation" {
   up_with_backup 1
   pid=$(node_pid n1)
-  files=$(ls "$DATA")
   raftctl up 1 -d -c other
   raftctl -c other backup foreign
   raftctl -c other down --wipe --yes
@@ -48,7 +47,7 @@ up_with_backup() {
   assert_output --partial "Pass --yes"
 
   assert_equal "$(node_pid n1) $(raftctl get colour)" "$pid blue"
-  assert_equal "$(ls "$DATA" | grep restor)" "$(grep restor <<< "$files")"
+  assert_equal "$(find "$DATA" -name '*restor*')" ""
 }
 
 @test "restore asks on a terminal" {
@@ -85,7 +84,7 @@ up_with_backup() {
 
 @test "restore keeps the owner of the cluster" {
   cluster_home
-  sleep 600 3>&- &
+  tail -f /dev/null 3>&- &
   owner=$!
   raftctl up 1 -d --owner $owner
   raftctl backup file

@@ -4,14 +4,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "common/node_program.h"
+#include "supervisor/spawn.h"
 
 enum { READ_TRIES = 5 }; /* A node may compact its log while raftnode opens it. */
 
@@ -99,33 +99,17 @@ raft_id backup_parse_node_name(const char *name)
     return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
-/* The child dies with this process, so that it cannot write into the files of the next attempt. */
-static _Noreturn void become_raftnode(char *const *argv, pid_t parent, bool keeps_output)
-{
-    char raftnode[PATH_MAX];
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
-        _exit(EXIT_FALSE);
-    }
-
-    if (!keeps_output && dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO) < 0) {
-        perror("raftctl: /dev/null");
-        _exit(EXIT_FALSE);
-    }
-
-    if (find_installed("raftnode", raftnode, sizeof raftnode)) {
-        execv(raftnode, argv);
-    }
-    perror("raftctl: cannot run raftnode");
-    _exit(EXIT_FALSE);
-}
-
 int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_output)
 {
-    pid_t parent = getpid();
-    pid_t pid = fork();
-    if (pid == 0) {
-        become_raftnode(argv, parent, keeps_output);
+    char raftnode[PATH_MAX];
+    int discard = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    pid_t pid = -1;
+
+    /* raftnode dies with this process, so it cannot write into the files of the next attempt. */
+    if (discard >= 0 && find_installed("raftnode", raftnode, sizeof raftnode)) {
+        pid = raft_spawn_attached(raftnode, argv, keeps_output ? STDOUT_FILENO : discard);
     }
+    raft_file_close(&discard);
 
     int status = 0;
     if (pid < 0 || waitpid(pid, &status, 0) != pid) {
