@@ -9,10 +9,10 @@
 
 const struct command *const commands[] = {
     &command_up,        &command_down,       &command_ls,          &command_use,
-    &command_path,      &command_config,     &command_export,      &command_backup,
-    &command_restore,   &command_connect,    &command_start,       &command_stop,
-    &command_restart,   &command_member,     &command_transfer,    &command_campaign,
-    &command_snapshot,  &command_kill,       &command_pause,       &command_resume,
+    &command_path,      &command_config,     &command_export,      &command_connect,
+    &command_start,     &command_stop,       &command_restart,     &command_member,
+    &command_transfer,  &command_campaign,   &command_snapshot,    &command_backup,
+    &command_restore,   &command_kill,       &command_pause,       &command_resume,
     &command_partition, &command_link,       &command_disk,        &command_clock,
     &command_heal,      &command_faults,     &command_chaos,       &command_freeze,
     &command_thaw,      &command_step,       &command_held,        &command_break,
