@@ -256,7 +256,7 @@ static int run_restore(struct call *call)
     call_close(call);
     must(call_open(call, true));
     if (view_runs(call->view) && call->shm != NULL) {
-        up.owner = raft_owner_read(call->shm);
+        up.owner = raft_note_owner_read(call->shm);
     }
     if (view_runs(call->view) || call->shm != NULL) {
         must(down_end_processes(call, GRACE_MS));
