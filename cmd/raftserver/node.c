@@ -7,7 +7,8 @@
  *     relay    carries its traffic and makes its socket calls; server.relay may be NULL too
  *     probes   ask it for its state, which becomes the status of the node
  *     wire     decodes the messages of etcd, if the recipe says so; they add to the status
- *     traffic  reads the messages of a server without probes; they become the status
+ *     traffic  checks the messages of any other server; they become the status unless probes
+ *              show the state of Raft
  *
  * A frozen program still runs, but its clock stands still. When the user lets one input pass (a
  * "step"), the node waits until the program has processed it.
@@ -352,6 +353,7 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
 
     if (probes.recipe.reads_traffic) {
         traffic_status(status);
+        probes_add_applied(status);
         return;
     }
 

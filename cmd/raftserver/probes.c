@@ -16,8 +16,10 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/notes.h"
+#include "traffic_note.h"
 #include "wire.h"
 
 enum { WIRE_MS = 1000 };   /* the pause of a probe while messages show the state */
@@ -93,6 +95,33 @@ void probes_status(struct raft_node_status *status)
     }
 }
 
+void probes_add_applied(struct raft_node_status *status)
+{
+    raft_index applied = 0;
+    if (raft_probe_read_applied(reading, &applied)) {
+        status->applied = applied;
+        status->unknown &= ~(uint32_t)RAFT_KNOWN_APPLIED;
+    }
+}
+
+/* The traffic reports all other changes. This makes the server publish the whole status. */
+static void tell_applied(void)
+{
+    struct raft_node_status now = {.unknown = RAFT_KNOWN_ALL};
+    probes_add_applied(&now);
+    if (now.applied == poller.told.applied && now.unknown == poller.told.unknown) {
+        return;
+    }
+    poller.told = now;
+
+    raft_node_status(&adapter.common.base, &now);
+    for (struct raft_node_observer *o = adapter.common.base.observers; o != NULL; o = o->next) {
+        if (o->commit != NULL) {
+            o->commit(o->context, now.core.commit, now.applied);
+        }
+    }
+}
+
 /* Keeps what shows that the node leads this term, in case another node leads it too. */
 static void note_leadership(raft_term term)
 {
@@ -107,7 +136,12 @@ static void note_leadership(raft_term term)
 static void tell_observers(void)
 {
     bool has_started = adapter.common.base.observers != NULL;
-    if (!has_started || probes.recipe.reads_traffic) {
+    if (!has_started) {
+        return;
+    }
+
+    if (probes.recipe.reads_traffic) {
+        tell_applied();
         return;
     }
 
@@ -389,6 +423,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
     raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
     update_cause(&inputs[index], answer, why_wrong);
+    replicas_compare();
 
     /* A new failure and a rare answer are published at once. */
     if (is_new_failure || run->due_ms >= now + WIRE_MS) {
@@ -439,10 +474,8 @@ void probes_poll(void)
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
-void probes_note_unchecked(void)
+void probes_add_unchecked(struct raft_json *note)
 {
-    struct raft_json *note = wire_list_unchecked();
-
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
             (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
@@ -462,9 +495,24 @@ void probes_note_unchecked(void)
                              "a remote node may restart without being noticed");
     }
 
-    raft_json_add_string(note, raft_live_name(RAFT_LIVE_STATE_MACHINE),
-                         "a probe does not show which entries a node has applied");
+    const char *limit =
+        replicas_explain_limit("a probe does not show which entries a node has applied");
+    if (limit != NULL) {
+        raft_json_add_string(note, raft_live_name(RAFT_LIVE_STATE_MACHINE), limit);
+    }
+}
 
+void probes_note_unchecked(void)
+{
+    /* The record of the traffic shares this note. */
+    if (probes.recipe.taps_traffic) {
+        traffic_note_write();
+        return;
+    }
+
+    struct raft_json *note = wire_list_unchecked();
+    probes_add_unchecked(note);
+    raft_json_add_bool(note, "applied", replicas_has_compared());
     (void)adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, note); /* It only adds reasons. */
 }
 
@@ -522,7 +570,11 @@ enum raft_error probes_open(struct parts *parts)
 
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
 
-    if (!probes.recipe.reads_traffic) {
+    if (probes.recipe.reads_traffic) {
+        poller.told.unknown = RAFT_KNOWN_ALL;
+    } else if (probes.recipe.taps_traffic) {
+        traffic_note_open();
+    } else {
         probes_note_unchecked();
     }
 

@@ -55,6 +55,18 @@ static inline uint32_t probes_find_role(void)
 void probes_write_note(void);
 /* Tells the safety checks what they cannot compare, although the fields may be known. */
 void probes_note_unchecked(void);
+/* Adds the reasons for that to a note, if the probes supply the state of Raft. */
+void probes_add_unchecked(struct raft_json *note);
+/* Adds the applied index to a status that comes from the traffic. */
+void probes_add_applied(struct raft_node_status *status);
+
+/* -- replicas.c -------------------------------------------------------------------------------- */
+
+/* Call it after each answer to a probe. Publishes a verdict if the node's state differs. */
+void replicas_compare(void);
+bool replicas_has_compared(void);
+/* Returns why the states are not compared; NULL = they are. */
+const char *replicas_explain_limit(const char *without_digest);
 
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 

@@ -71,6 +71,10 @@ static void keep_early(struct raft_traffic_tap *tap, const struct raft_traffic_r
 static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
                          const struct raft_traffic_message *message)
 {
+    if (!probes.recipe.reads_traffic) {
+        return;
+    }
+
     if (raft_traffic_is_sent(tap, reading) || message->meaning.type != 0) {
         traffic_note_message(reading, message);
     }
@@ -84,6 +88,10 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
 static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
 {
     traffic.has_missed = true;
+    if (!probes.recipe.reads_traffic) {
+        return;
+    }
+
     traffic.has_news |= tap->is_lost;
 
     if (raft_traffic_lacks_proto(tap->reader)) {
@@ -95,7 +103,7 @@ static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
 /* Errors tend to repeat with each heartbeat, so only the first of a process becomes an event. */
 static void take_error(struct raft_traffic_tap *tap, const char *error)
 {
-    if (traffic.has_told_error || !tap->has_messages) {
+    if (traffic.has_told_error || !tap->has_messages || !probes.recipe.reads_traffic) {
         return;
     }
 
@@ -180,7 +188,9 @@ const struct raft_relay_decoder *traffic_open(void)
     traffic.node =
         (struct raft_traffic_node){&host, .id = adapter.common.id, .names = &adapter.names,
                                    .layouts = &traffic.layouts, .proto = traffic.proto};
-    traffic_note_open();
+    if (probes.recipe.reads_traffic) { /* Otherwise the probes have opened it. */
+        traffic_note_open();
+    }
     return &decoder;
 }
 
@@ -188,16 +198,19 @@ const struct raft_relay_decoder *traffic_open(void)
 
 bool traffic_is_awaited(void)
 {
-    return traffic.early_count > 0 && raft_relay_count_ports(server.relay) > 0;
+    return probes.recipe.reads_traffic && traffic.early_count > 0 &&
+           raft_relay_count_ports(server.relay) > 0;
 }
 
 void traffic_start(void)
 {
-    const struct raft_facts_options options = {.self = adapter.common.id,
-                                               .config = adapter.common.options.config,
-                                               .election_timeout =
-                                                   adapter.common.options.core.election_timeout,
-                                               .observer = adapter.common.base.observers};
+    struct raft_facts_options options = {.self = adapter.common.id,
+                                         .config = adapter.common.options.config,
+                                         .election_timeout =
+                                             adapter.common.options.core.election_timeout};
+    if (probes.recipe.reads_traffic) {
+        options.observer = adapter.common.base.observers;
+    }
 
     if (traffic.node.host == NULL) {
         return;
@@ -205,6 +218,9 @@ void traffic_start(void)
 
     traffic.node.state = raft_traffic_state_create(&options);
     traffic.node.witness = traffic_note_create_witness(traffic.node.state);
+    if (!probes.recipe.reads_traffic) {
+        raft_traffic_witness_doubt_voters(traffic.node.witness);
+    }
     if (traffic.has_missed) {
         raft_traffic_miss(traffic.node.state);
     }
@@ -231,7 +247,7 @@ void traffic_stop(void)
 
 bool traffic_has_news(void)
 {
-    if (traffic.node.state == NULL) {
+    if (traffic.node.state == NULL || !probes.recipe.reads_traffic) {
         return false;
     }
 
@@ -263,6 +279,7 @@ void traffic_status(struct raft_node_status *status)
 raft_time traffic_find_timeout(const struct raft_node *node)
 {
     (void)node;
-    return traffic.node.state != NULL ? raft_traffic_timeout(traffic.node.state)
-                                      : adapter.common.options.core.election_timeout;
+    bool is_measured = traffic.node.state != NULL && probes.recipe.reads_traffic;
+    return is_measured ? raft_traffic_timeout(traffic.node.state)
+                       : adapter.common.options.core.election_timeout;
 }

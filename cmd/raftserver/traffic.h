@@ -2,13 +2,16 @@
  *
  * `wire: auto`: the state of a server comes from a copy of its traffic (lib/tester/traffic). The
  * traffic itself passes unchanged, whatever the readers make of it.
+ *
+ * If probes show the state of Raft, the traffic only adds the violations that it proves by itself.
+ * It then changes no status, and causes no warning.
  */
 #ifndef RAFTSERVER_TRAFFIC_H
 #define RAFTSERVER_TRAFFIC_H
 
 #include "server.h"
 
-/* Returns the decoder for the relay. Call it only if the recipe reads the traffic. */
+/* Returns the decoder for the relay. Call it only if the recipe taps the traffic. */
 const struct raft_relay_decoder *traffic_open(void);
 /* Has a message of Raft come before the node runs? It is shown late, so the node should start. */
 bool traffic_is_awaited(void);

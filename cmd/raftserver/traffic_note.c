@@ -10,8 +10,8 @@
 #include "adapter/adapter.h"
 #include "base/text.h"
 #include "live/live.h"
+#include "probes.h"
 #include "rules/causes.h"
-#include "server.h"
 
 #define BIT RAFT_PROGRAM_BIT
 
@@ -55,6 +55,9 @@ static void add_reasons(struct raft_json *json)
     struct raft_json *doubts = raft_json_add_object(json, "doubts");
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const char *reason = raft_traffic_explain_limit(check);
+        if (check == RAFT_LIVE_STATE_MACHINE) {
+            reason = replicas_explain_limit(reason);
+        }
         if (note.doubts[check][0] != 0) {
             reason = note.doubts[check];
             raft_json_add_bool(doubts, raft_live_name(check), true);
@@ -89,8 +92,14 @@ static bool try_write_note(void)
         }
     }
 
-    add_reasons(json);
-    add_hints(json);
+    if (probes.recipe.reads_traffic) {
+        add_reasons(json);
+        add_hints(json);
+    } else {
+        probes_add_unchecked(json);
+    }
+
+    raft_json_add_bool(json, "applied", replicas_has_compared());
     return adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, json);
 }
 
@@ -101,6 +110,11 @@ static void write_note(void)
     while (!try_write_note() && note.record.claims_count > 0) {
         raft_traffic_drop_claim(&note.record, 0);
     }
+}
+
+void traffic_note_write(void)
+{
+    write_note();
 }
 
 /* Sets a text of the note, unless it is set already. Returns whether it is new. */
@@ -117,7 +131,7 @@ static bool note_once(char place[TEXT_BYTES], const char *text)
 
 static void note_doubt(enum raft_live_check check, const char *text)
 {
-    if (note_once(note.doubts[check], text)) {
+    if (probes.recipe.reads_traffic && note_once(note.doubts[check], text)) {
         adapter_tell(&adapter.common, 0, text);
     }
 }

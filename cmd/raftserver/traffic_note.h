@@ -18,6 +18,8 @@
 #include "traffic/witness.h"
 
 void traffic_note_open(void);
+/* Writes the note again. Call it when another part has changed what the checks cover. */
+void traffic_note_write(void);
 
 /* Creates a witness that shares its record through the note, and publishes its findings. */
 struct raft_traffic_witness *traffic_note_create_witness(struct raft_traffic_state *state);

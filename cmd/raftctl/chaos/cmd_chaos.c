@@ -23,6 +23,7 @@
 #include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
 #include "chaos/final/snapshots.h"
+#include "chaos/final/steps.h"
 #include "chaos/judge.h"
 #include "chaos/leader.h"
 #include "chaos/planned/rows.h"
@@ -386,6 +387,9 @@ static int finish(struct chaos *chaos, int code)
     if (needs_last_tests(chaos, &ending) && chaos_can_test_snapshots(chaos)) {
         end_test(chaos, &ending, chaos_test_snapshots(chaos));
     }
+    if (needs_last_tests(chaos, &ending)) {
+        end_test(chaos, &ending, chaos_test_steps(chaos));
+    }
     if (needs_data_tests(chaos, &ending)) {
         end_test(chaos, &ending,
                  chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos));
@@ -416,6 +420,11 @@ static int finish(struct chaos *chaos, int code)
     /* Clients need only one working leader, so their answers do not show a second one. */
     if (needs_last_tests(chaos, &ending)) {
         ending.code = chaos_demand_one_leader(chaos);
+        ending.signal = chaos->child.signal;
+    }
+
+    if (can_continue(&ending) && !has_failed_situation(chaos)) {
+        ending.code = chaos_compare_replicas(chaos);
         ending.signal = chaos->child.signal;
     }
 

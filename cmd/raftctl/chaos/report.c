@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "chaos/events.h"
 #include "chaos/final/snapshots.h"
+#include "chaos/final/steps.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
@@ -419,6 +420,15 @@ void chaos_report(struct chaos *chaos)
     const char *uncompared = chaos_explain_uncompared(chaos);
     if (uncompared != NULL) {
         report_fact(chaos, not_checked, "not checked:", "states", uncompared);
+    }
+
+    if (chaos_has_found_nothing(chaos) && chaos_explain_no_snapshot(chaos) != NULL) {
+        report_fact(chaos, not_checked, "not checked:", "snapshots",
+                    chaos_explain_no_snapshot(chaos));
+    }
+    if (chaos_has_found_nothing(chaos) && chaos_explain_no_transfer(chaos) != NULL) {
+        report_fact(chaos, not_checked, "not checked:", "transfers",
+                    chaos_explain_no_transfer(chaos));
     }
 
     if (chaos->lacks_files) {

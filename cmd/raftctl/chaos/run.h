@@ -89,6 +89,9 @@ struct chaos {
     uint64_t announced_ms;   /* the --timeout that the user was last told of; 0 = none */
     bool has_rows;           /* the planned situations were played */
     struct chaos_row rows[CHAOS_SITUATIONS];
+    uint32_t transfers; /* by a recipe's step, that have succeeded */
+    bool has_snapshot;  /* a recipe's snapshot step has succeeded */
+    bool has_restored;  /* its node was restarted afterwards */
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */

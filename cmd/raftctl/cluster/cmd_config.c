@@ -213,11 +213,13 @@ static void print_recipe(const struct call *call, const char *path, const struct
     char message[512];
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
 
-    printf("%s: a recipe for %u server%s with %u probe%s%s%s%s; reads %s\nrun: %s\n", path,
+    printf("%s: a recipe for %u server%s with %u probe%s%s%s%s%s%s; reads %s\nrun: %s\n", path,
            spec->nodes_count, raft_plural(spec->nodes_count), recipe.probes_count,
            raft_plural(recipe.probes_count), recipe.put.source != RAFT_RECIPE_NONE ? ", put" : "",
            recipe.get.source != RAFT_RECIPE_NONE ? ", get" : "",
            recipe.cas.source != RAFT_RECIPE_NONE ? ", cas" : "",
+           recipe.snapshot.source != RAFT_RECIPE_NONE ? ", snapshot" : "",
+           recipe.transfer.source != RAFT_RECIPE_NONE ? ", transfer" : "",
            recipe.is_linearizable ? "are linearizable" : "may be stale",
            spec->program[0] != 0 ? spec->program : "nothing; they run elsewhere");
 }

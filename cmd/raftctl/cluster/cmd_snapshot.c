@@ -3,6 +3,7 @@
  * snapshot: asks a node to take a snapshot, and waits until it is stored.
  */
 
+#include "cluster/server_steps.h"
 #include "common/waiting.h"
 #include "shm/event_fields.h"
 
@@ -21,7 +22,9 @@ const struct command command_snapshot = {
     .summary = "take a snapshot now",
     .usage = "NODE",
     .details = "Makes NODE take a snapshot and compact its log. The exit code is 1 if the\n"
-               "snapshot could not be stored. To save the data in a file, use `raftctl backup`.",
+               "snapshot could not be stored. To save the data in a file, use `raftctl backup`.\n"
+               "\n"
+               "A socket server needs a `snapshot` step in its recipe, and has no `--keep`.",
     .options = snapshot_options,
     .completes = "nodes",
     .flags = COMMAND_OWN_NODES,
@@ -54,6 +57,10 @@ static int run_snapshot(struct call *call)
     must(call_open_node(call, &id));
     uint64_t after = call->view->seq; /* Only later events count. */
     uint32_t timeout = call_timeout(call, TIMEOUT_MS);
+    if (raft_view_has_servers(call->view)) {
+        server_steps_snapshot(call, id, timeout);
+        return EXIT_DONE;
+    }
 
     struct raft_json *request = request_new(call, "snapshot");
     if (options_given(&call->options, "keep")) {

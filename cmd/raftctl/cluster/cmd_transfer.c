@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/connected.h"
+#include "cluster/server_steps.h"
 #include "common/waiting.h"
 #include "time/parked.h"
 
@@ -26,6 +27,9 @@ const struct command command_transfer = {
     .details = "Makes NODE the leader. The default is the follower with the most up-to-date log.\n"
                "If NODE cannot vote yet, `transfer` waits until it can. If NODE already leads,\n"
                "the command succeeds without an election.\n"
+               "\n"
+               "A socket server needs a `transfer` step in its recipe. The default NODE is then\n"
+               "any running follower.\n"
                "\n"
                "The exit code is 1 if the transfer fails, or if you pass the literal target\n"
                "`leader`.",
@@ -136,12 +140,14 @@ static int run_transfer(struct call *call)
     }
 
     /* Nodes on this machine have a control socket; those on other hosts are reached over HTTP. */
-    if (!raft_view_is_connected(call->view)) {
+    if (raft_view_is_connected(call->view)) {
+        connected_transfer(call, to);
+    } else if (raft_view_has_servers(call->view)) {
+        server_steps_transfer(call, to, call_timeout(call, TIMEOUT_MS));
+    } else {
         struct raft_json *request = request_new(call, "transfer");
         raft_json_add_integer(request, "to", to);
         (void)must_send_to_node(call, leader, request, call_timeout(call, TIMEOUT_MS));
-    } else {
-        connected_transfer(call, to);
     }
 
     const struct raft_json *answer = call->answer; /* to the request above */

@@ -238,6 +238,35 @@ static int refuse_kind(const struct call *call, int code, enum raft_kind kind)
         call->paths.name, raft_kinds[kind].plural);
 }
 
+/* Returns the step of the recipe that would carry out this command for a server that runs here, or
+ * NULL. It is valid until the next call. */
+static const struct raft_recipe_step *find_step(const struct call *call)
+{
+    static struct raft_recipe recipe;
+    static struct raft_spec spec;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+
+    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK ||
+        raft_spec_kind(&spec) != RAFT_KIND_SERVER ||
+        raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
+        return NULL;
+    }
+    return raft_recipe_find_action(&recipe, call->command->name);
+}
+
+static int check_step(const struct call *call, const struct raft_recipe_step *step)
+{
+    if (step->source != RAFT_RECIPE_NONE) {
+        return EXIT_DONE;
+    }
+    return complain(call, EXIT_USAGE,
+                    "cluster %s runs socket servers, and its recipe has no %s step (see raftctl "
+                    "help recipes)",
+                    call->paths.name, call->command->name);
+}
+
 /* A cluster without visible processes is stopped, or it runs where this command cannot see it. */
 static int check_stopped(const struct call *call, bool stopped_is_fine)
 {
@@ -249,6 +278,12 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
     }
 
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
+    const struct raft_recipe_step *step = needs_own ? find_step(call) : NULL;
+    if (step != NULL) {
+        int code = check_step(call, step);
+        return code == EXIT_DONE ? call_stopped(call) : code;
+    }
+
     struct raft_spec spec;
     char path[PATH_MAX];
     char why[256];
@@ -339,6 +374,11 @@ int call_own_nodes(const struct call *call)
 
     if (raft_view_can(call->view, RAFT_CAN_MANAGE)) {
         return EXIT_DONE;
+    }
+
+    const struct raft_recipe_step *step = find_step(call);
+    if (step != NULL) {
+        return check_step(call, step);
     }
     return refuse_kind(call, EXIT_USAGE,
                        raft_view_has_servers(call->view) ? RAFT_KIND_SERVER : RAFT_KIND_STDIO);

@@ -26,7 +26,8 @@
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
-enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4 };
+enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
+enum { IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER };
 
 static bool is_not_empty(const char *text)
 {
@@ -43,7 +44,7 @@ static const struct raft_fields_row step_rows[] = {
 #define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE},
     RAFT_RECIPE_PROBE_RULES(X)
 #undef X
-#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_CLIENT | IN_SEQUENCE},
+#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_REQUEST},
         RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP},
@@ -162,6 +163,8 @@ static void check_request_words(struct raft_fields *fields, const struct raft_tr
     enum raft_recipe_place place = RAFT_RECIPE_IN_NODE;
     if (form == IN_CLIENT) {
         place |= RAFT_RECIPE_IN_CLIENT;
+    } else if (form == IN_TRANSFER) {
+        place |= RAFT_RECIPE_IN_TRANSFER;
     }
 
     bool is_target = strcmp(item->text, step->target) == 0;
@@ -191,6 +194,25 @@ static void complain_of_missing_rule(struct raft_fields *fields, const struct ra
         rule);
 }
 
+static void check_digest(struct raft_fields *fields, const struct raft_tree *map,
+                         const struct raft_recipe_step *step)
+{
+    const struct raft_tree *digest = raft_tree_find(map, "digest");
+    if (digest == NULL) {
+        return;
+    }
+
+    if (step->source == RAFT_RECIPE_FILE) {
+        raft_fields_complain(fields, digest,
+                             "a digest must be read twice, so it cannot come from a file; use a "
+                             "request instead");
+    } else if (step->rules[RAFT_RECIPE_APPLIED][0] == 0) {
+        raft_fields_complain(fields, digest,
+                             "this rule requires an applied rule in the same probe, because both "
+                             "values must come from one response");
+    }
+}
+
 /* Checks the keys of a step, and that it has needed_rule, or any rule if that is NULL. */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
                        const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
@@ -200,6 +222,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
         check_request_words(fields, item, step, form);
     }
 
+    check_digest(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
     }
@@ -258,6 +281,18 @@ static void take_request(struct raft_fields *fields, const struct raft_tree *val
         read_step(fields, value, strcmp(value->key, "put") == 0 ? &recipe->put : &recipe->cas,
                   IN_CLIENT, "ok");
     }
+}
+
+static void take_snapshot(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    read_step(fields, value, &recipe->snapshot, IN_SNAPSHOT, "ok");
+}
+
+static void take_transfer(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    read_step(fields, value, &recipe->transfer, IN_TRANSFER, "ok");
 }
 
 /* Reads `keep` of the newest step of `setup`. A name becomes the name of a file. */
@@ -453,6 +488,8 @@ static const struct raft_fields_row rows[] = {
     {"put", .take = take_request},
     {"get", .take = take_request},
     {"cas", .take = take_request},
+    {"snapshot", .take = take_snapshot},
+    {"transfer", .take = take_transfer},
     {"setup", .take = take_sequence},
     {"after_start", .take = take_sequence},
     {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote)},
@@ -463,6 +500,20 @@ static const struct raft_fields_row rows[] = {
     {"tls", .take = take_tls},
 };
 const struct raft_fields_rows raft_recipe_fields = {rows, sizeof rows / sizeof rows[0]};
+
+/* The rules `applied` and `digest` describe the state machine, and all others Raft itself. */
+static bool probes_raft_state(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        for (enum raft_recipe_rule rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
+            bool is_of_raft = rule != RAFT_RECIPE_APPLIED && rule != RAFT_RECIPE_DIGEST;
+            if (is_of_raft && recipe->probes[i].rules[rule][0] != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
 
 enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
                                  struct raft_recipe *recipe, char *message, size_t message_bytes)
@@ -487,11 +538,31 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     }
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
-    recipe->reads_traffic = recipe->wire == RAFT_RECIPE_AUTO && recipe->probes_count == 0 &&
-                            raft_spec_runs_program(spec) && !spec->is_embedded;
+    recipe->taps_traffic =
+        recipe->wire == RAFT_RECIPE_AUTO && raft_spec_runs_program(spec) && !spec->is_embedded;
+    recipe->reads_traffic = recipe->taps_traffic && !probes_raft_state(recipe);
 
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;
+}
+
+const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
+                                                       const char *name)
+{
+    if (strcmp(name, "snapshot") == 0) {
+        return &recipe->snapshot;
+    }
+    return strcmp(name, "transfer") == 0 ? &recipe->transfer : NULL;
+}
+
+bool raft_recipe_has_digest(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[RAFT_RECIPE_DIGEST][0] != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool raft_recipe_is_etcd(const struct raft_spec *spec)
@@ -521,7 +592,7 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         if (recipe->has_udp || recipe->is_etcd) {
             abilities |= RAFT_CAN_LOSE;
         }
-        if (recipe->probes_count > 0 || recipe->is_etcd) {
+        if ((recipe->probes_count > 0 && !recipe->reads_traffic) || recipe->is_etcd) {
             abilities |= RAFT_CAN_SHOW_ROLE;
         }
         if (recipe->reads_traffic) { /* The view adds SHOW_ROLE when a leader was seen. */

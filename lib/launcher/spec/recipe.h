@@ -44,6 +44,9 @@ enum {
 /* With has_rest: a put command that follows this byte is sent as the HTTP request PUT /KEY, with
  * the value as its body. */
 enum { RAFT_RECIPE_REST_MARK = 0xff };
+/* A command that begins with one of these bytes runs the step of that name. For a transfer, the
+ * raft_id of the new leader follows, in the byte order of this machine. */
+enum { RAFT_RECIPE_SNAPSHOT_MARK = 0xfe, RAFT_RECIPE_TRANSFER_MARK = 0xfd };
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
 #define RAFT_RECIPE_PROBE_RULES(X)                                                                 \
@@ -52,6 +55,7 @@ enum { RAFT_RECIPE_REST_MARK = 0xff };
     X(LEADER, "leader")                                                                            \
     X(COMMIT, "commit")                                                                            \
     X(APPLIED, "applied")                                                                          \
+    X(DIGEST, "digest")   /* of the state at `applied`, which the same answer has */               \
     X(VOTERS, "voters")   /* their names, as `leader` has them */                                  \
     X(CLUSTER, "cluster") /* the same on all nodes, and on no other server */                      \
     X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
@@ -133,7 +137,8 @@ struct raft_recipe {
     struct raft_recipe_pairs env;
     uint16_t base_ports[RAFT_SPEC_SERVER_PORTS]; /* of the first node; 0 = not given */
     enum raft_recipe_wire wire;
-    bool reads_traffic;   /* wire: auto, for servers that run here and have no probe */
+    bool taps_traffic;    /* wire: auto, for servers that run here */
+    bool reads_traffic;   /* .. and their Raft state comes from it, because no probe shows that */
     bool is_etcd;         /* wire: etcd */
     bool has_udp;         /* udp: true */
     bool has_rest;        /* the servers are raftnodes; only `connect` writes this key */
@@ -145,6 +150,7 @@ struct raft_recipe {
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
     struct raft_recipe_step put, get, cas;
+    struct raft_recipe_step snapshot, transfer;
     struct raft_recipe_sequence setup;       /* once for the cluster */
     struct raft_recipe_sequence after_start; /* at each node */
     uint32_t kept_count;
@@ -162,6 +168,16 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec);
 
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);
+
+/* Returns the step that carries out the command of this name, even if the recipe lacks it. NULL =
+ * no step stands for that command. */
+const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
+                                                       const char *name);
+
+bool raft_recipe_has_digest(const struct raft_recipe *recipe);
+
+/* Returns whether the transfer step names the new leader, with a word such as {to.id}. */
+bool raft_recipe_names_successor(const struct raft_recipe *recipe);
 
 /* Returns the key of a rule, such as "term". */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
@@ -185,9 +201,10 @@ const char *raft_recipe_find_node_word(const char *text);
 
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
-    RAFT_RECIPE_IN_NODE = 1,   /* {folder}, {shared_folder}, {all}, {peers} */
-    RAFT_RECIPE_IN_CLIENT = 2, /* {key}, {value}, {old} and their Base64 forms */
-    RAFT_RECIPE_IN_SEND = 4    /* {body}, {bytes}, {random} */
+    RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {all}, {peers} */
+    RAFT_RECIPE_IN_CLIENT = 2,  /* {key}, {value}, {old} and their Base64 forms */
+    RAFT_RECIPE_IN_SEND = 4,    /* {body}, {bytes}, {random} */
+    RAFT_RECIPE_IN_TRANSFER = 8 /* {to.id}, {to.port} and the like */
 };
 /* False: the text has a word that is not allowed in this place, or seems mistyped. */
 bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, char *why,
@@ -199,6 +216,7 @@ struct raft_recipe_words {
     const struct raft_spec *spec;
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
+    const struct raft_spec_node *to;   /* the new leader, for `transfer`; NULL = `node` */
     struct raft_span key, value, old;  /* of a client; old is what cas expects */
     uint64_t request_number;           /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */

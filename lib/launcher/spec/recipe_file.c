@@ -128,7 +128,7 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
     }
 }
 
-enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8 };
+enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8, IN_ACTION = 16 };
 
 /* Refuses the keys that a request would ignore. A stored recipe may have them and must still open,
  * so raft_recipe_read() does not check this. */
@@ -138,7 +138,7 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
         const char *key;
         unsigned kinds;
         const char *names;
-    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SEQUENCE, "put, cas and setup support"},
+    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SEQUENCE | IN_ACTION, "put, cas and setup support"},
                 {"value", IN_GET, "get supports"},
                 {"base64", IN_GET, "get supports"},
                 {"differs", IN_CAS, "cas supports"},
@@ -158,7 +158,7 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
                              "the body is never sent; add {body} to the \"send\" field");
     }
 
-    if (kind != IN_SEQUENCE) {
+    if (kind != IN_SEQUENCE && kind != IN_ACTION) {
         check_sends(fields, step);
     }
 }
@@ -171,6 +171,8 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
     } requests[] = {{"put", IN_PUT},
                     {"get", IN_GET},
                     {"cas", IN_CAS},
+                    {"snapshot", IN_ACTION},
+                    {"transfer", IN_ACTION},
                     {"setup", IN_SEQUENCE},
                     {"after_start", IN_SEQUENCE}};
 

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -60,6 +61,9 @@ static const char *const length_words[CLIENT_TEXTS] = {"{key_bytes}", "{value_by
                                                        "{old_bytes}"};
 static const char request_word[] = "{request_number}";
 
+/* In a transfer step, {to.id} is the {id} of the new leader, and likewise for its other words. */
+static const char successor_prefix[] = "{to.";
+
 /* How the bytes of a client are written. */
 enum escape {
     PLAIN,   /* only letters, digits and a few harmless characters are allowed */
@@ -93,6 +97,27 @@ static enum word read_word(const char *text, const char *at, char name[16])
         word++;
     }
     return word;
+}
+
+/* Writes the plain word, such as {id}, for a word of the new leader at `at`. Returns the length of
+ * the latter; 0 = there is none. */
+static size_t read_successor_word(const char *at, char plain[16])
+{
+    if (!raft_text_starts_with(at, successor_prefix)) {
+        return 0;
+    }
+
+    char name[16];
+    snprintf(plain, 16, "{%s", at + strlen(successor_prefix));
+    return read_word(plain, plain, name) <= HOST ? strlen(successor_prefix) + strlen(name) + 1 : 0;
+}
+
+bool raft_recipe_names_successor(const struct raft_recipe *recipe)
+{
+    const struct raft_recipe_step *step = &recipe->transfer;
+    return strstr(step->target, successor_prefix) != NULL ||
+           strstr(step->body, successor_prefix) != NULL ||
+           strstr(step->send, successor_prefix) != NULL;
 }
 
 uint32_t raft_recipe_count_ports(const char *text)
@@ -166,6 +191,15 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
                 hint = ", only in put, get and cas";
             }
             snprintf(why, why_bytes, "{%s} cannot be used here%s", name, hint);
+        }
+
+        char plain[16];
+        if ((place & RAFT_RECIPE_IN_TRANSFER) != 0 && raft_text_starts_with(at, successor_prefix) &&
+            read_successor_word(at, plain) == 0) {
+            snprintf(why, why_bytes,
+                     "unknown placeholder %.*s}; expected {to.id}, {to.index}, {to.host} or a port "
+                     "such as {to.port}",
+                     (int)MIN(strcspn(at, "} "), sizeof name), at);
         }
 
         /* Other text in braces is allowed, unless it looks like a misspelled word. */
@@ -387,6 +421,20 @@ static const char *write_node_word_or_char(FILE *out, const struct raft_spec *sp
     return at + strlen(name) + 2;
 }
 
+/* Writes the value of a word such as {to.id}. Returns the length of the word at `at`; 0 = it is
+ * none of these. */
+static size_t write_successor_word(FILE *out, const struct expansion *expansion, const char *at)
+{
+    const struct raft_recipe_words *words = expansion->words;
+    char plain[16];
+    size_t bytes = expansion->step == &words->recipe->transfer ? read_successor_word(at, plain) : 0;
+    if (bytes > 0) {
+        const struct raft_spec_node *node = words->to != NULL ? words->to : words->node;
+        (void)write_node_word_or_char(out, words->spec, node, plain, plain);
+    }
+    return bytes;
+}
+
 /* Writes {all} or {peers}: the text `each` for every node, separated by `join`. */
 static void write_node_list(FILE *out, const struct raft_recipe_words *words, bool has_self)
 {
@@ -435,6 +483,9 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
         }
 
         size_t word_bytes = write_step_word(out, expansion, at);
+        if (word_bytes == 0) {
+            word_bytes = write_successor_word(out, expansion, at);
+        }
         if (word_bytes > 0) {
             at += word_bytes;
             continue;
@@ -539,7 +590,8 @@ static bool begins_with_word(const char *text)
     }
 
     char name[16];
-    return raft_text_starts_with(text, request_word) || read_word(text, text, name) != NO_WORD;
+    return raft_text_starts_with(text, request_word) ||
+           raft_text_starts_with(text, successor_prefix) || read_word(text, text, name) != NO_WORD;
 }
 
 /* Chooses the escape by the form of a body: a single word, JSON, an HTTP form, or other text.

@@ -171,6 +171,8 @@ static const struct raft_fields_row rows[] = {
     {"put", OF_RECIPE},
     {"get", OF_RECIPE},
     {"cas", OF_RECIPE},
+    {"snapshot", OF_RECIPE},
+    {"transfer", OF_RECIPE},
     {"setup", OF_RECIPE},
     {"after_start", OF_RECIPE},
     {"all_vote", OF_RECIPE},

@@ -174,6 +174,11 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         }
     }
 
+    if (raft_shm_kind(shm) == RAFT_KIND_SERVER) {
+        raft_live_limit_states(checks->live,
+                               "nodes at the same applied index have the same digest");
+    }
+
     struct raft_json *notes[RAFT_NODES_MAX];
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         notes[slot] = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, slot);

@@ -16,8 +16,11 @@ struct raft_sim;
 
 /* How far the nodes are, by id - 1. */
 struct raft_sim_progress {
-    bool has_reports; /* `applied` is known */
-    bool has_acks;    /* `stored` is known */
+    bool has_reports;    /* `applied` is known */
+    bool has_acks;       /* `stored` is known */
+    bool has_probes;     /* the probes of servers show `applied`, with a delay */
+    uint64_t unprobed;   /* mask of the nodes whose probe does not show it at present */
+    bool awaits_digests; /* the probes have yet to confirm the newest state of each node */
     raft_index applied[RAFT_NODES_MAX];
     raft_index stored[RAFT_NODES_MAX]; /* at most so much was acknowledged to the present leader */
     char
@@ -52,6 +55,10 @@ struct raft_sim_guest {
     void (*note_crash)(void *context, raft_id id, char *moment, size_t bytes);
     /* Called after the crash of a node that was killed during an event. */
     void (*finish_crash)(void *context, raft_id id);
+    /* If probes show a server's role, the observers of its node get no messages. Those of the
+     * returned node get them instead, and it supports nothing but observing. The function and its
+     * result may be NULL. */
+    struct raft_node *(*messages)(void *context, raft_id id);
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);
     void *printed_context;
@@ -61,6 +68,9 @@ struct raft_sim_guest {
     bool is_probed;       /* their state comes from the probes of a recipe, not from messages */
     bool lacks_requests;  /* no client can write or read */
     bool has_stale_reads; /* a correct node may answer a read with an old value */
+    /* For socket servers: why the recipe's step of this name cannot run; "" = it can. */
+    const char *no_snapshot;
+    const char *no_transfer;
 };
 
 /* Call it before the first node starts. The guest must outlive the world. */

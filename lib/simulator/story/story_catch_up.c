@@ -2,7 +2,9 @@
  *
  * The last demand of `verify all`: no fault remains and a write was just confirmed, so each running
  * node must reach that entry. It must apply the entry; a program that does not report what it
- * applies must acknowledge it. If neither can be seen, nothing is demanded.
+ * applies must acknowledge it. If neither can be seen, nothing is demanded. If the probes of a
+ * server show its applied index, that must catch up too, and the nodes then rest until their
+ * digests have been compared.
  *
  * A correct leader may repair a log slowly, retry a failed peer seldom, or tell its commit index
  * only with new entries. So writes go on, and the time limit is long and begins again at each
@@ -16,6 +18,8 @@
 #include "story/story.h"
 
 enum { PATIENCE_US = 30 * US_PER_S };
+enum { PROBE_US = 300 * US_PER_MS }; /* each probe is repeated within this time */
+enum { DIGESTS_US = 2 * US_PER_S };
 
 struct catch_up {
     struct raft_sim_progress progress;
@@ -45,6 +49,11 @@ static bool is_running_member(struct raft_sim *sim, raft_id id)
            ((config->voters | config->learners) >> (id - 1) & 1) != 0;
 }
 
+static bool is_unprobed(const struct catch_up *state, raft_id id)
+{
+    return state->is_applied && (state->progress.unprobed >> (id - 1) & 1) != 0;
+}
+
 /* Returns the first node that is behind the target; 0 = none. */
 static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
 {
@@ -60,7 +69,7 @@ static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
             state->moved = sim->now;
         }
 
-        if (*reached < state->target && is_running_member(sim, id)) {
+        if (*reached < state->target && is_running_member(sim, id) && !is_unprobed(state, id)) {
             behind = id;
         }
     }
@@ -70,6 +79,17 @@ static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
 static bool has_caught_up(struct raft_sim *sim, struct catch_up *state)
 {
     return find_behind(sim, state) == 0 && state->progress.disagreement[0] == '\0';
+}
+
+/* A node whose probe shows nothing is not accused, but it has not been seen to arrive either. */
+static bool has_all_arrived(struct raft_sim *sim, const struct catch_up *state)
+{
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if (state->reached[id - 1] < state->target && is_running_member(sim, id)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void report(struct raft_sim *sim, struct catch_up *state)
@@ -101,7 +121,8 @@ static void report(struct raft_sim *sim, struct catch_up *state)
     }
 }
 
-void raft_story_catch_up(struct raft_story *story, raft_time time)
+/* Returns whether the nodes were seen to catch up. */
+static bool demand_progress(struct raft_story *story, raft_time time, bool by_probes)
 {
     struct raft_sim *sim = story->sim;
     struct raft_story_asked *asked = raft_story_asked(story);
@@ -111,7 +132,7 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
 
     /* The target is the highest index that any node has now. Later writes do not move it. */
     read_progress(sim, &state.progress);
-    state.is_applied = state.progress.has_reports;
+    state.is_applied = state.progress.has_reports || by_probes;
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
         raft_index index = (state.is_applied ? state.progress.applied : state.progress.stored)[i];
         state.target = MAX(state.target, index);
@@ -123,18 +144,48 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
         }
 
         if (has_caught_up(sim, &state)) {
-            asked->catch_ups++;
-            return;
+            return has_all_arrived(sim, &state);
         }
 
         if (sim->now - state.moved >= MAX(time, PATIENCE_US)) {
             report(sim, &state);
-            return;
+            return false;
         }
 
         /* A new entry makes the leader send its commit index and go on with a repair. */
         if (!raft_story_do(story, "ask leader? write")) {
-            return;
+            return false;
         }
+    }
+    return false;
+}
+
+/* Under writes, no probe reads the same state twice. */
+static void await_digests(struct raft_story *story)
+{
+    struct raft_sim_progress progress;
+    raft_time until = story->sim->now + DIGESTS_US;
+    do {
+        read_progress(story->sim, &progress);
+    } while (progress.awaits_digests && raft_story_step(story, until));
+}
+
+void raft_story_catch_up(struct raft_story *story, raft_time time)
+{
+    bool is_seen = demand_progress(story, time, false);
+
+    struct raft_sim_progress progress;
+    read_progress(story->sim, &progress);
+    if (progress.has_probes) {
+        raft_time until = story->sim->now + PROBE_US;
+        while (raft_story_step(story, until)) {
+        }
+
+        is_seen |= demand_progress(story, time, true);
+        await_digests(story);
+    }
+
+    if (is_seen && raft_sim_failure(story->sim) == NULL) {
+        raft_story_asked(story)->catch_ups++;
     }
 }

@@ -141,11 +141,25 @@ static const struct {
 /* These commands work only with raftctl's own nodes, and not with a user's program. */
 static const char own_commands[] =
     "seed replay state trouble calm timeout decay poke timer request "
-    "snapshot campaign hint transfer member change inject";
+    "campaign hint member change inject";
+
+/* These also work with a socket server, through the steps of its recipe. */
+static const char step_commands[] = "snapshot transfer";
 
 /* These may end the work of a leader. */
 static const char fault_commands[] =
     "kill crash stop restart wipe pause partition cut isolate link";
+
+static bool is_supported(const struct raft_story *story, const char *name)
+{
+    if (story->guest == NULL) {
+        return true;
+    }
+    if (raft_story_begins(name, step_commands)) {
+        return story->guest->has_sockets;
+    }
+    return !raft_story_begins(name, own_commands);
+}
 
 bool raft_story_execute(struct raft_story *story)
 {
@@ -161,7 +175,7 @@ bool raft_story_execute(struct raft_story *story)
             return raft_story_fail(story, "the first command must be nodes, seed or replay");
         }
 
-        if (story->guest != NULL && raft_story_begins(commands[i].name, own_commands)) {
+        if (!is_supported(story, commands[i].name)) {
             return raft_story_fail(story, "%s works only with built-in nodes, not with a program",
                                    commands[i].name);
         }

@@ -117,6 +117,21 @@ bool raft_story_kv_command(struct raft_story *story)
     return true;
 }
 
+/* As with `ask`, a server that is down gets no request, and the trace shows the response. */
+static bool request_snapshot(struct raft_story *story, raft_id id)
+{
+    if (story->guest->no_snapshot[0] != '\0') {
+        return raft_story_fail(story, "%s; see raftctl help recipes", story->guest->no_snapshot);
+    }
+    if (raft_story_value(story, "keep") != NULL) {
+        return raft_story_fail(story, "keep= works only with built-in nodes");
+    }
+
+    struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
+    raft_index index;
+    return node == NULL || raft_node_snapshot(node, 0, &index) == RAFT_OK;
+}
+
 bool raft_story_snapshot(struct raft_story *story)
 {
     raft_id id;
@@ -125,6 +140,9 @@ bool raft_story_snapshot(struct raft_story *story)
     if (!raft_story_node(story, story->words[1], &id) ||
         !raft_story_number_option(story, "keep", &keep)) {
         return false;
+    }
+    if (story->guest != NULL) {
+        return request_snapshot(story, id);
     }
 
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);

@@ -294,6 +294,10 @@ bool raft_story_transfer(struct raft_story *story)
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
 
+    if (story->guest != NULL && story->guest->no_transfer[0] != '\0') {
+        return raft_story_fail(story, "%s; see raftctl help recipes", story->guest->no_transfer);
+    }
+
     if (from == NULL) {
         from = "leader";
     }

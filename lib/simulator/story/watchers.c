@@ -60,6 +60,16 @@ static void on_committed(void *context, raft_index from, raft_index to)
     watcher->seen |= (uint32_t)(leads && to > from) << RAFT_STORY_COMMIT;
 }
 
+/* A story without elect=voters may need `until` to wait out its limit, as it did when it was found.
+ */
+static struct raft_node *find_messages(const struct raft_story *story, raft_id id)
+{
+    if (!story->moves_voters || story->guest == NULL || story->guest->messages == NULL) {
+        return NULL;
+    }
+    return story->guest->messages(story->guest->maker.context, id);
+}
+
 void raft_story_watch(struct raft_story *story, struct raft_story_watchers *watchers)
 {
     for (raft_id id = 1; id <= story->options.nodes; id++) {
@@ -75,6 +85,12 @@ void raft_story_watch(struct raft_story *story, struct raft_story_watchers *watc
                                                .process = process,
                                                .life = process->lives};
         raft_node_observe(process->node, &watcher->observer);
+
+        struct raft_node *messages = find_messages(story, id);
+        if (messages != NULL) {
+            watcher->listener = watcher->observer;
+            raft_node_observe(messages, &watcher->listener);
+        }
     }
 }
 
@@ -84,6 +100,11 @@ void raft_story_unwatch(struct raft_story *story, struct raft_story_watchers *wa
         struct raft_node *node = raft_sim_process(story->sim, id)->node;
         if (node != NULL) {
             raft_node_unobserve(node, &watchers->list[id - 1].observer);
+        }
+
+        struct raft_node *messages = find_messages(story, id);
+        if (messages != NULL) {
+            raft_node_unobserve(messages, &watchers->list[id - 1].listener);
         }
     }
 }

@@ -24,6 +24,8 @@ enum raft_story_event {
 /* Observes one node. */
 struct raft_story_watcher {
     struct raft_node_observer observer;
+    struct raft_node_observer
+        listener; /* for the messages of a server whose probes show its role */
     const struct raft_sim_process *process;
     uint64_t life;      /* of the process that is observed; 0 = none */
     raft_index offered; /* the first entry of the last append with entries that it got; 0 = none */

@@ -15,7 +15,8 @@
 #include "grpc/status.h"
 #include "spec/program.h"
 
-enum { STEPS_MAX = 3 * RAFT_RECIPE_STEPS_MAX + 3 };
+enum { SINGLE_STEPS = 5 }; /* put, get, cas, snapshot and transfer */
+enum { STEPS_MAX = 3 * RAFT_RECIPE_STEPS_MAX + SINGLE_STEPS };
 
 /* The message types that a method uses, each once. */
 struct grpc_types {
@@ -184,8 +185,9 @@ static bool check_rules(const struct raft_proto_type *type, const struct raft_re
 static size_t list_steps(const struct raft_recipe *recipe,
                          const struct raft_recipe_step *steps[STEPS_MAX])
 {
-    const struct raft_recipe_step *all[STEPS_MAX] = {&recipe->put, &recipe->get, &recipe->cas};
-    for (size_t i = 0, next = 3; i < RAFT_RECIPE_STEPS_MAX; i++) {
+    const struct raft_recipe_step *all[STEPS_MAX] = {&recipe->put, &recipe->get, &recipe->cas,
+                                                     &recipe->snapshot, &recipe->transfer};
+    for (size_t i = 0, next = SINGLE_STEPS; i < RAFT_RECIPE_STEPS_MAX; i++) {
         all[next++] = &recipe->probes[i];
         all[next++] = &recipe->setup.steps[i];
         all[next++] = &recipe->after_start.steps[i];

@@ -72,6 +72,7 @@ struct raft_guest_report {
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
     char skipped[RAFT_GUEST_TEXT]; /* a line for each step of the lab's tester that was left out */
     uint32_t cuts;
+    uint32_t transfers; /* transfer steps of a recipe that have succeeded */
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */
     raft_id bad_restart;       /* the node whose last restart has lost its state; 0 = none */

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "guest/internal.h"
+#include "guest/server/internal.h"
 
 /* The lab's tester fails if GetState() shows two leaders of a term. */
 static void check_single_leader(const struct raft_guest_node *node)
@@ -90,5 +90,8 @@ void raft_guest_progress(void *context, struct raft_sim_progress *progress)
         progress->has_acks |= progress->stored[i] != 0;
     }
 
+    if (guest->servers != NULL) {
+        raft_guest_servers_progress(guest, progress);
+    }
     compare_states(guest, progress->disagreement, sizeof progress->disagreement);
 }

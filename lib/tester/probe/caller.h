@@ -5,7 +5,7 @@
  * supplies the time. The hosts are real_time.c and, in a simulation, guest/server/calls.c.
  *
  *     caller.c    turns a step into a request, and quotes responses without their secrets
- *     requests.c  runs put, get and cas
+ *     requests.c  runs put, get, cas, snapshot and transfer
  *     setup.c     runs `setup` and `after_start`
  *     poller.c    runs the probes (poller.h)
  */
@@ -19,8 +19,14 @@
 /* The time limits for a response. */
 enum { RAFT_PROBE_STATE_MS = 2000, RAFT_PROBE_CLIENT_MS = 10000, RAFT_PROBE_COMMAND_MS = 30000 };
 enum { RAFT_PROBE_TEXT_BYTES = 256 };
-/* The steps for clients are numbered by enum raft_kv_op. REST serves `member` and `transfer`. */
-enum { RAFT_PROBE_REST = RAFT_KV_CAS + 1, RAFT_PROBE_OPS };
+/* The steps for clients are numbered by enum raft_kv_op. REST serves `member` and `transfer` of
+ * raftnodes. */
+enum {
+    RAFT_PROBE_REST = RAFT_KV_CAS + 1,
+    RAFT_PROBE_SNAPSHOT,
+    RAFT_PROBE_TRANSFER,
+    RAFT_PROBE_OPS
+};
 
 struct raft_probe_caller;
 
@@ -91,8 +97,9 @@ void raft_probe_describe(const struct raft_probe_caller *caller, raft_id node, c
 
 /* Returns the step with this number. Its source is RAFT_RECIPE_NONE if the recipe lacks it. */
 const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *recipe, int op);
-/* Sends a command of the key-value app, at most once. Returns false if `done` has been called
- * already. It gets one of these, and without a result a text for the user:
+/* Sends a command of the key-value app, or one with a mark of spec/recipe.h, at most once. Returns
+ * false if `done` has been called already. It gets one of these, and without a result a text for
+ * the user:
  * - RAFT_REPLY_OK with a result of the app. That is RAFT_KV_BAD if the request can never succeed.
  * - RAFT_REPLY_BUSY or RAFT_REPLY_NO_LEADER: the request had no effect, and may be repeated.
  * - RAFT_REPLY_UNKNOWN: the write may have taken effect. */

@@ -402,6 +402,25 @@ static uint32_t find_kept_values(const struct raft_probe_source *source, uint32_
     return (found & BIT(ROLE)) != 0 ? source->has & ~BIT(LEADER) : source->has;
 }
 
+/* Sets next->pair. `found` has a bit for each rule that found a value in the text. */
+static void update_pair(const struct raft_recipe *recipe, struct raft_probe_source *next,
+                        struct raft_probe_text *text, uint32_t found)
+{
+    const struct raft_probe_pair former = next->pair;
+    struct raft_probe_pair *pair = &next->pair;
+    *pair = (struct raft_probe_pair){.applied = 0};
+    if (next->is_error || (found & BIT(APPLIED)) == 0) {
+        return;
+    }
+
+    char *digest = raft_probe_field_read(next->rules.fields[RAFT_RECIPE_DIGEST], text);
+    if (digest != NULL && read_number(recipe, next->values[RAFT_RECIPE_APPLIED], &pair->applied)) {
+        pair->hash = raft_hash_bytes(RAFT_HASH_SEED, digest, strlen(digest));
+        pair->is_repeated = pair->applied == former.applied && pair->hash == former.hash;
+    }
+    free(digest);
+}
+
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
                      struct raft_probe_text *text)
 {
@@ -414,6 +433,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
         found |= BIT(VOTERS);
     }
     update_pairing(&next, source, found, is_line);
+    update_pair(reading->recipe, &next, text, found);
 
     /* A server may read its role and its term at different moments. So a second answer must confirm
      * that it leads this term. */
@@ -527,6 +547,17 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
     const char *text = find_value(reading, rule);
     *number = 0;
     return text != NULL && read_number(reading->recipe, text, number);
+}
+
+bool raft_probe_read_applied(const struct raft_probe_reading *reading, raft_index *applied)
+{
+    if (!find_number(reading, RAFT_RECIPE_APPLIED, applied)) {
+        return false;
+    }
+
+    const struct raft_probe_source *source =
+        &reading->sources[raft_probe_find(reading, RAFT_RECIPE_APPLIED)];
+    return !source->has_failed && !source->is_error;
 }
 
 /* A server that is no node may have taken the address of a node that has left, so its name matches

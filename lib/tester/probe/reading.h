@@ -41,6 +41,13 @@ struct raft_probe_voters {
     bool may_be_nodes;        /* the others may be nodes that have not shown their `self` yet */
 };
 
+/* What the rules `applied` and `digest` have found in the last answer (states.h). */
+struct raft_probe_pair {
+    raft_index applied; /* 0 = there is no pair */
+    uint64_t hash;      /* of the digest, which may be longer than a value */
+    bool is_repeated;   /* the answer before had the same pair */
+};
+
 /* One probe and its latest values. */
 struct raft_probe_source {
     struct raft_probe_rules rules;
@@ -51,6 +58,7 @@ struct raft_probe_source {
     bool is_paired;    /* the term came with the role */
     uint64_t led_term; /* of the last answer with the role leader */
     struct raft_probe_voters voters;
+    struct raft_probe_pair pair;
     char values[RAFT_RECIPE_SELF + 1][RAFT_PROBE_VALUE_BYTES];
 };
 
@@ -85,6 +93,9 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
 
 /* Returns the name of the leader if it is certainly none of the nodes, else NULL. */
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
+
+/* Returns false unless the latest request of its probe has shown the applied index. */
+bool raft_probe_read_applied(const struct raft_probe_reading *reading, raft_index *applied);
 
 /* Sets role, term, leader, commit, applied and unknown. */
 void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends put, get and cas as steps of the recipe, and applies their rules to the response. */
+/* Sends the commands of clients as steps of the recipe, and applies their rules to the response. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +21,8 @@ struct step_request {
     void *context;
 };
 
-static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put", "get", "del", "cas", "PUT"};
+static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put", "get",      "del",
+                                                  "cas",  "PUT", "snapshot", "transfer"};
 static const struct raft_span no_value = {"", 0};
 
 const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *recipe, int op)
@@ -30,8 +31,9 @@ const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *re
     static const struct raft_recipe_step rest = {RAFT_RECIPE_HTTP, .target = "PUT {port}/{key}",
                                                  .body = "{value}",
                                                  .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
-    const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {&none, &recipe->put, &recipe->get,
-                                                                  &none, &recipe->cas, &rest};
+    const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {
+        &none,        &recipe->put, &recipe->get,      &none,
+        &recipe->cas, &rest,        &recipe->snapshot, &recipe->transfer};
     return steps[op];
 }
 
@@ -103,6 +105,23 @@ static void take_write_answer(const struct step_request *request, struct raft_pr
         reject(request, "", answer);
     } else {
         /* The write may have run, so the client must not repeat it. */
+        finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
+    }
+}
+
+static bool is_action(int op)
+{
+    return op == RAFT_PROBE_SNAPSHOT || op == RAFT_PROBE_TRANSFER;
+}
+
+/* No history depends on a snapshot or a transfer, so any other response counts as a failure. */
+static void take_action_answer(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    if (answer->is_success && matches(request, RAFT_RECIPE_OK, answer)) {
+        finish_with_result(request, RAFT_KV_OK, no_value);
+    } else if (answer->failure == NULL) {
+        reject(request, "", answer);
+    } else {
         finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
     }
 }
@@ -195,6 +214,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     } else if (is_rest && answer->failure == NULL) {
         finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
                            answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes : no_value);
+    } else if (is_action(request->op)) {
+        take_action_answer(request, answer);
     } else if (matches(request, RAFT_RECIPE_MISSING, answer)) {
         finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
     } else if (request->op == RAFT_KV_GET) {
@@ -216,6 +237,13 @@ static int decode(const struct raft_recipe *recipe, struct raft_span command,
     if (recipe->has_rest && command.bytes > 0 && bytes[0] == RAFT_RECIPE_REST_MARK) {
         const struct raft_span rest = {bytes + 1, command.bytes - 1};
         return raft_kv_decode(rest, kv) ? RAFT_PROBE_REST : 0;
+    }
+
+    if (command.bytes == 1 && bytes[0] == RAFT_RECIPE_SNAPSHOT_MARK) {
+        return RAFT_PROBE_SNAPSHOT;
+    }
+    if (command.bytes == 1 + sizeof(raft_id) && bytes[0] == RAFT_RECIPE_TRANSFER_MARK) {
+        return RAFT_PROBE_TRANSFER;
     }
 
     return raft_kv_decode(command, kv) ? (int)kv->op : 0;
@@ -261,6 +289,12 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     struct raft_kv_command kv;
     int op = decode(caller->words.recipe, command, &kv);
+    if (op == RAFT_PROBE_TRANSFER) {
+        raft_id to;
+        memcpy(&to, (const uint8_t *)command.data + 1, sizeof to);
+        caller->words.to = raft_spec_find(caller->words.spec, to);
+    }
+
     struct step_request *request = raft_malloc(sizeof *request);
     *request = (struct step_request){caller, op, done, context};
     const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
@@ -269,7 +303,8 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
                                              .context = request};
 
     char why[RAFT_PROBE_TEXT_BYTES];
-    if (!raft_probe_call(caller, raft_probe_find_step(caller->words.recipe, op), &kv, asked, why)) {
+    const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, op);
+    if (!raft_probe_call(caller, step, is_action(op) ? NULL : &kv, asked, why)) {
         reject(request, why, NULL);
         free(request);
         return false;

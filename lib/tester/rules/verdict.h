@@ -38,7 +38,9 @@
       "a follower commits at most up to the last new entry of the message (figure 2)")             \
     X(APPLY_ORDER, STATE_MACHINE, "a server applies each entry once, in log order (section 5.3)")  \
     X(TERM_RISES, MONOTONE,                                                                        \
-      "currentTerm never goes back, and a request of an older term is refused (figure 2)")
+      "currentTerm never goes back, and a request of an older term is refused (figure 2)")         \
+    X(SAME_STATE, STATE_MACHINE,                                                                   \
+      "servers that have applied the same entries have the same state (section 2)")
 
 enum raft_program_rule {
 #define X(name, check, rule) RAFT_PROGRAM_RULE_##name,

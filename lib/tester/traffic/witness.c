@@ -31,6 +31,7 @@ enum { SHARE_US = 100000 }; /* A commit index changes often, so it is shared at 
 /* The newest election of this process. */
 struct own_campaign {
     raft_term term;
+    uint64_t asked; /* mask of the nodes that it has asked for votes, by id % 64 */
     bool has_last;
     raft_index last;     /* of its log, as its requests say */
     raft_term last_term; /* of that entry; 0 = not known */
@@ -60,6 +61,7 @@ struct raft_traffic_witness {
     struct own_campaign campaign;
     struct own_entries entries;
     struct raft_traffic_ports ports;
+    bool has_unknown_voters;
     bool has_led;       /* in this process */
     raft_term led;      /* the newest such term */
     raft_term highest;  /* in any message so far, except pre-votes */
@@ -91,6 +93,11 @@ void raft_traffic_witness_destroy(struct raft_traffic_witness **witness)
 {
     free(*witness);
     *witness = NULL;
+}
+
+void raft_traffic_witness_doubt_voters(struct raft_traffic_witness *witness)
+{
+    witness->has_unknown_voters = true;
 }
 
 /* Returns the line of the present message. */
@@ -328,6 +335,21 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
     report(witness, &finding);
 }
 
+/* A cluster may begin with one voter, which needs no election, and add the others later. */
+static bool may_have_had_majority(const struct raft_traffic_witness *witness, raft_term term)
+{
+    const struct own_campaign *campaign = &witness->campaign;
+    if (!witness->has_unknown_voters) {
+        return false;
+    }
+    if (campaign->term != term) {
+        return campaign->asked == 0;
+    }
+
+    uint32_t voters = 1 + (uint32_t)__builtin_popcountll(campaign->asked);
+    return raft_traffic_count_votes(witness->options.state) > voters / 2;
+}
+
 static void report_verdict(struct raft_traffic_witness *witness)
 {
     struct raft_program_verdict verdict;
@@ -337,10 +359,10 @@ static void report_verdict(struct raft_traffic_witness *witness)
 
     if (verdict.rule == RULE(TERM_KEPT)) {
         report_forgotten_term(witness);
-    } else if (verdict.rule == RULE(MAJORITY)) {
-        report_missing_votes(witness, verdict.term);
-    } else {
+    } else if (verdict.rule != RULE(MAJORITY)) {
         report_second_vote(witness, &verdict);
+    } else if (!may_have_had_majority(witness, verdict.term)) {
+        report_missing_votes(witness, verdict.term);
     }
 }
 
@@ -381,9 +403,13 @@ static void note_campaign(struct raft_traffic_witness *witness)
         return;
     }
 
-    if (request->meaning.term > campaign->term || campaign->line[0] == 0) {
+    bool is_new = request->meaning.term > campaign->term || campaign->line[0] == 0;
+    if (is_new) {
         *campaign = (struct own_campaign){.term = request->meaning.term};
-    } else if (request->meaning.vote.last_index <= campaign->last) {
+    }
+
+    campaign->asked |= UINT64_C(1) << request->meaning.to % 64;
+    if (!is_new && request->meaning.vote.last_index <= campaign->last) {
         return;
     }
 

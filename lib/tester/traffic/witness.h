@@ -54,6 +54,10 @@ struct raft_traffic_witness *
 raft_traffic_witness_create(const struct raft_traffic_witness_options *options);
 void raft_traffic_witness_destroy(struct raft_traffic_witness **witness); /* NULL is fine */
 
+/* Says that not all nodes need be voters. A candidate's voters are then the nodes that it has
+ * asked. */
+void raft_traffic_witness_doubt_voters(struct raft_traffic_witness *witness);
+
 /* Takes each result of raft_traffic_state_take(), also one that is no message of Raft. */
 void raft_traffic_witness_take(struct raft_traffic_witness *witness,
                                const struct raft_traffic_reading *reading,

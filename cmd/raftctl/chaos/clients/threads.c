@@ -141,7 +141,7 @@ static int run_request(struct client_thread *thread)
 {
     struct chaos_clients *clients = thread->pool->context;
     pthread_mutex_lock(&clients->lock);
-    if (clients->asks_leader && clients->leader == 0) {
+    if (clients->is_paused || (clients->asks_leader && clients->leader == 0)) {
         pthread_mutex_unlock(&clients->lock);
         return PAUSE_MS;
     }

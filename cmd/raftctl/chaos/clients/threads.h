@@ -16,6 +16,7 @@ struct chaos_clients {
     struct client_pool pool;
     struct raft_target nodes;
     atomic_bool has_healed_outcome; /* a request to the healed cluster has ended */
+    atomic_bool is_paused;          /* no further request is sent */
     bool runs_programs;             /* each request starts a program */
     uint64_t begin_ms;
     pthread_mutex_t lock; /* guards the rest; the caller updates the next four */

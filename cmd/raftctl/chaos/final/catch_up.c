@@ -246,11 +246,13 @@ static bool find_doubt(const struct chaos *chaos, const struct chaos_catch_up *c
     }
 
     /* A node may refuse only heartbeats. And an index from the traffic is only inferred. */
-    bool is_inferred = raft_view_reads_traffic(chaos->call->view);
+    bool is_probed = check->measure == CHAOS_BY_APPLIED && chaos->recipe != NULL &&
+                     chaos->recipe->probes_count > 0;
+    bool is_inferred = raft_view_reads_traffic(chaos->call->view) && !is_probed;
     if (!progress->is_known || (is_inferred && !progress->refuses)) {
         append(text, bytes,
                "its messages do not prove this: confirm it with raftctl get --at n%u, or add a "
-               "probe that reads the commit index",
+               "probe that reads the applied index",
                check->stuck);
         return true;
     }

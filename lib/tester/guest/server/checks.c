@@ -19,23 +19,29 @@ static bool has_any_restarted(const struct raft_guest *guest)
     return false;
 }
 
-void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding)
+void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding,
+                       bool is_from_probes)
+{
+    uint32_t clues = finding->clues | (has_any_restarted(node->guest) ? RAFT_CLUE_RESTART : 0);
+    char causes[512] = "";
+    if (is_from_probes) {
+        raft_text_append(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; ");
+    }
+
+    (void)raft_rules_causes(finding->rule, clues, causes, sizeof causes); /* One or several. */
+    raft_guest_report_finding(node, finding, causes);
+}
+
+void raft_guest_report_finding(struct raft_guest_node *node,
+                               const struct raft_traffic_finding *finding, const char *causes)
 {
     struct raft_guest *guest = node->guest;
     const struct raft_adapter_rule *rule = raft_adapter_rule(finding->rule);
-    uint32_t clues = finding->clues | (has_any_restarted(guest) ? RAFT_CLUE_RESTART : 0);
-    char causes[512] = "";
 
     /* A wipe excuses a broken rule. */
     if (raft_sim_failure(guest->sim) != NULL || guest->sim->has_forgotten) {
         return;
     }
-
-    if (guest->servers->source == RAFT_GUEST_PROBES) {
-        raft_text_append(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; ");
-    }
-    (void)raft_rules_causes(finding->rule, clues, causes,
-                            sizeof causes); /* One cause or several. */
 
     raft_guest_note_rule(node, finding->rule);
     guest->report.verdict = raft_json_object();
@@ -61,7 +67,7 @@ void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
     if (rival != NULL) {
         finding.lines[0] = rival->line;
         finding.lines[1] = lead.line;
-        raft_guest_accuse(node, &finding);
+        raft_guest_accuse(node, &finding, node->guest->servers->source == RAFT_GUEST_PROBES);
     }
 
     node->guest->servers->has_claim = true;
@@ -83,6 +89,10 @@ const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_l
 const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check)
 {
     enum raft_guest_source source = guest->server->abilities.source;
+    if (check == RAFT_LIVE_STATE_MACHINE && guest->server->abilities.has_digest) {
+        return RAFT_PROBE_UNCOMPARED; /* The caller knows of a comparison. */
+    }
+
     if (source == RAFT_GUEST_TRAFFIC) {
         return raft_traffic_explain_limit(check);
     }
@@ -101,6 +111,9 @@ const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_l
                    : "it concerns the library, which raftctl sim tests without a program";
     }
 
+    if (check != RAFT_LIVE_ELECTION && guest->servers->has_messages) {
+        return raft_traffic_explain_limit(check);
+    }
     if (check != RAFT_LIVE_ELECTION) {
         return "it cannot be checked with probes";
     }

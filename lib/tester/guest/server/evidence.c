@@ -40,6 +40,10 @@ const char *raft_guest_servers_find_cause(const struct raft_guest *guest)
         }
     }
 
+    if (raft_guest_lags_in_applying(guest, guest->sim->suspect)) {
+        return "a follower does not apply committed entries, or its applied index is not updated\n";
+    }
+
     /* If a leader is known and does not respond, the verdict does not rest on a probe. */
     bool needs_roles = guest->nodes.lacks_requests || raft_sim_leader(guest->sim) == 0;
     if (guest->servers->source == RAFT_GUEST_PROBES && needs_roles) {

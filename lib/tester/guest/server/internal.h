@@ -9,6 +9,7 @@
  *     steps.c      runs the recipe, and calls.c carries its requests over connections
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
+ *     replicas.c   compares their state machines
  *     evidence.c   quotes probes and error responses for a verdict
  */
 #ifndef RAFT_GUEST_SERVER_INTERNAL_H
@@ -18,7 +19,18 @@
 #include "guest/server/carrier.h"
 #include "guest/server/server.h"
 #include "probe/poller.h"
+#include "probe/states.h"
 #include "traffic/tap.h"
+
+enum { RAFT_GUEST_STATES = 256 }; /* applied indexes whose digests are remembered */
+
+/* What a probe of the recipe is used for. */
+enum raft_guest_probe_use {
+    RAFT_GUEST_UNUSED,
+    RAFT_GUEST_FOR_ALL,     /* all of its rules */
+    RAFT_GUEST_FOR_DIGEST,  /* only `applied` and `digest`: messages show the rest */
+    RAFT_GUEST_FOR_CATCH_UP /* only `applied`, which nothing needs before `verify all` */
+};
 
 /* A cluster of one size. The arguments of a node name its peers, so they depend on the size. */
 struct raft_guest_cluster {
@@ -34,7 +46,7 @@ struct raft_guest_server {
     struct raft_virtual_program *program;
     struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
-    bool runs_probe[RAFT_RECIPE_STEPS_MAX];
+    enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
     struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
 };
 
@@ -57,12 +69,14 @@ struct raft_guest_host {
     struct raft_guest_call *calls; /* a list of the open ones */
     struct raft_probe_caller caller;
     uint64_t setup_ms; /* when it next tries a step of a sequence; UINT64_MAX = never */
-    /* With RAFT_GUEST_TRAFFIC: */
+    /* If the traffic is read: */
     struct raft_traffic_node traffic;
     struct raft_message sent; /* in its last bytes, as it is shown; the type 0 = none */
     raft_index commit;
     struct raft_guest_acceptance accepted;
     struct raft_guest_error error;
+    struct raft_node messages; /* only a list of observers; see `messages` in sim/guest.h */
+    struct raft_node_observer first_observer;
     /* With probes: */
     struct raft_probe_reading reading;
     struct raft_probe_poller poller;
@@ -78,6 +92,9 @@ struct raft_guest_servers {
     uint64_t count; /* gives ids to calls, datagrams and etcd's messages */
     bool has_claim; /* a leader was seen with its term */
     bool is_set_up;
+    bool has_messages;  /* of Raft were decoded from the traffic */
+    bool needs_applied; /* the probes for RAFT_GUEST_FOR_CATCH_UP run */
+    struct raft_probe_state states[RAFT_GUEST_STATES]; /* the first of each applied index */
     char kept[RAFT_RECIPE_KEPT_MAX][RAFT_RECIPE_VALUE_BYTES];
     struct raft_traffic_layouts layouts;
     char group[RAFT_TRAFFIC_NAME_BYTES];               /* the Raft group that is read; "" = any */
@@ -125,6 +142,9 @@ void raft_guest_calls_expire(struct raft_guest_node *node);
 /* steps.c */
 void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,
                        struct raft_span command, raft_node_done done, void *context);
+enum raft_error raft_guest_snapshot(struct raft_node *base, uint32_t keep, raft_index *index);
+enum raft_refusal raft_guest_transfer(struct raft_node *base, raft_id to, raft_id *chosen);
+void raft_guest_start_idle_probes(const struct raft_guest *guest);
 void raft_guest_steps_start(struct raft_guest_node *node);
 raft_time raft_guest_steps_due(const struct raft_guest_node *node);
 void raft_guest_steps_run(struct raft_guest_node *node);
@@ -137,14 +157,28 @@ void raft_guest_etcd_tap(struct raft_carrier_host *host);
 
 /* traffic.c */
 void raft_guest_traffic_start(struct raft_guest_node *node);
+struct raft_node *raft_guest_find_messages(void *context, raft_id id);
 /* Reads a datagram at one of its two nodes. Returns its Raft message. */
 struct raft_message raft_guest_read_datagram(struct raft_guest_node *node, raft_id peer,
                                              bool is_sent, const struct raft_frame *frame,
                                              struct raft_span data);
 
+/* replicas.c */
+/* Call it after each answer to a probe. Stops the world if the node's state differs. */
+void raft_guest_compare_state(struct raft_guest_node *node);
+/* Adds what the probes show. */
+void raft_guest_servers_progress(const struct raft_guest *guest,
+                                 struct raft_sim_progress *progress);
+/* Returns whether the node has applied less than the leader, and is not seen to lack entries. */
+bool raft_guest_lags_in_applying(const struct raft_guest *guest, raft_id id);
+
 /* checks.c */
 /* Stops the world with this verdict about the node. */
-void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding);
+void raft_guest_report_finding(struct raft_guest_node *node,
+                               const struct raft_traffic_finding *finding, const char *causes);
+/* The same with the usual causes of its rule. is_from_probes: the traffic had no part in it. */
+void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding,
+                       bool is_from_probes);
 /* Stops the world if another node has led this term. */
 void raft_guest_claim_term(struct raft_guest_node *node, raft_term term);
 /* Keeps the first reason why this world cannot make a check. */

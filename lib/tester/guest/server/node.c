@@ -26,6 +26,7 @@ void raft_guest_servers_begin(struct raft_guest *guest)
         raft_calloc(1, sizeof *servers + nodes * sizeof servers->hosts[0]);
     guest->servers = servers;
 
+    guest->nodes.messages = raft_guest_find_messages;
     servers->server = guest->server;
     servers->cluster = raft_guest_find_cluster(guest->server, nodes, &servers->failure);
     servers->source = guest->server->abilities.source;
@@ -133,7 +134,7 @@ static void start_reading(struct raft_guest_node *node)
     enum raft_guest_source source = node->guest->servers->source;
     raft_guest_steps_start(node);
 
-    if (source == RAFT_GUEST_TRAFFIC) {
+    if (source == RAFT_GUEST_TRAFFIC || raft_guest_recipe_of(node)->taps_traffic) {
         raft_guest_traffic_start(node);
     } else if (source == RAFT_GUEST_ETCD) {
         const struct raft_program_promise promised = adapter->promised;
@@ -221,5 +222,7 @@ const struct raft_node_kind raft_guest_server_kind = {
     .receive = receive,
     .submit = raft_guest_submit,
     .status = read_status,
+    .transfer = raft_guest_transfer,
+    .snapshot = raft_guest_snapshot,
     .tail = raft_adapter_tail,
 };

@@ -236,28 +236,57 @@ const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_serve
 /* -- the recipe -------------------------------------------------------------------------------- */
 
 /* Messages show all of etcd's state but a change of its role, so its log is enough. */
-static bool needs_probe(const struct raft_guest_server *server, uint32_t index)
+static bool needs_raft_state(const struct raft_guest_server *server, uint32_t index)
 {
-    const struct raft_recipe_step *step = &server->recipe.probes[index];
-    if (server->abilities.source == RAFT_GUEST_TRAFFIC || raft_guest_find_obstacle(step) != NULL) {
+    if (server->abilities.source == RAFT_GUEST_TRAFFIC) {
         return false;
     }
 
     for (uint32_t i = 0; server->recipe.is_etcd && i < index; i++) {
-        if (server->runs_probe[i] && server->recipe.probes[i].rules[RAFT_RECIPE_ROLE][0] != '\0') {
+        if (server->uses[i] == RAFT_GUEST_FOR_ALL &&
+            server->recipe.probes[i].rules[RAFT_RECIPE_ROLE][0] != '\0') {
             return false;
         }
     }
     return true;
 }
 
+static enum raft_guest_probe_use choose_use(const struct raft_guest_server *server, uint32_t index)
+{
+    const struct raft_recipe_step *step = &server->recipe.probes[index];
+    if (raft_guest_find_obstacle(step) != NULL) {
+        return RAFT_GUEST_UNUSED;
+    }
+    if (needs_raft_state(server, index)) {
+        return RAFT_GUEST_FOR_ALL;
+    }
+    if (step->rules[RAFT_RECIPE_DIGEST][0] != '\0') {
+        return RAFT_GUEST_FOR_DIGEST;
+    }
+    return step->rules[RAFT_RECIPE_APPLIED][0] != '\0' ? RAFT_GUEST_FOR_CATCH_UP
+                                                       : RAFT_GUEST_UNUSED;
+}
+
+/* Leaves out the rules that are not used, so that they cannot mix with what the messages show. */
+static bool compile_probe(struct raft_guest_server *server, uint32_t index, char *why,
+                          size_t why_bytes)
+{
+    struct raft_recipe_step step = server->recipe.probes[index];
+    for (enum raft_recipe_rule rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
+        bool is_of_raft = rule != RAFT_RECIPE_APPLIED && rule != RAFT_RECIPE_DIGEST;
+        if (is_of_raft && server->uses[index] != RAFT_GUEST_FOR_ALL) {
+            step.rules[rule][0] = '\0';
+        }
+    }
+    return raft_probe_rules_init(&server->probes[index], &step, why, why_bytes);
+}
+
 static bool compile_rules(struct raft_guest_server *server, char *why, size_t why_bytes)
 {
     const struct raft_recipe *recipe = &server->recipe;
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        server->runs_probe[i] = needs_probe(server, i);
-        if (server->runs_probe[i] &&
-            !raft_probe_rules_init(&server->probes[i], &recipe->probes[i], why, why_bytes)) {
+        server->uses[i] = choose_use(server, i);
+        if (server->uses[i] != RAFT_GUEST_UNUSED && !compile_probe(server, i, why, why_bytes)) {
             return false;
         }
     }

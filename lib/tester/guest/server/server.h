@@ -5,7 +5,8 @@
  *
  * The recipe means what it means for a real cluster. Its clients, probes and setup use virtual
  * connections to the node. The state of a node comes from its traffic, from etcd's messages or from
- * the probes. Nothing answers a request in place of the server.
+ * the probes. The traffic is checked in any case, and only probes show the state machine. Nothing
+ * answers a request in place of the server.
  *
  * A step that needs the real world, such as a command, is left out with all that depends on it.
  */
@@ -27,7 +28,13 @@ struct raft_guest_abilities {
     char no_requests[RAFT_GUEST_REASON_BYTES]; /* put and get */
     char no_cas[RAFT_GUEST_REASON_BYTES];
     char no_probe[RAFT_GUEST_REASON_BYTES]; /* why the first probe that is left out cannot run */
-    bool skips_requests;                    /* no_requests is about a step that the recipe has */
+    char no_snapshot[RAFT_GUEST_REASON_BYTES];
+    char no_transfer[RAFT_GUEST_REASON_BYTES];
+    bool has_snapshot;   /* no_snapshot is "" */
+    bool has_transfer;   /* no_transfer is "" */
+    bool has_applied;    /* a probe that runs has this rule */
+    bool has_digest;     /* the same */
+    bool skips_requests; /* no_requests is about a step that the recipe has */
     bool has_stale_reads;
     bool is_embedded; /* its Raft is ours (embedded.h) */
     bool has_setup;   /* the steps of `setup` and `after_start` run, and there are some */

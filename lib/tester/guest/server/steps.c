@@ -42,7 +42,36 @@ static void trace(const struct raft_probe_caller *caller, const char *text)
 
 static bool reads_log(const struct raft_guest_server *server, uint32_t index)
 {
-    return server->runs_probe[index] && server->recipe.probes[index].source == RAFT_RECIPE_FILE;
+    return server->uses[index] != RAFT_GUEST_UNUSED &&
+           server->recipe.probes[index].source == RAFT_RECIPE_FILE;
+}
+
+static bool is_polled(const struct raft_guest_servers *servers, uint32_t index)
+{
+    enum raft_guest_probe_use use = servers->server->uses[index];
+    if (use == RAFT_GUEST_UNUSED || reads_log(servers->server, index)) {
+        return false;
+    }
+    return use != RAFT_GUEST_FOR_CATCH_UP || servers->needs_applied;
+}
+
+void raft_guest_start_idle_probes(const struct raft_guest *guest)
+{
+    struct raft_guest_servers *servers = guest->servers;
+    if (servers->needs_applied) {
+        return;
+    }
+    servers->needs_applied = true;
+
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        for (uint32_t k = 0; k < RAFT_RECIPE_STEPS_MAX; k++) {
+            if (guest->server->uses[k] == RAFT_GUEST_FOR_CATCH_UP && is_polled(servers, k)) {
+                raft_time now = raft_sim_process_time(guest->list[i].process);
+                servers->hosts[i].poller.runs[k].due_ms = now / US_PER_MS + RAFT_PROBE_QUICK_MS;
+                guest->list[i].process->is_due_valid = false;
+            }
+        }
+    }
 }
 
 void raft_guest_steps_start(struct raft_guest_node *node)
@@ -74,13 +103,17 @@ void raft_guest_steps_start(struct raft_guest_node *node)
     host->setup_ms = server->abilities.has_setup ? now_ms + RAFT_PROBE_SETUP_MS : UINT64_MAX;
 
     host->poller = (struct raft_probe_poller){.caller = &host->caller, .reading = &host->reading};
+    if (servers->source == RAFT_GUEST_TRAFFIC) {
+        host->poller.told.unknown = RAFT_KNOWN_LEADER; /* It need not hurry to find a leader. */
+    }
+
     host->reading.recipe = &server->recipe;
     host->reading.spec = spec;
     host->reading.id = node->adapter.id;
     for (uint32_t i = 0; i < RAFT_RECIPE_STEPS_MAX; i++) {
-        bool is_polled = server->runs_probe[i] && !reads_log(server, i);
         host->reading.sources[i] = (struct raft_probe_source){.rules = server->probes[i]};
-        host->poller.runs[i].due_ms = is_polled ? now_ms + RAFT_PROBE_QUICK_MS : UINT64_MAX;
+        host->poller.runs[i].due_ms =
+            is_polled(servers, i) ? now_ms + RAFT_PROBE_QUICK_MS : UINT64_MAX;
     }
 }
 
@@ -121,7 +154,8 @@ void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span 
 
     struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
     for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
-        if (reads_log(node->guest->server, i) && raft_probe_take_line(poller, i, line)) {
+        if (reads_log(node->guest->server, i) && raft_probe_take_line(poller, i, line) &&
+            node->guest->server->uses[i] == RAFT_GUEST_FOR_ALL) {
             take_reading(node, true);
         }
     }
@@ -144,11 +178,17 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct raft_probe_run *run = context;
     struct raft_guest_node *node = run->poller->caller->context;
-    if (raft_guest_host_of(node)->is_up) {
-        raft_probe_take_answer(run, answer, node->adapter.now / US_PER_MS, RAFT_PROBE_CALM_MS);
-        share_self(node, &run->poller->reading->sources[run - run->poller->runs]);
+    ptrdiff_t index = run - run->poller->runs;
+    if (!raft_guest_host_of(node)->is_up) {
+        return;
+    }
+
+    raft_probe_take_answer(run, answer, node->adapter.now / US_PER_MS, RAFT_PROBE_CALM_MS);
+    if (node->guest->server->uses[index] == RAFT_GUEST_FOR_ALL) {
+        share_self(node, &run->poller->reading->sources[index]);
         take_reading(node, false);
     }
+    raft_guest_compare_state(node);
 }
 
 /* -- timers and requests ----------------------------------------------------------------------- */
@@ -237,4 +277,96 @@ void raft_guest_submit(struct raft_node *base, const struct raft_session_name *n
     } else {
         (void)raft_probe_submit(&raft_guest_host_of(node)->caller, command, done, context);
     }
+}
+
+/* -- snapshots and transfers ------------------------------------------------------------------- */
+
+/* Shows the outcome of such a step in the trace. Returns whether it has succeeded. */
+static bool trace_outcome(const struct raft_guest_node *node, const char *name,
+                          enum raft_reply_status status, struct raft_span result)
+{
+    struct raft_sim *sim = node->guest->sim;
+    const uint8_t *bytes = result.data;
+    if (status == RAFT_REPLY_OK && bytes[0] == RAFT_KV_OK) {
+        raft_sim_trace(sim, RAFT_SIM_ANSWERS, node->adapter.id, "completes the %s step", name);
+        return true;
+    }
+
+    if (status == RAFT_REPLY_OK) {
+        result = (struct raft_span){bytes + 1, result.bytes - 1};
+    }
+
+    char safe[2 * RAFT_PROBE_TEXT_BYTES];
+    raft_text_escape(result, safe, sizeof safe);
+    raft_sim_trace(sim, RAFT_SIM_ANSWERS, node->adapter.id, "fails the %s step: %s", name, safe);
+    return false;
+}
+
+static void finish_snapshot(void *context, enum raft_reply_status status, raft_index index,
+                            struct raft_span result)
+{
+    struct raft_guest_node *node = context;
+    (void)index;
+    if (trace_outcome(node, "snapshot", status, result)) {
+        node->adapter.has_snapshot = true;
+        node->guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN]++;
+    }
+}
+
+static void finish_transfer(void *context, enum raft_reply_status status, raft_index index,
+                            struct raft_span result)
+{
+    struct raft_guest_node *node = context;
+    (void)index;
+    if (trace_outcome(node, "transfer", status, result)) {
+        node->guest->report.transfers++;
+    }
+}
+
+/* The step is only sent. The server decides when it takes the snapshot, and what it keeps. */
+enum raft_error raft_guest_snapshot(struct raft_node *base, uint32_t keep, raft_index *index)
+{
+    struct raft_guest_node *node = (struct raft_guest_node *)base;
+    const uint8_t command = RAFT_RECIPE_SNAPSHOT_MARK;
+    (void)keep;
+    *index = 0;
+
+    if (raft_guest_can_run(node)) {
+        (void)raft_probe_submit(&raft_guest_host_of(node)->caller, (struct raft_span){&command, 1},
+                                finish_snapshot, node);
+    }
+    return RAFT_OK;
+}
+
+/* Returns the next running node after this one; 0 = there is none. */
+static raft_id choose_successor(const struct raft_guest_node *node)
+{
+    uint32_t nodes = raft_sim_nodes(node->guest->sim);
+    for (uint32_t step = 1; step < nodes; step++) {
+        uint32_t index = (node->adapter.id - 1 + step) % nodes;
+        if (node->guest->servers->hosts[index].is_up) {
+            return index + 1;
+        }
+    }
+    return 0;
+}
+
+enum raft_refusal raft_guest_transfer(struct raft_node *base, raft_id to, raft_id *chosen)
+{
+    struct raft_guest_node *node = (struct raft_guest_node *)base;
+    *chosen = to != 0 ? to : choose_successor(node);
+    if (*chosen == 0 || *chosen == node->adapter.id || !raft_guest_can_run(node)) {
+        return RAFT_REFUSAL_NONE;
+    }
+
+    if (to != 0 && !raft_recipe_names_successor(raft_guest_recipe_of(node))) {
+        raft_sim_trace(node->guest->sim, RAFT_SIM_ANSWERS, node->adapter.id,
+                       "chooses its successor itself, because the transfer step names none");
+    }
+
+    uint8_t command[1 + sizeof *chosen] = {RAFT_RECIPE_TRANSFER_MARK};
+    memcpy(command + 1, chosen, sizeof *chosen);
+    (void)raft_probe_submit(&raft_guest_host_of(node)->caller,
+                            (struct raft_span){command, sizeof command}, finish_transfer, node);
+    return RAFT_REFUSAL_NONE;
 }

@@ -1,5 +1,11 @@
-/* SPDX-License-Identifier: MIT */
-/* Connects the frames of servers with the taps of their nodes (traffic/tap.h). */
+/* SPDX-License-Identifier: MIT
+ *
+ * Connects the frames of servers with the taps of their nodes (traffic/tap.h).
+ *
+ * If probes supply the roles, the traffic only adds what its witness proves. The checks do not
+ * observe its messages then, so that none of them mixes the two sources. Its notices and doubts are
+ * left out too.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +16,24 @@
 static raft_time read_clock(void *node)
 {
     return ((struct raft_guest_node *)node)->adapter.now;
+}
+
+static bool is_source(const struct raft_guest_node *node)
+{
+    return node->guest->servers->source == RAFT_GUEST_TRAFFIC;
+}
+
+static struct raft_node_observer *find_observers(const struct raft_guest_node *node)
+{
+    return is_source(node) ? node->adapter.base.observers
+                           : raft_guest_host_of(node)->messages.observers;
+}
+
+struct raft_node *raft_guest_find_messages(void *context, raft_id id)
+{
+    struct raft_guest_node *node = &((struct raft_guest *)context)->list[id - 1];
+    struct raft_guest_host *host = raft_guest_host_of(node);
+    return host->traffic.state != NULL && !is_source(node) ? &host->messages : NULL;
 }
 
 static bool is_first_group(void *node, const char *group)
@@ -55,7 +79,7 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     raft_index former = host->commit;
     host->commit = raft_traffic_commit(host->traffic.state);
     guest->report.has_commit |= host->commit > 0;
-    for (struct raft_node_observer *o = node->adapter.base.observers; o != NULL; o = o->next) {
+    for (struct raft_node_observer *o = find_observers(node); o != NULL; o = o->next) {
         if (o->committed != NULL && host->commit > former) {
             o->committed(o->context, former, host->commit);
         }
@@ -66,16 +90,25 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
                          const struct raft_traffic_message *message)
 {
     struct raft_guest_node *node = tap->node->context;
-    if (message->meaning.type != 0 && raft_traffic_is_sent(tap, reading)) {
+    if (message->meaning.type == 0 || !raft_traffic_is_sent(tap, reading)) {
+        return;
+    }
+
+    node->guest->servers->has_messages = true;
+    note_sent(node, message);
+    if (is_source(node)) {
         raft_guest_host_of(node)->sent = raft_program_shown(&(struct raft_program_message){
             .meaning = message->meaning, .missing = message->missing});
-        note_sent(node, message);
     }
 }
 
 static void skip_bytes(struct raft_traffic_tap *tap, const char *why)
 {
     struct raft_guest_node *node = tap->node->context;
+    if (!is_source(node)) {
+        return;
+    }
+
     char text[RAFT_LIVE_WHY_BYTES];
     raft_text_format(text, sizeof text, "some traffic between the nodes is not read: %s", why);
 
@@ -93,6 +126,10 @@ static void take_error(struct raft_traffic_tap *tap, const char *error)
     struct raft_guest_node *node = tap->node->context;
     struct raft_guest_error *last = &raft_guest_host_of(node)->error;
     struct raft_sim *sim = node->guest->sim;
+    if (!is_source(node)) {
+        return;
+    }
+
     char text[sizeof last->text];
     raft_text_format(text, sizeof text, "responds to n%u with an error: %s", tap->peer, error);
     raft_sim_trace(sim, RAFT_SIM_WHY, node->adapter.id, "%s", text);
@@ -187,13 +224,12 @@ static void take_finding(void *context, const struct raft_traffic_finding *findi
     struct raft_guest *guest = ((struct raft_guest_node *)context)->guest;
     char text[512] = "";
 
-    if (finding->doubt != NULL) {
+    if (finding->doubt == NULL) {
+        raft_guest_accuse(context, finding, false);
+    } else if (is_source(context)) {
         raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
         raft_guest_doubt(guest->servers, raft_adapter_rule(finding->rule)->check, text);
-        return;
     }
-
-    raft_guest_accuse(context, finding);
 }
 
 /* All records are in this process. */
@@ -217,11 +253,16 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
 {
     struct raft_guest_host *host = raft_guest_host_of(node);
     const struct raft_adapter *adapter = &node->adapter;
+
+    /* The state keeps the head of its list of observers, so that list must not be empty. */
+    host->first_observer = (struct raft_node_observer){.context = NULL};
+    host->messages = (struct raft_node){.observers = &host->first_observer};
+
     const struct raft_facts_options facts = {.self = adapter->id,
                                              .config = adapter->options.config,
                                              .election_timeout =
                                                  node->guest->sim->options.election_timeout,
-                                             .observer = adapter->base.observers};
+                                             .observer = find_observers(node)};
 
     host->record.has_restarted = host->record.node != 0;
     host->record.node = adapter->id;
@@ -247,4 +288,7 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
                                                          .read = read_record,
                                                          .context = node};
     host->traffic.witness = raft_traffic_witness_create(&options);
+    if (!is_source(node)) {
+        raft_traffic_witness_doubt_voters(host->traffic.witness);
+    }
 }

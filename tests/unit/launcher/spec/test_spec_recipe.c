@@ -335,6 +335,12 @@ static const char *const errors[][2] = {
      ":3: run: the server starts before setup"},
     {"files: {/a: x}", ":3: files./a: expected a name"},
     {"run: env\nnodes: [{host: '::1'}]", ":4: nodes[0]: the host must be an address from"},
+    {"probe: {tcp: 80, digest: x}", ":3: probe.digest: this rule requires an applied rule"},
+    {"probe: {file: log, applied: x, digest: x}", ":3: probe.digest: a digest must be read twice"},
+    {"snapshot: {http: 'POST 80/'}", ":3: snapshot: ok is missing"},
+    {"snapshot: {http: 'POST 80/{key}', ok: x}", ":3: snapshot.http: {key} cannot be used here"},
+    {"transfer: {command: 'a {to.name}', ok: x}", ":3: transfer.command: unknown placeholder"},
+    {"transfer: {command: a, ok: x, refused: y}", ":3: transfer.refused: only put, get and cas"},
     {"reads: true", ":3: reads: expected linearizable or stale"},
     {"base_port: [1, 70000]", ":3: base_port[1]: expected a port"},
     {"run: env\nnodes: [{start: {term: 1}}]", ":4: nodes[0].start: a server cannot have a start"},
@@ -420,6 +426,23 @@ static void cas_sends_each_text_in_its_place(void **state)
     raft_recipe_request_finish(&request);
 }
 
+static void transfer_names_the_new_leader(void **state)
+{
+    struct raft_recipe_request request;
+    (void)state;
+    use("transfer: {http: 'POST {port2}/{id}/{to.id}', body: '{to.host}:{to.port2}', ok: x}");
+    words.to = &spec.nodes[2];
+    assert_true(raft_recipe_names_successor(&recipe));
+    assert_int_equal(raft_recipe_request(&words, &recipe.transfer, &request, message, 512),
+                     RAFT_OK);
+    assert_string_equal(request.target, "http://127.0.0.1:5102/2/3");
+    assert_string_equal(request.data, "127.0.0.1:5103");
+    assert_false(request.is_json);
+    raft_recipe_request_finish(&request);
+
+    expect_text("{to.id}", "{to.id}");
+}
+
 static void the_keys_of_a_recipe_give_abilities(void **state)
 {
     enum { RUNS = RAFT_CAN_STORE_TEXT | RAFT_CAN_CONTROL };
@@ -434,6 +457,7 @@ static void the_keys_of_a_recipe_give_abilities(void **state)
         {"run: env", RUNS | RAFT_CAN_SHOW_AT_ONCE},
         {"run: env\nudp: true", RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_LOSE},
         {"run: env\nwire: etcd", RUNS | RAFT_CAN_LOSE | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
+        {"run: env\nprobe: {tcp: 80, applied: x, digest: x}", RUNS | RAFT_CAN_SHOW_AT_ONCE},
         {"run: env\nprobe: {file: log, role: x}", RUNS | RAFT_CAN_SHOW_ROLE},
         {"run: env\nprobe: [{file: log, role: x}, {file: log, voters: x}]",
          RUNS | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
@@ -485,6 +509,7 @@ int main(void)
         cmocka_unit_test(a_request_without_the_key_gets_a_notice),
         cmocka_unit_test(each_key_reaches_its_member),
         cmocka_unit_test(cas_sends_each_text_in_its_place),
+        cmocka_unit_test(transfer_names_the_new_leader),
         cmocka_unit_test(the_keys_of_a_recipe_give_abilities),
         cmocka_unit_test(a_recipe_has_at_most_six_probes),
         cmocka_unit_test(a_recipe_has_at_most_16_files_and_16_kib),

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "probe/reading.h"
+#include "probe/states.h"
 #include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
@@ -446,6 +446,49 @@ static void test_only_a_file_may_leave_out_the_role_of_a_follower(void **state)
     }
 }
 
+static void test_a_state_counts_only_if_it_is_read_twice(void **state)
+{
+    struct raft_probe_state read;
+    (void)state;
+    add_fields(RAFT_RECIPE_HTTP, "applied digest");
+
+    static const struct {
+        const char *answer;
+        bool counts;
+    } steps[] = {{"applied=0 digest=a", false}, {"applied=0 digest=a", false},
+                 {"applied=5 digest=a", false}, {"applied=5 digest=b", false},
+                 {"applied=5 digest=b", true},  {"applied=6 digest=b", false},
+                 {"applied=6", false},          {"applied=6 digest=b", false},
+                 {"applied=x digest=b", false}, {"applied=x digest=b", false}};
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        give(0, steps[i].answer);
+        assert_int_equal(raft_probe_read_state(&reading, 1, &read), steps[i].counts);
+    }
+}
+
+static void test_a_long_digest_is_compared_in_full(void **state)
+{
+    struct raft_probe_state states[2];
+    (void)state;
+    add_fields(RAFT_RECIPE_HTTP, "applied digest");
+
+    for (int i = 0; i < 2; i++) {
+        char answer[400];
+        raft_text_format(answer, sizeof answer, "applied=7 digest=%0300d", i);
+        give(0, answer);
+        give(0, answer);
+        assert_true(raft_probe_read_state(&reading, 1, &states[i]));
+    }
+
+    assert_int_equal(raft_probe_match_states(&states[0], &states[1]), RAFT_PROBE_UNRELATED);
+    states[1].life++;
+    assert_int_equal(raft_probe_match_states(&states[0], &states[1]), RAFT_PROBE_DIFFERENT);
+    states[1].hash = states[0].hash;
+    assert_int_equal(raft_probe_match_states(&states[0], &states[1]), RAFT_PROBE_SAME_NODE);
+    states[1].node++;
+    assert_int_equal(raft_probe_match_states(&states[0], &states[1]), RAFT_PROBE_EQUAL);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, remove_probes)
@@ -454,6 +497,8 @@ int main(void)
         TEST(test_a_leader_has_no_term_of_another_probe),
         TEST(test_a_log_may_skip_terms_until_a_follower_prints_one),
         TEST(test_a_second_answer_confirms_a_leader),
+        TEST(test_a_state_counts_only_if_it_is_read_twice),
+        TEST(test_a_long_digest_is_compared_in_full),
         TEST(test_names_of_a_leader),
         TEST(test_a_host_is_not_the_end_of_another),
         TEST(test_an_answer_replaces_all_values),

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MIT */
+#include "chaos/final/steps.h"
+
+#include "base/text.h"
+#include "chaos/final/liveness.h"
+#include "chaos/random/apply.h"
+#include "chaos/setup.h"
+
+enum { TRANSFERS = 2 };  /* The second one begins at a leader that a transfer has made. */
+enum { REST_MS = 1500 }; /* for the probes to read one state twice */
+
+static bool has_step(const struct chaos *chaos, const struct raft_recipe_step *step)
+{
+    return chaos->kind == RAFT_KIND_SERVER && step->source != RAFT_RECIPE_NONE;
+}
+
+static bool goes_on(const struct chaos *chaos, int code)
+{
+    return code == EXIT_DONE && chaos->child.signal == 0;
+}
+
+/* A correct server may refuse or abandon a transfer, but it must work afterwards. */
+static int test_transfers(struct chaos *chaos)
+{
+    int code = EXIT_DONE;
+    for (uint32_t i = 0; i < TRANSFERS && goes_on(chaos, code); i++) {
+        char line[48];
+        raft_text_format(line, sizeof line, "transfer --timeout %ums",
+                         (unsigned)chaos_recovery_ms(chaos));
+        if (chaos_act(chaos, line) == EXIT_DONE) {
+            chaos->transfers++;
+        }
+
+        code = chaos_demand_work(chaos);
+    }
+    return code;
+}
+
+/* Only one node takes a snapshot, so that its restored state is compared with complete ones. */
+static int test_snapshot(struct chaos *chaos)
+{
+    const struct raft_target *nodes = &chaos->before.nodes;
+    uint32_t position = 0;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (nodes->ids[i] == chaos->call->view->leader) {
+            position = i;
+        }
+    }
+
+    char line[32];
+    raft_text_format(line, sizeof line, "snapshot n%u", nodes->ids[position]);
+    if (chaos_act(chaos, line) != EXIT_DONE) {
+        return EXIT_DONE; /* The command has printed why, and the report says what is missing. */
+    }
+    chaos->has_snapshot = true;
+
+    if ((chaos_choose_faults(chaos) & RAFT_FAULT_BIT(CRASH)) == 0) {
+        return EXIT_DONE;
+    }
+
+    chaos->next = (struct chaos_fault){.kind = RAFT_FAULT_CRASH, .nodes = UINT64_C(1) << position};
+    int code = chaos_make_next(chaos);
+    if (goes_on(chaos, code)) {
+        code = chaos_revive_nodes(chaos, true);
+        chaos->has_restored = code == EXIT_DONE;
+    }
+    return goes_on(chaos, code) ? chaos_demand_work(chaos) : code;
+}
+
+int chaos_test_steps(struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_SERVER) {
+        return EXIT_DONE;
+    }
+
+    int code = EXIT_DONE;
+    if (has_step(chaos, &chaos->recipe->transfer) && chaos->before.nodes.count > 1) {
+        code = test_transfers(chaos);
+    }
+    if (has_step(chaos, &chaos->recipe->snapshot) && goes_on(chaos, code)) {
+        code = test_snapshot(chaos);
+    }
+    return code;
+}
+
+/* Returns the applied index that all running nodes show, or 0. */
+static raft_index find_common_index(const struct raft_view *view)
+{
+    raft_index common = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (!raft_view_is_up(node)) {
+            continue;
+        }
+
+        if (!raft_view_knows(node, RAFT_KNOWN_APPLIED) ||
+            (common != 0 && node->node.applied != common)) {
+            return 0;
+        }
+        common = node->node.applied;
+    }
+    return common;
+}
+
+int chaos_compare_replicas(struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_SERVER || !raft_recipe_has_digest(chaos->recipe)) {
+        return EXIT_DONE;
+    }
+
+    client_pool_stop(&chaos->puts.pool);
+    if (chaos->clients != NULL) {
+        chaos->clients->is_paused = true;
+    }
+
+    uint64_t end_ms = chaos_now_ms(chaos) + chaos_recovery_ms(chaos);
+    uint64_t since_ms = chaos_now_ms(chaos);
+    raft_index index = 0;
+    int code = EXIT_DONE;
+    while (goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms &&
+           chaos_now_ms(chaos) < since_ms + REST_MS) {
+        code = chaos_watch(chaos);
+
+        raft_index former = index;
+        index = find_common_index(chaos->call->view);
+        if (index == 0 || index != former) {
+            since_ms = chaos_now_ms(chaos);
+        }
+    }
+    return code;
+}
+
+const char *chaos_explain_no_snapshot(const struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_SERVER || !chaos_has_data(chaos->recipe) || chaos->has_restored) {
+        return NULL;
+    }
+
+    if (!has_step(chaos, &chaos->recipe->snapshot)) {
+        return "none was requested, and a run is too short for most servers to take one; add a "
+               "snapshot step to the recipe, or make the server take one every 10 entries";
+    }
+    return chaos->has_snapshot ? "a snapshot was taken, but its node was not restarted"
+                               : "the snapshot step has not succeeded";
+}
+
+const char *chaos_explain_no_transfer(const struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_SERVER || !has_step(chaos, &chaos->recipe->transfer)) {
+        return NULL;
+    }
+    return chaos->transfers == 0 ? "no transfer has succeeded" : NULL;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/server_steps.h"
+
+#include <string.h>
+
+#include "app/kv.h"
+#include "base/text.h"
+#include "data/ask.h"
+#include "spec/recipe.h"
+
+/* Sends the step at most once. Sets call->answer, whose seq is that from before the request. */
+static void run_step(struct call *call, raft_id id, struct raft_span command, uint32_t timeout_ms)
+{
+    const struct raft_client_target target = {.only = id, .timeout_ms = timeout_ms};
+    struct raft_client *client = NULL;
+    struct raft_client_answer answer;
+    uint64_t seq = call->view->seq;
+    if (call->view->frozen) {
+        say_frozen(call, "the request will wait until you run raftctl thaw or step");
+    }
+
+    must(ask_open_client(call, NULL, &client));
+    ask_send(client, command, RAFT_READ_NOT, &target, &answer);
+    if (answer.outcome != RAFT_CLIENT_OK) {
+        end_program(ask_explain(call, id, &answer));
+    }
+
+    const uint8_t *result = answer.result.data;
+    if (answer.result.bytes == 0) {
+        fatal(call, EXIT_FALSE, "n%u sent an empty response", id);
+    }
+    if (result[0] != RAFT_KV_OK) {
+        char said[512];
+        raft_text_escape((struct raft_span){result + 1, answer.result.bytes - 1}, said,
+                         sizeof said);
+        fatal(call, EXIT_FALSE, "the %s step failed: %s", call->command->name, said);
+    }
+    raft_client_close(&client);
+
+    raft_json_free(&call->answer);
+    call->answer = raft_json_object();
+    raft_json_add_count(call->answer, "seq", seq);
+}
+
+void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms)
+{
+    if (options_given(&call->options, "keep")) {
+        fatal(call, EXIT_USAGE,
+              "--keep requires built-in nodes; a server decides itself which entries it keeps");
+    }
+
+    const struct raft_view_node *node = raft_view_find(call->view, id);
+    if (node != NULL && node->process != RAFT_SHM_PROCESS_UP) {
+        fatal(call, EXIT_FALSE, "n%u is %s and cannot take a snapshot", id,
+              raft_shm_process_name(node->process));
+    }
+
+    const uint8_t command = RAFT_RECIPE_SNAPSHOT_MARK;
+    run_step(call, id, (struct raft_span){&command, 1}, timeout_ms);
+
+    const struct raft_target target = {.count = 1, .ids = {id}};
+    print_change(call, call->answer, &target, "n%u has completed the snapshot step", id);
+}
+
+static bool names_successor(struct call *call)
+{
+    static struct raft_recipe recipe;
+    static struct raft_spec spec;
+    char why[512];
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    return raft_recipe_names_successor(&recipe);
+}
+
+/* A server shows no logs to compare, so any running voter may do. A known follower is preferred. */
+static raft_id choose_successor(const struct raft_view *view)
+{
+    raft_id chosen = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->id == view->leader || node->member == 0 || !raft_view_is_up(node)) {
+            continue;
+        }
+
+        if (raft_view_has_role(node, RAFT_ROLE_FOLLOWER) && node->node.leader == view->leader) {
+            return node->id;
+        }
+        if (chosen == 0) {
+            chosen = node->id;
+        }
+    }
+    return chosen;
+}
+
+void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms)
+{
+    if (to != 0 && !names_successor(call)) {
+        fatal(call, EXIT_USAGE,
+              "the recipe's transfer step does not name the new leader; add a placeholder such as "
+              "{to.id} to it, or omit n%u",
+              to);
+    }
+
+    if (to == 0) {
+        to = choose_successor(call->view);
+    }
+    if (to == 0) {
+        fatal(call, EXIT_FALSE, "no other node is up, so the transfer was not started");
+    }
+
+    uint8_t command[1 + sizeof to] = {RAFT_RECIPE_TRANSFER_MARK};
+    memcpy(command + 1, &to, sizeof to);
+    run_step(call, call->view->leader, (struct raft_span){command, sizeof command}, timeout_ms);
+}

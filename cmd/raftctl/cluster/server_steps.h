@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs the steps `snapshot` and `transfer` of a socket server's recipe, for the commands of those
+ * names. All errors are fatal.
+ */
+#ifndef RAFTCTL_CLUSTER_SERVER_STEPS_H
+#define RAFTCTL_CLUSTER_SERVER_STEPS_H
+
+#include "common/command.h"
+
+/* Asks this node for a snapshot, and prints the result. */
+void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms);
+
+/* Asks the leader to hand over to `to`, or to any follower if that is 0. Sets call->answer. */
+void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms);
+
+#endif

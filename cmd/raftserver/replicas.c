@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Compares this node's digests with those of the other nodes (probe/states.h). The first node that
+ * confirms a state writes the note of its applied index, and the others compare theirs with it.
+ */
+#include <unistd.h>
+
+#include "base/text.h"
+#include "probe/states.h"
+#include "probes.h"
+
+static bool has_compared; /* a digest was equal to that of another node */
+
+/* The table has fewer notes than indexes, so the state may be of another index. */
+static struct raft_probe_state read_first(raft_index applied)
+{
+    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, applied);
+    struct raft_probe_state state = {.node = (raft_id)raft_json_integer(note, "node", 0),
+                                     .life = (uint64_t)raft_json_integer(note, "life", 0),
+                                     .applied = (raft_index)raft_json_integer(note, "index", 0),
+                                     .hash = (uint64_t)raft_json_integer(note, "digest", 0)};
+    raft_text_format(state.digest, sizeof state.digest, "%s", raft_json_string(note, "line", ""));
+    raft_json_free(&note);
+    return state;
+}
+
+static void write_first(const struct raft_probe_state *state)
+{
+    struct raft_json *note = raft_json_object();
+    raft_json_add_integer(note, "node", state->node);
+    raft_json_add_integer(note, "life", (int64_t)state->life);
+    raft_json_add_integer(note, "index", (int64_t)state->applied);
+    raft_json_add_integer(note, "digest", (int64_t)state->hash);
+    raft_json_add_string(note, "line", state->digest);
+
+    /* If this fails, the next response tries again. */
+    (void)adapter_write_note(RAFT_SHM_NOTE_APPLIED, state->applied, note);
+}
+
+static void report_difference(const struct raft_probe_state *first,
+                              const struct raft_probe_state *second)
+{
+    struct raft_probe_difference difference;
+    raft_probe_describe_difference(first, second, &difference);
+
+    const char *const lines[] = {difference.lines[0], difference.lines[1]};
+    adapter_tell_proof(&(struct adapter_proof){.rule = RAFT_PROGRAM_RULE_SAME_STATE,
+                                               .text = difference.text,
+                                               .lines = lines,
+                                               .lines_max = 2,
+                                               .causes = RAFT_PROBE_STATE_CAUSES});
+}
+
+/* Each response repeats the comparison, so two nodes that write a note at once still meet. */
+void replicas_compare(void)
+{
+    struct raft_probe_state own;
+    if (raft_spec_is_connected(probes.reading.spec) ||
+        !raft_probe_read_state(&probes.reading, (uint64_t)getpid(), &own)) {
+        return;
+    }
+
+    const struct raft_probe_state first = read_first(own.applied);
+    if (first.applied != own.applied) {
+        write_first(&own);
+        return;
+    }
+
+    enum raft_probe_match match = raft_probe_match_states(&first, &own);
+    if (match == RAFT_PROBE_DIFFERENT) {
+        report_difference(&first, &own);
+    } else if (match == RAFT_PROBE_EQUAL && !has_compared) {
+        has_compared = true;
+        probes_note_unchecked();
+    }
+}
+
+const char *replicas_explain_limit(const char *without_digest)
+{
+    if (!raft_recipe_has_digest(&probes.recipe)) {
+        return without_digest;
+    }
+
+    bool is_connected = raft_spec_is_connected(probes.reading.spec);
+    return is_connected ? "a remote node may be restored without being noticed" : NULL;
+}
+
+bool replicas_has_compared(void)
+{
+    return has_compared;
+}
