@@ -9,9 +9,28 @@ source "$(dirname "$0")/common.bash"
 make_work_folder
 export RAFTCTL_HOME=$work/home
 
+# A node creates its journal after some writes, and activates it with the next one. That takes five syncs, once for each
+# directory, so on a slow disk it would look like a stalled write.
+await_journals() {
+  local node
+  for node in n1 n2 n3; do
+    until [[ -e $RAFTCTL_HOME/data/default/$node/journal ]]; do "$raftctl" put key early -t 30 >/dev/null; done
+  done
+  "$raftctl" put key early -t 30 >/dev/null
+
+  local last
+  last=$("$raftctl" status leader -o commit)
+  for node in n1 n2 n3; do
+    until (($("$raftctl" inspect "$node" | awk '$1 == "durable" { print $2 }') >= last)); do
+      "$raftctl" put key early -t 30 >/dev/null
+    done
+  done
+}
+
 for ((run = 1; run <= ${1:-20}; run++)); do
   for target in leader all; do
     "$raftctl" up 3 -d --timing 1000 --disk-faults >/dev/null
+    await_journals
 
     # After quick writes, the nodes write on the threads of their event loops.
     "$raftctl" load --rate 200 --for 1s >/dev/null 2>&1

@@ -134,7 +134,9 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
                              node->endpoint.host);
     }
 
-    if (!is_loopback(&node->http) && reading->file->spec.http_token[0] == 0) {
+    /* For other hosts, `export` generates a token. */
+    bool lacks_token = !reading->has_hosts && reading->file->spec.http_token[0] == 0;
+    if (!is_loopback(&node->http) && lacks_token) {
         raft_fields_complain(
             fields, find_node_field(reading, i, "ip", "http"),
             "%s is reachable from other machines: set an http_token, or use 127.0.0.1",

@@ -4,8 +4,10 @@
 
 #include <string.h>
 
+#include "comms/endpoint.h"
 #include "comms/key.h"
 #include "node/founding/folders.h"
+#include "server/errors.h"
 #include "server/http/http.h"
 #include "server/internal.h"
 #include "server/mailbox.h"
@@ -60,6 +62,18 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
     return error;
 }
 
+static void warn_if_exposed(const struct raft_server *server, const struct raft_endpoint *bound)
+{
+    union raft_socket_address address;
+    if (raft_endpoint_parse(bound, &address) == RAFT_OK && !raft_endpoint_is_loopback(&address)) {
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE,
+                        "warning: this node listens on %s, port %u, without a key, so anyone who "
+                        "can reach it can read and change the cluster's data; give all nodes the "
+                        "same key (key_file, or --key for raftnode)",
+                        bound->host, bound->port);
+    }
+}
+
 enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct raft_server **server,
                                       char *message, size_t message_bytes)
 {
@@ -84,6 +98,9 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
     raft_waits_init(*server, parts);
     (*server)->lacks_key = lacks_key;
     (*server)->http->cluster = parts->cluster;
+    if (lacks_key) {
+        warn_if_exposed(*server, &parts->nodes.numeric[0]);
+    }
 
     for (uint32_t i = 0; i < parts->nodes.count; i++) {
         raft_mailbox_introduce((*server)->mailbox, &parts->nodes.list[i]);

@@ -401,10 +401,28 @@ SH
   printf '%s\n' 'name: shop' 'http_token: secret' 'nodes: [{http: none}]' > shop.yaml
   run -2 raftctl export compose -f shop.yaml -o c
   assert_output --partial "shop.yaml: n1 has no HTTP port, which container health checks require"
-  printf '%s\n' 'name: shop' 'nodes: 3' > shop.yaml
-  run -2 raftctl export compose -f shop.yaml -o c
-  assert_output --partial "shop.yaml: nodes in containers need an http_token: export a cluster file that has one"
   assert [ ! -e c ]
+}
+
+@test "export: the manual's cluster gets a secret token of its own, which an update keeps" {
+  read_program raftctl-hosts.7 "Start a cluster" > shop.yaml
+  raftctl config shop.yaml
+  for format in systemd compose; do
+    run -0 raftctl export $format -f shop.yaml -o $format
+    assert_output --partial "$format/token"
+    assert_regex "$(stat -c %a $format/token) $(< $format/token)" '^600 [0-9a-f]{32}$'
+    assert_equal "$(json '["http_token"]' < $format/cluster.json)" "$(< $format/token)"
+  done
+  run -1 cmp -s {systemd,compose}/token
+
+  token=$(< systemd/token)
+  raftctl export systemd -f shop.yaml -o systemd --update
+  assert_equal "$(json '["http_token"]' < systemd/cluster.json) $(< systemd/token)" "$token $token"
+
+  echo 'http_token: SECRET' >> shop.yaml
+  run -0 raftctl export systemd -f shop.yaml -o systemd --update
+  assert_output --partial "http_token is short"
+  assert_equal "$(< systemd/token)" SECRET
 }
 
 @test "export: what cannot be exported is refused, with the reason" {

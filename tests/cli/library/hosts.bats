@@ -7,7 +7,6 @@
 load ../cli.bash
 
 PAGE=raftctl-hosts.7
-TOKEN="Authorization: Bearer SECRET"
 
 # on HOST COMMAND..: runs a command on a host, in the folder of its administrator.
 on() {
@@ -169,6 +168,7 @@ start_cluster() {
   FORM=${1-}
   read_program "$PAGE" "START A CLUSTER" 1 | sed "$FORM" > "$DIR/0/home/shop.yaml"
   type_on 0 "START A CLUSTER" 2
+  TOKEN="Authorization: Bearer $(< "$DIR/0/home/shop/token")"
   for host in 1 2 3; do
     [[ -z ${RAFTCTL_FORMER-} ]] || install_programs "$host" "$RAFTCTL_FORMER"
     install_node "$host"

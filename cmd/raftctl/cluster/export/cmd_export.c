@@ -40,6 +40,10 @@ const struct command command_export = {
                "`cluster.json`, the key, and the configuration for systemd, Docker Compose or\n"
                "Kubernetes. No data is copied. See `raftctl help hosts`.\n"
                "\n"
+               "Nodes that other machines can reach need an `http_token`. If the cluster has\n"
+               "none, `export` generates one and writes it to `DIR/token`, and `--update` keeps\n"
+               "it. A token of fewer than 16 characters gets a warning.\n"
+               "\n"
                "`--update` regenerates an exported directory, and moves the replaced files to\n"
                "`DIR/former`. The cluster keeps its identity, initial members, key, name, app\n"
                "and transport. You must pass the other options again.",
@@ -174,6 +178,7 @@ static void write_all(const struct export_plan *plan, const struct export_format
     }
 
     /* cluster.json is written last. It marks the directory as a finished export. */
+    export_write_token(plan);
     format->write(plan);
     must_succeed(call, raft_spec_write(path, &plan->spec, message, sizeof message), message);
 }
@@ -299,6 +304,7 @@ static int run_export(struct call *call)
     }
 
     write_all(&plan, format, is_from_file);
+    export_report_token(&plan);
 
     if (!plan.has_founding && plan.spec.founding == RAFT_FOUNDING_MAJORITY &&
         plan.spec.nodes_count > 2 && raft_founders_find_removed(&plan.spec) == 0 && !call->json &&

@@ -21,6 +21,12 @@
 #define EXPORT_SCRATCH "/var/tmp"
 enum { EXPORT_PORT = 9100, EXPORT_HTTP_PORT = 8100 };
 
+enum export_token_origin {
+    EXPORT_TOKEN_GIVEN,     /* the source has the token, or the nodes need none */
+    EXPORT_TOKEN_GENERATED, /* this export has generated it */
+    EXPORT_TOKEN_KEPT       /* an update has taken it from the earlier export */
+};
+
 struct export_plan {
     const struct call *call;
     const char *folder;
@@ -29,6 +35,7 @@ struct export_plan {
     uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
     bool has_founding;     /* the cluster file sets `founding`, the rule for the bootstrap */
     bool is_update;        /* the folder has files of this cluster */
+    enum export_token_origin token_origin;
     struct raft_spec spec;
     /* In containers, the host name of a node is `before`, its id, and `after`. */
     char before[sizeof((struct raft_spec *)0)->name + 2];
@@ -57,6 +64,18 @@ void export_fill(struct export_plan *plan, const struct raft_spec_file *file);
 
 /* Checks the spec of the plan, after it has got its hosts and ports. */
 void export_check_spec(const struct export_plan *plan);
+
+/* Generates a token if the plan has none, and a node serves HTTP beyond loopback. */
+void export_provide_token(struct export_plan *plan);
+
+/* For --update: replaces a generated token with the one that the clients already use. */
+void export_keep_token(struct export_plan *plan, const struct raft_spec *former);
+
+/* Writes the file `token`, unless the user knows the token from the source. */
+void export_write_token(const struct export_plan *plan);
+
+/* Says where a generated token is, or warns of a short one. */
+void export_report_token(const struct export_plan *plan);
 
 /* Whether all nodes have loopback addresses. */
 bool export_is_local(const struct raft_spec *spec);

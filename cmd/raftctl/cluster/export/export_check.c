@@ -161,5 +161,6 @@ void export_check_hosts(struct export_plan *plan)
         }
     }
 
+    export_provide_token(plan);
     export_check_spec(plan);
 }

@@ -11,13 +11,6 @@
 void export_place_in_containers(struct export_plan *plan)
 {
     struct raft_spec *spec = &plan->spec;
-    if (spec->http_token[0] == 0) {
-        fatal(plan->call, EXIT_USAGE,
-              "%s: nodes in containers need an http_token: export a cluster file that has "
-              "one, such as http_token: SECRET",
-              plan->source);
-    }
-
     if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY &&
         raft_founders_find_removed(spec) == 0) {
         spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all founders anyway. */
@@ -47,6 +40,7 @@ void export_place_in_containers(struct export_plan *plan)
         node->http.port = EXPORT_HTTP_PORT;
     }
 
+    export_provide_token(plan);
     export_check_spec(plan);
 }
 

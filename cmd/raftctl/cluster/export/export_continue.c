@@ -167,6 +167,8 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
         check_node(plan, &former, &spec->nodes[i]);
     }
 
+    export_keep_token(plan, &former);
+
     /* The nodes must recognize their stores and each other, so the identity stays. */
     spec->cluster = former.cluster;
     spec->stores = former.stores;

@@ -71,7 +71,8 @@ static void refuse_user(struct raft_http_call *call)
 
     (void)snprintf(reason, sizeof reason,
                    "this node serves only %s, not %s: use that account, or have the cluster "
-                   "started with an http_token or with up --http-open (raftctl help rest)",
+                   "started with an http_token (raftctl help rest). up --http-open would admit "
+                   "every user, and every client of a proxy",
                    own, client);
 
     raft_http_header(call, "X-Raft-Reason", reason);
