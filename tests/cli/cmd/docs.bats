@@ -261,6 +261,19 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output 'ok: 3'
 }
 
+@test "the program of raftctl-embed(7) needs a key, and two empty nodes form no cluster" {
+  install_libraries
+  read_program raftctl-embed.7 "Write the program" | sed 's/10000/3000/' > count.c
+  type_commands "$(shell_blocks raftctl-embed.7 | grep '^cc count\|^members=' | move_ports)"
+  run -1 ./count 2 two "$members" inc
+  assert_output --partial key
+
+  type_commands "$(shell_blocks raftctl-embed.7 | grep urandom)"
+  ./count 2 two "$members" 2> /dev/null 3>&- &
+  run -0 ./count 3 three "$members" inc
+  refute_output --partial 'ok: 1'
+}
+
 @test "the bats tests of raftctl-embed(7) pass" {
   install_libraries
   read_program raftctl-embed.7 "Write the program" > count.c

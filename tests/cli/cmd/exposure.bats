@@ -13,7 +13,7 @@ free_port() { python3 -IS -c 'import socket; print(socket.create_server(("127.0.
 setup() {
   SERVER=
   enter_home
-  type_commands "$(read_program $PAGE "Behind a proxy" 1 | sed -E '/down/d; s/--base-port [0-9]+/--timing wan/')"
+  type_commands "$(read_program $PAGE "Behind a proxy" 1 | sed -E 's/--base-port [0-9]+/--timing wan/')"
   export RAFTCTL_CLUSTER=try-proxy
   IFS=, read -ra NODES <<< "$(raftctl port)"
   TOKEN=(-H "Authorization: Bearer $(< try-proxy.token)")
@@ -28,7 +28,7 @@ teardown() {
   cluster_down
 }
 
-use_real_ports() { sed "s/127.0.0.1:7101/${NODES[0]}/; s/127.0.0.1:7102/${NODES[1]}/; s/127.0.0.1:7103/${NODES[2]}/"; }
+use_real_ports() { sed "s/127.0.0.1:9101/${NODES[0]}/; s/127.0.0.1:9102/${NODES[1]}/; s/127.0.0.1:9103/${NODES[2]}/"; }
 
 # start_server FUNCTION: the function runs a server on $PORT. Another test may take that port first.
 start_server() {
@@ -59,6 +59,7 @@ run_nginx() {
 }
 
 run_prometheus() {
+  cp try-proxy.token raftctl.token
   read_program $PAGE Monitoring | use_real_ports | sed "s|/etc/prometheus/|$PWD/|; s/interval: 5s/interval: 1s/" > prometheus.yml
   exec prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb --web.listen-address="127.0.0.1:$PORT"
 }

@@ -137,3 +137,32 @@ EOF
   run -0 "$CHECKOUT/tests/compat/new_key" "${RAFTCTL_BIN%/*}/raftnode"
   assert_line --regexp "^tcp: .* acknowledged writes, all there"
 }
+
+@test "key: a node warns if it listens beyond loopback without one" {
+  unshare -rn true 2> /dev/null || skip "this user may not make network namespaces"
+  cd "$BATS_TEST_TMPDIR"
+
+  # start HOST OPTION..: runs a node in an empty network until it leads, and prints its log.
+  start() {
+    local node
+    rm -rf shop n1
+    echo "{name: shop, nodes: [{host: $1, port: 9100, http: none}]}" | raftctl -q export systemd -f - -o shop
+    : > log
+    unshare -rn sh -c 'ip link set lo up && exec "$@"' - "${RAFTCTL_BIN%/*}/raftnode" --spec shop/cluster.json --id 1 \
+      --data n1 "${@:2}" >> log 2>&1 3>&- &
+    node=$!
+    until grep -q 'leads term' log; do
+      kill -0 $node || break
+      poll_pause
+    done
+    kill $node
+    wait $node && cat log
+  }
+
+  run -0 start 0.0.0.0
+  assert_output --partial "listens on 0.0.0.0, port 9100, without a key"
+  run -0 start 0.0.0.0 --key shop/key
+  refute_output --partial "without a key"
+  run -0 start 127.0.0.1
+  refute_output --partial "without a key"
+}
