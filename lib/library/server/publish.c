@@ -459,7 +459,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
     (void)raft_server_publish_event(publisher, &event);
 }
 
-/* Writes an event when the role of a probed server becomes unknown, or known again. */
+/* Writes an event when the role of a probed server becomes unknown, or known. */
 static void report_role_known(struct raft_server_publisher *publisher)
 {
     const struct raft_shm_node *record = &publisher->record;
@@ -467,6 +467,13 @@ static void report_role_known(struct raft_server_publisher *publisher)
     bool is_probed = (record->unknown & RAFT_SHM_POLLED) != 0;
     bool becomes_known = is_known && publisher->has_lost_role;
     bool becomes_unknown = !is_known && !publisher->has_lost_role && is_probed;
+
+    /* A log can show the role before the first record. A follower then gets no event ROLE, and the
+     * readers of events assume no role for a restarted server. */
+    if (is_probed && is_known && !publisher->has_checked_role) {
+        becomes_known = record->role == RAFT_ROLE_FOLLOWER;
+    }
+    publisher->has_checked_role = true;
 
     if (becomes_known || becomes_unknown) {
         raft_term term = (record->unknown & RAFT_SHM_LOOSE_TERM) == 0 ? record->term : 0;

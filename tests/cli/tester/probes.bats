@@ -349,6 +349,33 @@ END
   refute_output --partial "follower in term 2"
 }
 
+@test "probes: a restarted follower that logs its role before it listens counts for the next leader" {
+  cat > server.py << 'END'
+import socket, sys, time
+me, port, orders = sys.argv[1:]
+print("state follower", flush=True)
+listener = socket.create_server(("127.0.0.1", int(port)))
+while (words := open(orders).read().split())[:1] != [me]:
+    time.sleep(0.05)
+print("state leader in term", words[1], flush=True)
+time.sleep(600)
+END
+  printf '%s\n' "run: python3 $PWD/server.py {id} {port} $PWD/orders" \
+    "probe: {file: log, role: 'state (\w+)', term: 'in term (\d+)'}" > recipe.yaml
+  echo 1 1 > orders
+  cluster_up 3 -f recipe.yaml
+  raftctl kill n2
+  raftctl start n2
+  wait_for healthy
+
+  raftctl kill n1 --wait 3>&- &
+  wait_for down n1
+  echo 3 2 > new && mv new orders
+  wait $!
+  run -0 raftctl timeline
+  refute_output --partial ongoing
+}
+
 @test "probes: up waits again if the leader is lost before the others follow" {
   cat > recipe.yaml << END
 run: sh -c 'exec sleep 600' {port}
