@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
 #include "shm/cause.h"
 
 bool chaos_has_rivals(const struct chaos *chaos)
@@ -81,11 +82,14 @@ int chaos_demand_one_leader(struct chaos *chaos)
     }
 
     uint64_t end_ms = chaos_now_ms(chaos) + chaos_leader_patience_ms(chaos);
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a former leader to step down");
     while (chaos_has_rivals(chaos)) {
-        if (chaos_now_ms(chaos) >= end_ms) {
+        uint64_t now_ms = chaos_now_ms(chaos);
+        if (now_ms >= end_ms) {
             return chaos_doubt_rivals(chaos);
         }
 
+        chaos_waiting_announce(chaos, &waiting, end_ms - now_ms);
         int code = chaos_watch(chaos);
         if (code != EXIT_DONE || chaos->child.signal != 0) {
             return code;

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "chaos/causes.h"
 #include "chaos/run.h"
+#include "chaos/waiting.h"
 #include "data/client_keys.h"
 #include "history/acked.h"
 
@@ -289,7 +290,10 @@ static int await_readers(struct chaos *chaos)
 {
     int code = EXIT_DONE;
     bool is_over = false;
+    struct chaos_waiting waiting =
+        chaos_waiting_begin(chaos, "the acknowledged writes to be read back");
     while (code == EXIT_DONE && chaos->child.signal == 0 && !is_over) {
+        chaos_waiting_announce(chaos, &waiting, 0);
         code = chaos_watch(chaos);
 
         pthread_mutex_lock(&chaos->clients->lock);

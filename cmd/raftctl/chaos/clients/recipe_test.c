@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "chaos/run.h"
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 
@@ -196,10 +197,12 @@ int chaos_trial(struct chaos *chaos)
     const struct raft_target *nodes = &chaos->before.nodes;
     struct trial trial = {.chaos = chaos, .end_ms = raft_clock_ms() + chaos_patience_ms(chaos)};
     trial.code = ask_open_client(chaos->call, NULL, &trial.client);
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a response to the first requests");
 
     /* A request without an answer may take effect later. So another attempt follows, with new keys
      * and at the next node. */
     for (uint32_t i = 0; goes_on(&trial) && !try_node(&trial, nodes->ids[i % nodes->count]); i++) {
+        chaos_waiting_announce(chaos, &waiting, (uint64_t)raft_clock_left_ms(trial.end_ms));
         trial.code = chaos_watch(chaos);
     }
 

@@ -12,6 +12,7 @@
 #include "chaos/final/liveness.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "chaos/leader.h"
@@ -19,6 +20,7 @@
 #include "chaos/setup.h"
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
 #include "common/explain.h"
 #include "view/traffic.h"
 
@@ -118,8 +120,11 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
 
     uint64_t progress_ms = chaos_now_ms(chaos);
     uint64_t sole_leader = UINT64_MAX; /* mask of the node that has led at all answers so far */
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a write and reads to succeed");
     int code = EXIT_DONE;
     while (can_continue(chaos, code) && fewest_missing > 0) {
+        uint64_t stalled_ms = chaos_now_ms(chaos) - progress_ms;
+        chaos_waiting_announce(chaos, &waiting, stall_ms - MIN(stall_ms, stalled_ms));
         code = chaos_watch(chaos);
 
         /* A standstill counts only after some request to the healed cluster has ended. */
@@ -358,7 +363,9 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
     bool is_done = false;
     chaos_tell_clients(chaos, chaos_answers_demand);
 
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a new leader");
     while (can_continue(chaos, code) && !is_done) {
+        chaos_waiting_announce(chaos, &waiting, end_ms - MIN(end_ms, chaos_now_ms(chaos)));
         code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
         is_done = (leader_bit(chaos) & ~absent) != 0 && (!needs_write || has_written(chaos));
     }

@@ -394,6 +394,7 @@ static void a_standstill_is_blamed_only_on_a_healed_cluster(void **state)
     store.per_look = 0;
     assert_int_equal(run_part(chaos_demand_work), EXIT_NOT_LIVE);
     assert_int_equal(chaos_now_ms(&chaos), 20000 + 2 * LOOK_MS);
+    expect_output("still waiting for a write and reads to succeed, about 10 s more: n2 ");
     expect_output("or needs a longer --timeout: clients have waited 20 s");
     expect_output("  n4 leads\n");
     assert_int_equal(chaos.readers, 0);
