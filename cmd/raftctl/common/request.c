@@ -81,6 +81,11 @@ static void warn_of_missed_clients(const struct call *call, const struct raft_js
     for (size_t i = 0; i < raft_json_count(warnings); i++) {
         test_warn(call, "%s", raft_json_string_at(warnings, i));
     }
+
+    const struct raft_json *remarks = raft_json_get(answer, "idle_clients");
+    for (size_t i = 0; i < raft_json_count(remarks); i++) {
+        test_note(call, "%s", raft_json_string_at(remarks, i));
+    }
 }
 
 int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t timeout_ms,

@@ -12,6 +12,7 @@
 #include "base/process.h"
 #include "common/addresses.h"
 #include "inject/named_client.h"
+#include "shm/clients.h"
 
 enum { CHECK_MS = 250 }; /* how often to check that the cluster is still running */
 
@@ -135,6 +136,7 @@ static int run_proxy(struct call *call)
     uint32_t slot = named_client_register(call);
     find_addresses(call, &addresses);
 
+    raft_shm_client_note_proxy(call->shm, slot);
     struct raft_relay *relay = named_client_open_relay(call, slot, -1, false);
     for (uint32_t i = 0; i < addresses.nodes.count; i++) {
         struct raft_spec *spec = &addresses.spec;

@@ -10,6 +10,10 @@
 
 enum { WARNINGS_MAX = 16 }; /* that wait for a command; the events list all */
 
+/* The lists of supervisor->missed_clients, and of a response. */
+#define WARNINGS "missed_clients"
+#define REMARKS  "idle_clients"
+
 /* One client of a fault. The masks contain the slots of nodes. */
 struct client_use {
     const char *name;
@@ -17,6 +21,7 @@ struct client_use {
     uint64_t ever;     /* contacted over TCP at any time */
     uint64_t during;   /* contacted over TCP while the fault was active */
     uint64_t bypassed; /* contacted with a protocol that faults do not affect */
+    bool has_proxy;
 };
 
 /* Two such lists must fit into one message. */
@@ -83,16 +88,39 @@ static bool describe_miss(const struct raft_fault *fault, const raft_id ids[RAFT
     return true;
 }
 
-static void report_miss(struct raft_supervisor *supervisor, const char *text)
+/* A client that has left its proxy looks like an idle one, so this is only a remark. Returns
+ * whether there is one. */
+static bool describe_idle(const struct raft_fault *fault, const struct client_use *use,
+                          char text[RAFT_SHM_DETAIL])
+{
+    if (!use->has_proxy || use->during != 0) {
+        return false;
+    }
+
+    raft_text_format(text, RAFT_SHM_DETAIL,
+                     "client %s did not use its proxy during f%" PRIu64
+                     ". Unless it was idle, it has bypassed the fault, as drivers do after their "
+                     "discovery of the nodes' own addresses. To intercept all its connections, "
+                     "use raftctl test -- COMMAND",
+                     use->name, fault->id);
+    return true;
+}
+
+static void report(struct raft_supervisor *supervisor, const char *list_name, const char *text)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     raft_supervisor_report(supervisor, &event, "%s", text);
 
     if (supervisor->missed_clients == NULL) {
-        supervisor->missed_clients = raft_json_array();
+        supervisor->missed_clients = raft_json_object();
     }
-    if (raft_json_count(supervisor->missed_clients) < WARNINGS_MAX) {
-        raft_json_add_string(supervisor->missed_clients, NULL, text);
+
+    struct raft_json *list = raft_json_get(supervisor->missed_clients, list_name);
+    if (list == NULL) {
+        list = raft_json_add_array(supervisor->missed_clients, list_name);
+    }
+    if (raft_json_count(list) < WARNINGS_MAX) {
+        raft_json_add_string(list, NULL, text);
     }
 }
 
@@ -110,11 +138,17 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
             .affected = find_affected(fault, ids, slot),
             .ever = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, 0),
             .during = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, fault->id),
-            .bypassed = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_OTHER, 0)};
+            .bypassed = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_OTHER, 0),
+            .has_proxy = raft_shm_client_has_proxy(shm, slot)};
+        if (use.affected == 0) {
+            continue;
+        }
 
         char text[RAFT_SHM_DETAIL];
-        if (use.affected != 0 && describe_miss(fault, ids, &use, text)) {
-            report_miss(supervisor, text);
+        if (describe_miss(fault, ids, &use, text)) {
+            report(supervisor, WARNINGS, text);
+        } else if (describe_idle(fault, &use, text)) {
+            report(supervisor, REMARKS, text);
         }
     }
 }
@@ -147,7 +181,7 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor)
         bool is_new = fault->id > supervisor->warned_faults[i];
         if (is_new && raft_missed_by_fault(supervisor->shm, faults->ids, fault, text)) {
             supervisor->warned_faults[i] = fault->id;
-            report_miss(supervisor, text);
+            report(supervisor, WARNINGS, text);
         }
     }
 
@@ -157,7 +191,7 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor)
         bool is_new = breakpoint->id > supervisor->warned_breaks[i];
         if (is_new && raft_missed_by_break(supervisor->shm, breaks->ids, breakpoint, text)) {
             supervisor->warned_breaks[i] = breakpoint->id;
-            report_miss(supervisor, text);
+            report(supervisor, WARNINGS, text);
         }
     }
 }
@@ -175,9 +209,13 @@ void raft_missed_clients_check_all(struct raft_supervisor *supervisor)
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,
                                               struct raft_json *answer)
 {
-    if (supervisor->missed_clients != NULL) {
-        raft_json_add(answer, "missed_clients", supervisor->missed_clients);
-        supervisor->missed_clients = NULL;
+    static const char *const lists[] = {WARNINGS, REMARKS};
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        if (raft_json_get(supervisor->missed_clients, lists[i]) != NULL) {
+            raft_json_add(answer, lists[i], raft_json_take(supervisor->missed_clients, lists[i]));
+        }
     }
+
+    raft_json_free(&supervisor->missed_clients);
     return answer;
 }

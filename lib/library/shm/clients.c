@@ -23,9 +23,15 @@ enum { SUBSCRIBERS_TIMEOUT_MS = 2000 };
 
 _Static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is copied whole");
 
+/* What the table's file stores about a client. */
+struct client_room {
+    struct raft_shm_client_contacts contacts;
+    uint8_t has_proxy;
+};
+
 void raft_shm_client_add(struct raft_shm *shm, uint32_t slot, const char *name)
 {
-    static const struct raft_shm_client_contacts none;
+    static const struct client_room none;
     struct raft_shm_service record = {.exit_code = -1};
     (void)snprintf(record.name, sizeof record.name, "%s", name);
     raft_shm_client_room_write(shm, slot, 0, &none, sizeof none); /* A node may have used it. */
@@ -66,6 +72,20 @@ uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
         }
     }
     return slots;
+}
+
+void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot)
+{
+    const uint8_t has_proxy = 1;
+    raft_shm_client_room_write(shm, slot, offsetof(struct client_room, has_proxy), &has_proxy,
+                               sizeof has_proxy);
+}
+
+bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot)
+{
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+    return room.has_proxy != 0;
 }
 
 /* Locks or unlocks the times before this one; 0 = all times. Without locks no command waits. */

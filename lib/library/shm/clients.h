@@ -35,6 +35,10 @@ uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
                                    const raft_id ids[RAFT_NODES_MAX],
                                    enum raft_shm_contact_kind kind, uint64_t fault_id);
 
+/* Notes that the client has a proxy. Unlike `exec`, a proxy does not see all its connections. */
+void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot);
+bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);
+
 /* The relay of `exec --drop` must set socket options for a cut, and does so at its next poll. Until
  * then the kernel still acknowledges the client's packets. So such a relay "subscribes" to the
  * faults, and a command that makes a cut waits until each subscriber has confirmed it.

@@ -210,6 +210,25 @@ END
   refute_output --partial warning
 }
 
+@test "a client that bypasses its proxy after a first request gets a remark, which fails no test" {
+  cluster_up 1
+  start_proxy app
+  ask 0
+  slay "$proxy" # It may not have seen the end of that connection yet.
+  raftctl partition isolate app
+  curl -s "$(raftctl port)/health"
+  run -0 raftctl heal
+  assert_output --regexp 'app did not use its proxy during f1.*discovery.*raftctl test'
+  assert grep -q 'did not use its proxy' "$RAFTCTL_TEST_WARNINGS.notes"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+
+  start_proxy app
+  raftctl link app delay=1ms
+  ask 0
+  run -0 raftctl heal
+  refute_output --partial warning
+}
+
 @test "cluster_proxy ends with its test, and --strict fails a test whose fault missed the client" {
   sed 's/^test/@test/' > inner.bats << END
 load $testing/load.bash
