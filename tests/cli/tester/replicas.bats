@@ -149,3 +149,20 @@ has_check() { raftctl check --json | grep -qE "\"state_machine_safety\"[^}]*\"$1
   run -1 raftctl snapshot n1
   assert_output --regexp 'snapshot step failed: .*ok'
 }
+
+@test "chaos transfers the leadership, restores a snapshot and compares the replicas" {
+  recipe "$ROLES, $STATE"
+  sed -i '/^get/d' r.yaml # Without reads, only the digests show the loss.
+  cluster_up 3 -f r.yaml
+  until_true raftctl put a 1
+  run -0 raftctl chaos --for 100ms --faults crash
+  assert_line --regexp ' s  transfer'
+  assert_line --regexp ' s  snapshot n'
+  raftctl down --wipe --yes
+
+  sed -i '/^run/s/$/ forgetful/' r.yaml
+  cluster_up 3 -f r.yaml
+  until_true raftctl put a 1
+  run -10 raftctl chaos --for 100ms --faults crash
+  assert_output --partial 'different states at applied index'
+}

@@ -6,8 +6,9 @@
 #include "chaos/random/apply.h"
 #include "chaos/setup.h"
 
-enum { TRANSFERS = 2 };  /* The second one begins at a leader that a transfer has made. */
-enum { REST_MS = 1500 }; /* for the probes to read one state twice */
+enum { TRANSFERS = 2 }; /* The second one begins at a leader that a transfer has made. */
+enum { TRANSFER_MS = 2000, TRANSFER_TIMEOUTS = 2 }; /* Their sum is the time limit of each. */
+enum { REST_MS = 1500 };                            /* for the probes to read one state twice */
 
 static bool has_step(const struct chaos *chaos, const struct raft_recipe_step *step)
 {
@@ -26,7 +27,7 @@ static int test_transfers(struct chaos *chaos)
     for (uint32_t i = 0; i < TRANSFERS && goes_on(chaos, code); i++) {
         char line[48];
         raft_text_format(line, sizeof line, "transfer --timeout %ums",
-                         (unsigned)chaos_recovery_ms(chaos));
+                         (unsigned)(TRANSFER_MS + TRANSFER_TIMEOUTS * chaos_timeout_ms(chaos)));
         if (chaos_act(chaos, line) == EXIT_DONE) {
             chaos->transfers++;
         }
