@@ -16,10 +16,8 @@
 #include <stdio.h>
 
 #include "base/array.h"
-#include "base/reader.h"
+#include "base/protobuf.h"
 #include "etcd/etcd.h"
-
-enum { WIRE_NUMBER = 0, WIRE_BYTES = 2 }; /* Raft's messages have no other wire types. */
 
 enum message_field {
     FIELD_TYPE = 1,
@@ -62,12 +60,6 @@ static const struct etcd_type {
     [18] = {.type = RAFT_MESSAGE_VOTE_REPLY, .is_pre_vote = true},
 };
 
-struct proto_field {
-    uint64_t number;
-    uint64_t value;      /* a number, or the length of `data` */
-    const uint8_t *data; /* NULL = it is a number */
-};
-
 /* A message as etcd sends it. */
 struct etcd_message {
     const struct etcd_type *kind;
@@ -88,35 +80,14 @@ struct etcd_message {
 
 /* -- the protocol buffer ----------------------------------------------------------------------- */
 
-/* Reads 7 bits from each byte, the lowest first. A byte below 128 is the last one. */
-static uint64_t read_varint(struct raft_reader *reader)
+static struct raft_proto_record read_field(struct raft_reader *reader)
 {
-    uint64_t value = 0;
-    for (unsigned shift = 0; !reader->bad; shift += 7) {
-        uint64_t byte = raft_reader_number(reader, 1);
-        raft_reader_require(reader, shift < 63 || byte <= 1); /* The tenth byte has one bit. */
+    const struct raft_proto_record record = raft_proto_read_record(reader);
 
-        value |= (byte & 127) << shift;
-        if (byte < 128) {
-            break;
-        }
-    }
-
-    return value;
-}
-
-static struct proto_field read_field(struct raft_reader *reader)
-{
-    uint64_t key = read_varint(reader);
-    struct proto_field field = {.number = key / 8, .value = read_varint(reader)};
-
-    if (key % 8 == WIRE_BYTES) {
-        field.data = raft_reader_take(reader, field.value);
-    } else {
-        raft_reader_require(reader, key % 8 == WIRE_NUMBER);
-    }
-
-    return field;
+    /* Raft's messages have no other wire types. */
+    raft_reader_require(reader,
+                        record.wire == RAFT_PROTO_VARINT || record.wire == RAFT_PROTO_LENGTH);
+    return record;
 }
 
 /* Decodes an entry and adds it to the message. Returns false if it is malformed. */
@@ -126,16 +97,16 @@ static bool add_entry(struct etcd_message *message, struct raft_span bytes)
     struct raft_entry entry = {.index = 0};
     bool is_config = false;
     while (reader.left > 0 && !reader.bad) {
-        const struct proto_field field = read_field(&reader);
-        if (field.number == ENTRY_TYPE) {
-            is_config = field.value != 0;
-        } else if (field.number == ENTRY_TERM) {
-            entry.term = field.value;
-        } else if (field.number == ENTRY_INDEX) {
-            entry.index = field.value;
-        } else if (field.number == ENTRY_DATA && field.data != NULL) {
-            entry.data = field.data;
-            entry.bytes = (uint32_t)field.value;
+        const struct raft_proto_record record = read_field(&reader);
+        if (record.field == ENTRY_TYPE) {
+            is_config = record.number != 0;
+        } else if (record.field == ENTRY_TERM) {
+            entry.term = record.number;
+        } else if (record.field == ENTRY_INDEX) {
+            entry.index = record.number;
+        } else if (record.field == ENTRY_DATA && record.wire == RAFT_PROTO_LENGTH) {
+            entry.data = record.content.data;
+            entry.bytes = (uint32_t)record.number;
         }
     }
     entry.type = entry.bytes > 0 ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_NOOP;
@@ -153,10 +124,10 @@ static bool add_entry(struct etcd_message *message, struct raft_span bytes)
 }
 
 /* Ignores the fields that are not needed. */
-static void set_field(struct etcd_message *message, const struct proto_field *field)
+static void set_field(struct etcd_message *message, const struct raft_proto_record *record)
 {
-    uint64_t value = field->value;
-    switch (field->number) {
+    uint64_t value = record->number;
+    switch (record->field) {
     case FIELD_TYPE:
         message->kind = value < sizeof types / sizeof types[0] ? &types[value] : &types[0];
         break;
@@ -199,12 +170,11 @@ static bool decode(struct raft_span bytes, struct etcd_message *message)
     *message = (struct etcd_message){.kind = &types[0]};
 
     while (reader.left > 0 && !reader.bad) {
-        const struct proto_field field = read_field(&reader);
-        if (field.number == FIELD_ENTRY && field.data != NULL) {
-            const struct raft_span entry = {field.data, (size_t)field.value};
-            raft_reader_require(&reader, add_entry(message, entry));
+        const struct raft_proto_record record = read_field(&reader);
+        if (record.field == FIELD_ENTRY && record.wire == RAFT_PROTO_LENGTH) {
+            raft_reader_require(&reader, add_entry(message, record.content));
         } else {
-            set_field(message, &field);
+            set_field(message, &record);
         }
     }
 

@@ -18,13 +18,6 @@
 
 enum { DEPTH_MAX = 30 }; /* With a list at each level, the JSON parser still accepts this. */
 
-struct grpc_record {
-    uint64_t field;
-    enum raft_proto_wire wire;
-    uint64_t number;
-    struct raft_span content; /* with RAFT_PROTO_LENGTH */
-};
-
 struct grpc_decoder {
     struct raft_buffer *out;
     unsigned depth;
@@ -48,29 +41,14 @@ static void fail(struct grpc_decoder *decoder, const struct raft_proto_field *cu
 
 /* -- records ----------------------------------------------------------------------------------- */
 
-static struct grpc_record read_record(struct raft_reader *reader)
-{
-    uint64_t tag = raft_proto_read_number(reader, RAFT_PROTO_VARINT);
-    struct grpc_record record = {.field = tag / 8, .wire = (enum raft_proto_wire)(tag % 8)};
-    raft_reader_require(reader, record.field != 0);
-
-    if (record.wire != RAFT_PROTO_GROUP_START && record.wire != RAFT_PROTO_GROUP_END) {
-        record.number = raft_proto_read_number(reader, record.wire);
-    }
-    if (record.wire == RAFT_PROTO_LENGTH) {
-        record.content = raft_reader_span(reader, record.number);
-    }
-    return record;
-}
-
 /* Skips the groups of proto2. Returns false at the end of the message, and after any failure. */
 static bool next_record(struct grpc_decoder *decoder, struct raft_reader *reader,
-                        struct grpc_record *record)
+                        struct raft_proto_record *record)
 {
     int64_t groups = 0;
     while (decoder->failure == NULL && (reader->left > 0 || groups != 0)) {
-        *record = read_record(reader);
-        if (reader->bad || groups < 0) {
+        *record = raft_proto_read_record(reader);
+        if (reader->bad || record->field == 0 || groups < 0) {
             fail(decoder, NULL, "the response is not a valid protocol buffer");
         } else if (record->wire == RAFT_PROTO_GROUP_START) {
             groups++;
@@ -87,14 +65,14 @@ static bool next_record(struct grpc_decoder *decoder, struct raft_reader *reader
  * counts, except that the records of a message are concatenated in `merged`. */
 static bool find_value(struct grpc_decoder *decoder, const struct raft_proto_type *type,
                        const struct raft_proto_field *field, struct raft_span bytes,
-                       struct grpc_record *value, struct raft_buffer *merged)
+                       struct raft_proto_record *value, struct raft_buffer *merged)
 {
     bool is_present = false;
     struct raft_reader reader;
     raft_reader_init(&reader, bytes);
-    *value = (struct grpc_record){.wire = field->wire};
+    *value = (struct raft_proto_record){.wire = field->wire};
 
-    for (struct grpc_record record; next_record(decoder, &reader, &record);) {
+    for (struct raft_proto_record record; next_record(decoder, &reader, &record);) {
         if (record.field == field->number) {
             is_present = true;
             *value = record;
@@ -220,7 +198,7 @@ static void write_base64(struct grpc_decoder *decoder, struct raft_span content)
 /* NOLINTBEGIN(misc-no-recursion): write_message() limits the depth. */
 
 static void write_value(struct grpc_decoder *decoder, const struct raft_proto_field *field,
-                        const struct grpc_record *record)
+                        const struct raft_proto_record *record)
 {
     if (record->wire != field->wire) {
         fail(decoder, field, wrong_type);
@@ -269,7 +247,8 @@ static void write_packed(struct grpc_decoder *decoder, const struct raft_proto_f
         }
 
         begin_item(decoder);
-        write_value(decoder, field, &(struct grpc_record){.wire = field->wire, .number = number});
+        write_value(decoder, field,
+                    &(struct raft_proto_record){.wire = field->wire, .number = number});
     }
 }
 
@@ -277,7 +256,7 @@ static void write_packed(struct grpc_decoder *decoder, const struct raft_proto_f
 static void write_entry_part(struct grpc_decoder *decoder, const struct raft_proto_type *entry,
                              size_t part, struct raft_span bytes)
 {
-    struct grpc_record value;
+    struct raft_proto_record value;
     struct raft_buffer merged = {0};
     const struct raft_proto_field *field = &entry->fields[part];
 
@@ -288,7 +267,7 @@ static void write_entry_part(struct grpc_decoder *decoder, const struct raft_pro
 
 /* Returns the JSON of an entry's key, which the caller frees. */
 static char *read_key(struct grpc_decoder *decoder, const struct raft_proto_field *map,
-                      const struct grpc_record *entry)
+                      const struct raft_proto_record *entry)
 {
     struct raft_buffer *out = decoder->out;
     struct raft_buffer key = {0};
@@ -310,7 +289,7 @@ static void write_map(struct grpc_decoder *decoder, const struct raft_proto_fiel
                       struct raft_span bytes)
 {
     struct raft_reader reader;
-    struct grpc_record record;
+    struct raft_proto_record record;
 
     /* If a key is repeated, only its last entry counts. */
     struct raft_json *last_places = raft_json_object();
@@ -345,7 +324,7 @@ static void write_list(struct grpc_decoder *decoder, const struct raft_proto_fie
     raft_reader_init(&reader, bytes);
 
     write_text(decoder, "[");
-    for (struct grpc_record record; next_record(decoder, &reader, &record);) {
+    for (struct raft_proto_record record; next_record(decoder, &reader, &record);) {
         if (record.field != field->number) {
             continue;
         }
@@ -376,7 +355,7 @@ static void write_field(struct grpc_decoder *decoder, const struct raft_proto_ty
         return;
     }
 
-    struct grpc_record value;
+    struct raft_proto_record value;
     struct raft_buffer merged = {0};
     bool has_default = !field->is_optional && field->kind != RAFT_PROTO_MESSAGE;
     if (find_value(decoder, type, field, bytes, &value, &merged) || has_default) {
@@ -397,7 +376,8 @@ static void write_message(struct grpc_decoder *decoder, const struct raft_proto_
     /* The records must be valid even if the type has no field that would scan them. */
     struct raft_reader reader;
     raft_reader_init(&reader, bytes);
-    for (struct grpc_record record; type->count == 0 && next_record(decoder, &reader, &record);) {
+    for (struct raft_proto_record record;
+         type->count == 0 && next_record(decoder, &reader, &record);) {
     }
 
     decoder->depth++;

@@ -8,20 +8,10 @@
 #ifndef RAFT_TRAFFIC_PROTO_H
 #define RAFT_TRAFFIC_PROTO_H
 
-#include "base/reader.h"
+#include "base/protobuf.h"
 #include "json/json.h"
 
 enum { RAFT_PROTO_NAME_BYTES = 96 };
-
-/* The wire types: how the value of a field is delimited. */
-enum raft_proto_wire {
-    RAFT_PROTO_VARINT,
-    RAFT_PROTO_FIXED64,
-    RAFT_PROTO_LENGTH,
-    RAFT_PROTO_GROUP_START,
-    RAFT_PROTO_GROUP_END,
-    RAFT_PROTO_FIXED32
-};
 
 enum raft_proto_kind {
     RAFT_PROTO_IMPORTED, /* the file does not define the type */
@@ -83,9 +73,6 @@ const struct raft_proto_method *raft_proto_method_at(const struct raft_proto *pr
 /* Returns the field or enum value with this number, or NULL. type may be NULL. */
 const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_type *type,
                                                       uint64_t number);
-
-/* Reads a value of this wire type, or the length of one. Groups make the reader bad. */
-uint64_t raft_proto_read_number(struct raft_reader *reader, enum raft_proto_wire wire);
 
 /* Adds a summary of a message to an object: texts are cut, and the messages in a list are only
  * counted. type may be NULL. False: the bytes are malformed. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decodes a protocol buffer into a JSON object. Each field begins with 8 times its number plus its
- * encoding. A field that the .proto file lacks is called "field7".
+ * Decodes a protocol buffer into a JSON object. A field that the .proto file lacks is called
+ * "field7".
  */
 #include <string.h>
 
@@ -9,36 +9,6 @@
 #include "traffic/readers.h"
 
 enum { NESTING_MAX = 3 }; /* A deeper message stays a text. */
-
-static uint64_t read_varint(struct raft_reader *reader)
-{
-    uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint64_t byte = raft_reader_number(reader, 1);
-        value |= (byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return value;
-        }
-    }
-
-    raft_reader_require(reader, false);
-    return 0;
-}
-
-uint64_t raft_proto_read_number(struct raft_reader *reader, enum raft_proto_wire wire)
-{
-    /* Fixed numbers have their lowest byte first, but the reader takes the highest one first. */
-    if (wire == RAFT_PROTO_FIXED64) {
-        return __builtin_bswap64(raft_reader_number(reader, 8));
-    }
-
-    if (wire == RAFT_PROTO_FIXED32) {
-        return (uint64_t)(int32_t)__builtin_bswap32((uint32_t)raft_reader_number(reader, 4));
-    }
-
-    raft_reader_require(reader, wire == RAFT_PROTO_VARINT || wire == RAFT_PROTO_LENGTH);
-    return read_varint(reader);
-}
 
 const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_type *type,
                                                       uint64_t number)
@@ -106,11 +76,13 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
     add_defaults(type, object);
 
     while (reader.left > 0 && !reader.bad) {
-        uint64_t tag = read_varint(&reader);
-        uint64_t number = raft_proto_read_number(&reader, (enum raft_proto_wire)(tag % 8));
-        const struct raft_proto_field *field = raft_proto_find_number(type, tag / 8);
+        const struct raft_proto_record record = raft_proto_read_record(&reader);
+        raft_reader_require(&reader, record.wire != RAFT_PROTO_GROUP_START &&
+                                         record.wire != RAFT_PROTO_GROUP_END);
+
+        const struct raft_proto_field *field = raft_proto_find_number(type, record.field);
         if (field == NULL) {
-            raft_text_format(unnamed.name, sizeof unnamed.name, "field%u", (unsigned)(tag / 8));
+            raft_text_format(unnamed.name, sizeof unnamed.name, "field%u", (unsigned)record.field);
             field = &unnamed;
         }
 
@@ -121,17 +93,17 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
             key = NULL;
         }
 
-        if (tag % 8 != RAFT_PROTO_LENGTH) {
-            add_number(to, key, field, number);
+        if (record.wire != RAFT_PROTO_LENGTH) {
+            add_number(to, key, field, record.number);
             continue;
         }
 
-        struct raft_span content = raft_reader_span(&reader, number);
         if (field->type == NULL || field->type->is_enum || field->is_map || depth == NESTING_MAX) {
-            raft_traffic_add_text(to, key, content);
+            raft_traffic_add_text(to, key, record.content);
         } else if (key == NULL) {
             raft_json_add_null(to, key);
-        } else if (!add_fields(field->type, content, raft_json_add_object(to, key), depth + 1)) {
+        } else if (!add_fields(field->type, record.content, raft_json_add_object(to, key),
+                               depth + 1)) {
             return false;
         }
     }
