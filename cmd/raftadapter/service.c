@@ -16,11 +16,10 @@
 #include "base/text.h"
 #include "client/service.h"
 #include "probe/caller.h"
+#include "probe/marker.h"
 #include "server/wrapper.h"
 
 enum { START_MS = 10000, EVENTS = 64 };
-
-#define SET_UP_FILE ".raftctl-setup" /* in the folder that all nodes share */
 
 struct service_client {
     int fd;
@@ -36,7 +35,7 @@ static struct {
     int listener;
     uint32_t port_kind; /* N of the {portN} that the steps use; 0 = they name none */
     bool is_set_up;
-    bool is_marked;      /* SET_UP_FILE exists */
+    bool is_marked;      /* the marker of probe/marker.h exists */
     uint64_t setup_ms;   /* when the next step of a sequence is due */
     uint64_t give_up_ms; /* when the start stops waiting; 0 = it has not begun to wait */
 } service;
@@ -171,15 +170,8 @@ static void share_setup(void)
         return;
     }
 
-    if (service.is_set_up) {
-        raft_recipe_shared_path(service.caller.words.folder, "", path);
-        (void)mkdir(path, 0700); /* It may exist. */
-    }
-
-    raft_recipe_shared_path(service.caller.words.folder, SET_UP_FILE, path);
-    service.is_marked = service.is_set_up
-                            ? raft_file_replace(path, (struct raft_span){"", 0}, RAFT_FILE_DURABLE)
-                            : access(path, F_OK) == 0;
+    raft_recipe_shared_path(service.caller.words.folder, "", path);
+    service.is_marked = raft_probe_mark_setup(path, service.is_set_up);
     service.is_set_up |= service.is_marked;
 }
 
