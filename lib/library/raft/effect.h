@@ -74,9 +74,9 @@ enum raft_effect_type {
 #undef X
 };
 
-/* What happened, for people. raft_node_trace_text() makes a sentence of it. The comment after each
- * code explains peer, a and b. MALFORMED_DROPPED with b above 0: the message proves that a leader
- * lacks the committed entry b. */
+/* What happened. Hosts word it for people, and some act on it: node/drain.c follows a transfer by
+ * its traces. The comment after each code explains peer, a and b. MALFORMED_DROPPED with b above 0:
+ * the message proves that a leader lacks the committed entry b. */
 #define RAFT_TRACES(X)                                                                             \
     X(TIMEOUT, "election timeout")          /* a: ms since the leader was last heard */            \
     X(PRE_VOTE_STARTED, "pre-vote started") /* a: term asked for */                                \

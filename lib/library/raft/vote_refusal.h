@@ -15,6 +15,11 @@ static inline uint64_t raft_refusal_without_reason(uint64_t term)
     return term << 32 | UINT32_MAX;
 }
 
+static inline uint32_t raft_refusal_request_term(uint64_t a)
+{
+    return (uint32_t)(a >> 32);
+}
+
 static inline bool raft_refusal_has_reason(uint64_t a)
 {
     return (uint32_t)a != UINT32_MAX;

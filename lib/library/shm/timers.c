@@ -83,11 +83,11 @@ raft_time raft_shm_last_contact(const struct raft_shm_node *record)
 {
     bool is_own = raft_is_native(record->unknown);
     if (record->role != RAFT_ROLE_LEADER) {
-        return is_own ? MAX(record->heard, 1) : record->heard;
+        return is_own ? MAX(record->heard, RAFT_SHM_CONTACT_NEVER) : record->heard;
     }
 
     if (!is_own) {
-        return 0;
+        return RAFT_SHM_CONTACT_UNKNOWN;
     }
 
     /* A lone voter needs no reply. A leader's `heard` is the time of its last step. */
@@ -95,9 +95,8 @@ raft_time raft_shm_last_contact(const struct raft_shm_node *record)
         return record->heard;
     }
 
-    /* Finds the latest time since which a majority has replied. The time 1 means never
-     * (timers.h). */
-    raft_time last = 1;
+    /* Finds the latest time since which a majority has replied. */
+    raft_time last = RAFT_SHM_CONTACT_NEVER;
     for (uint32_t i = 0; i < record->peers_count; i++) {
         if (record->peers[i].heard > last && has_heard_majority(record, record->peers[i].heard)) {
             last = record->peers[i].heard;
@@ -113,9 +112,10 @@ void raft_shm_add_contact(struct raft_shm_event *event, raft_time now, raft_time
         event->type == RAFT_SHM_EVENT_ROLE || event->type == RAFT_SHM_EVENT_LEADER ||
         (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TERM_SEEN);
 
-    if (has_field && contact != 0) {
+    if (has_field && contact != RAFT_SHM_CONTACT_UNKNOWN) {
         raft_time ago = now > contact ? now - contact : 1;
-        event->data.heard_ago_us =
-            contact == 1 ? RAFT_SHM_NEVER_HEARD : (uint32_t)MIN(ago, RAFT_SHM_NEVER_HEARD - 1);
+        event->data.heard_ago_us = contact == RAFT_SHM_CONTACT_NEVER
+                                       ? RAFT_SHM_NEVER_HEARD
+                                       : (uint32_t)MIN(ago, RAFT_SHM_NEVER_HEARD - 1);
     }
 }

@@ -6,7 +6,7 @@
  * the voter whose election timeout would have ended next, and `peer_left_ms` its time left.
  *
  * RAFT_TRACE_VOTE_REFUSED with RAFT_VOTE_REASON_LEADER: the upper half of `refusal` is 1 + the ms
- * since this node heard its leader, or 0 = unknown. Read it with the two functions below.
+ * since this node heard its leader, or 0 = unknown. Use it only through the functions below.
  *
  * An event by which a node may leave its leader also says when they were last in contact.
  */
@@ -23,8 +23,10 @@ void raft_shm_add_next_timer(const struct raft_shm *shm, uint32_t slot,
  * microseconds of one clock; heard 0 = never. */
 void raft_shm_add_heard(struct raft_shm_event *event, raft_time now, raft_time heard);
 
-/* Returns when a follower has last heard its leader, or a leader a majority. 1 = never, and 0 = it
- * is not known. */
+/* Two times of a last contact that stand for no moment. NEVER is earlier than any real one. */
+enum { RAFT_SHM_CONTACT_UNKNOWN = 0, RAFT_SHM_CONTACT_NEVER = 1 };
+
+/* Returns when a follower has last heard its leader, or a leader a majority. */
 raft_time raft_shm_last_contact(const struct raft_shm_node *record);
 
 #define RAFT_SHM_NEVER_HEARD UINT32_MAX /* in heard_ago_us */

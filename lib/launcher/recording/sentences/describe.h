@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Shared by the files describe*.c, which write the sentence of a step. Each kind of step has a
+ * Shared by the files of this folder, which write the sentence of a step. Each kind of step has a
  * function. It reads the facts of the step (recording->facts) and the state after the step
  * (recording->past), and writes only what they prove: what has happened, and one reason for it. It
  * never predicts what a node will do; it may say what Raft requires.
