@@ -13,6 +13,7 @@
 #define RAFTSERVER_SERVER_H
 
 #include "adapter.h"
+#include "notes/missed.h"
 #include "relay/relay.h"
 
 struct server {
@@ -28,9 +29,9 @@ extern const struct raft_node_kind server_kind;
 enum raft_error start_server(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
 /* Returns the working folder of the program. */
 const char *server_folder(void);
-/* Keeps the first text of each key about traffic that faults miss. The commands that make faults
+/* Keeps the first text of each kind about traffic that faults miss. The commands that make faults
  * print it, also after a restart of the node. */
-void server_note_missed(const char *key, const char *text);
+void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text);
 
 /* node.c: writes the event as one of this node, with the type CLUSTER. */
 void server_tell_change(struct raft_shm_event event, const char *text);

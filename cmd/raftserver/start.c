@@ -22,7 +22,6 @@
 #include "spec/program.h"
 #include "traced.h"
 #include "traffic.h"
-#include "view/missed.h"
 #include "wire.h"
 
 /* A server has started if it still runs SETTLE_MS after it has opened a port. Without a port, it
@@ -60,29 +59,24 @@ static void launch_program(void *context)
     launch->error = lines_start(&adapter.lines, &lines, parts->message, sizeof parts->message);
 }
 
-void server_note_missed(const char *key, const char *text)
+void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text)
 {
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_MISSED, adapter.slot);
-    if (note == NULL) {
-        note = raft_json_object();
-    }
-
-    raft_json_add_string(note, key, raft_json_string(note, key, text)); /* An earlier text stays. */
-    (void)adapter_write_note(RAFT_SHM_NOTE_MISSED, adapter.slot, note); /* An error is ignored. */
+    struct raft_note_missed note;
+    raft_note_missed_read(adapter.shm, adapter.slot, &note);
+    raft_note_missed_add(&note, obstacle, relay_kind, text);
+    raft_note_missed_write(adapter.shm, adapter.slot, &note);
 }
 
 static void report_missed(uint32_t kind, const char *text)
 {
-    const char *word = "";
+    enum raft_note_obstacle obstacle = RAFT_NOTE_OTHER;
     if (raft_relay_is_bypass(kind)) {
-        word = RAFT_MISSED_BYPASS;
+        obstacle = RAFT_NOTE_BYPASS;
     } else if (raft_relay_is_stream(kind)) {
-        word = RAFT_MISSED_STREAM;
+        obstacle = RAFT_NOTE_STREAM;
     }
 
-    char key[24];
-    (void)snprintf(key, sizeof key, "%s%u", word, kind);
-    server_note_missed(key, text);
+    server_note_missed(obstacle, (int)kind, text);
     adapter_tell(&adapter.common, 0, text);
 }
 
@@ -225,7 +219,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     } else if (socket_calls >= 0) {
         error = open_relay(parts, socket_calls);
     } else {
-        server_note_missed(RAFT_SOCKETS_OFF, why);
+        server_note_missed(RAFT_NOTE_NO_RELAY, RAFT_NOTE_NOT_OF_RELAY, why);
         adapter_tell(&adapter.common, 0, why);
     }
 

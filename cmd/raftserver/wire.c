@@ -282,7 +282,7 @@ static void note_undecoded(void)
 {
     const char *text = "loss, dup, reorder and corrupt have no effect on traffic that is not read "
                        "as etcd's messages; delays and cuts have";
-    server_note_missed(RAFT_MISSED_WIRE, text);
+    server_note_missed(RAFT_NOTE_NO_WIRE, RAFT_NOTE_NOT_OF_RELAY, text);
 
     static struct raft_faults faults; /* too large for a stack */
     static uint64_t epoch;

@@ -12,6 +12,7 @@
 #include "common/explain_traffic.h"
 #include "common/waiting.h"
 #include "dialect/names.h"
+#include "notes/probed.h"
 #include "shm/event_text.h"
 #include "supervisor/supervisor.h"
 #include "time/parked.h"
@@ -242,10 +243,10 @@ static void explain_timeout(const struct call *call)
     }
 
     /* An unfinished setup is a cause too, but it may itself be waiting for a leader. */
-    struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_PROBED, view->nodes[0].slot);
-    bool probe_names_cause =
-        view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD && raft_json_bool(note, "set_up", true);
-    raft_json_free(&note);
+    struct raft_note_probed note;
+    bool lacks_setup =
+        raft_note_probed_read(call->shm, view->nodes[0].slot, &note) && !note.is_set_up;
+    bool probe_names_cause = view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD && !lacks_setup;
 
     if (view->nodes_count == 1 && raft_view_has_servers(view) && !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
