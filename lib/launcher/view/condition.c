@@ -19,6 +19,7 @@
 
 #include "shm/event_text.h"
 #include "view/condition_term.h"
+#include "view/former_text.h"
 #include "view/target.h"
 #include "view/traffic.h"
 
@@ -56,6 +57,31 @@ static void update_break_terms(struct raft_condition *condition, const struct ra
     }
 }
 
+/* `event REGEX` is matched against a line such as "n3 role SENTENCE". */
+static bool matches_sentence(const struct raft_condition_term *term,
+                             const struct raft_shm_event *event, const char *sentence)
+{
+    char source[16] = "cluster";
+    if (event->node != 0) {
+        snprintf(source, sizeof source, "n%u", event->node);
+    }
+
+    char line[RAFT_SHM_SENTENCE + 32];
+    snprintf(line, sizeof line, "%s %s %s", source, raft_shm_event_type_name(event->type),
+             sentence);
+    return regexec(&term->regex, line, 0, NULL, 0) == 0;
+}
+
+static bool matches_event(const struct raft_condition_term *term,
+                          const struct raft_shm_event *event)
+{
+    char present[RAFT_SHM_SENTENCE];
+    char former[RAFT_SHM_SENTENCE];
+    raft_shm_event_text(event, present, sizeof present);
+    raft_view_former_text(event, former);
+    return matches_sentence(term, event, present) || matches_sentence(term, event, former);
+}
+
 void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event)
 {
     update_break_terms(condition, event);
@@ -67,21 +93,10 @@ void raft_condition_event(struct raft_condition *condition, const struct raft_sh
         return;
     }
 
-    /* `event REGEX` is matched against a line such as "n3 role SENTENCE". */
-    char sentence[RAFT_SHM_SENTENCE];
-    char line[RAFT_SHM_SENTENCE + 32];
-    raft_shm_event_text(event, sentence, sizeof sentence);
-    char source[16] = "cluster";
-    if (event->node != 0) {
-        snprintf(source, sizeof source, "n%u", event->node);
-    }
-    snprintf(line, sizeof line, "%s %s %s", source, raft_shm_event_type_name(event->type),
-             sentence);
-
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         struct raft_condition_term *term = &condition->terms[i];
         if (term->kind == RAFT_CONDITION_EVENT && !term->seen) {
-            term->seen = regexec(&term->regex, line, 0, NULL, 0) == 0;
+            term->seen = matches_event(term, event);
         }
 
         /* A node may leave the substate before the next view, so each node that enters it is noted
