@@ -24,7 +24,7 @@
 #include "shm/timers.h"
 #include "view/former_text.h"
 
-#define COUNT(rows) (sizeof(rows) / sizeof *(rows))
+#define COUNT(rows) (sizeof rows / sizeof *rows)
 
 static struct {
     char name[64];
