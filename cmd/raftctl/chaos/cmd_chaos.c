@@ -90,10 +90,10 @@ const struct command command_chaos = {
                "were running. The cluster must then recover. `-v` shows each check. See\n"
                "`raftctl help raftctl-chaos`.\n"
                "\n"
-               "Stdio nodes and socket servers first go through scripted scenarios, called\n"
-               "planned situations. If these nodes accept writes and reads, `chaos` also runs\n"
-               "clients, and checks that no acknowledged write is lost. The clients use numbers\n"
-               "above 1000000 as keys.\n"
+               "Stdio nodes, socket servers and embedded services with `put` and `get` steps\n"
+               "first go through scripted scenarios, called planned situations. If these nodes\n"
+               "accept writes and reads, `chaos` also runs clients, and checks that no\n"
+               "acknowledged write is lost. The clients use numbers above 1000000 as keys.\n"
                "\n"
                "The faults are `crash`, `pause`, `partition`, `loss`, `duplicate`, `reorder`,\n"
                "`corrupt` and `clock`. `up --disk-faults` adds `power`, `hold`, `delay`, `torn`\n"
@@ -621,7 +621,10 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     if (chaos->plays_only_situations) {
         return chaos_situations_play(chaos, UINT64_MAX);
     }
-    if (chaos_is_native(chaos)) {
+
+    /* The situations would only test our own Raft, unless a service answers the requests. */
+    bool has_service = chaos->recipe != NULL && chaos_has_data(chaos->recipe);
+    if (chaos_is_native(chaos) && !has_service) {
         return run_faults(chaos, for_ms);
     }
 

@@ -260,12 +260,32 @@ static void print_how_to_judge_safety(const struct raft_view *view)
            "one response or line, or put and get steps with reads: linearizable\n");
 }
 
+/* The random faults have moved their rows off the screen. One row stands for all if none was tried.
+ */
+static void name_untried_situations(const struct chaos *chaos)
+{
+    char titles[CHAOS_SITUATIONS * 50] = "";
+    if (!chaos->has_rows || chaos_rows_count(chaos, CHAOS_NOT_TRIED) == CHAOS_SITUATIONS) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+        if (chaos->rows[i].result == CHAOS_NOT_TRIED) {
+            raft_text_join(titles, sizeof titles, "; ", "%s", chaos->rows[i].title);
+        }
+    }
+    if (titles[0] != 0) {
+        printf("  situations not tried: %s\n", titles);
+    }
+}
+
 /* Prints the verdict of a run in which nothing failed, and its limits. */
 static void print_passed(const struct chaos *chaos)
 {
     printf("%s, and the %s %s", name_verdict(chaos), chaos_name_cluster(chaos), name_proof(chaos));
     print_limits(chaos);
     printf("\n");
+    name_untried_situations(chaos);
 
     if (chaos_is_safety_unknown(chaos)) {
         print_how_to_judge_safety(chaos->call->view);

@@ -82,6 +82,10 @@ static const struct option_row sim_options[] = {
      .since = 9,
      .help = ".proto file of a gRPC server (default: the only one next to the server)",
      .completes = "files"},
+    {.kind = OPTION_FLAG,
+     .name = "keep-going",
+     .since = 11,
+     .help = "continue a search after a finding, and report each distinct finding with its story"},
     TEXT_OPTION(0, "folder", "DIR", "folders", "working directory for PROGRAM"),
     TEXT_OPTION(0, "fields", "NAMES", NULL,
                 "nonstandard field names in PROGRAM's messages, such as 'term=epoch success=ok'"),
@@ -137,7 +141,8 @@ static const char sim_details[] =
     "\n"
     "With PROGRAM, a recipe or `--lab`, `sim` searches your own Raft for a bug,\n"
     "shrinks the failure to a few steps, and saves them as `NAME.story` and\n"
-    "`NAME.html`. See `raftctl help own-nodes` and `raftctl help servers`.\n"
+    "`NAME.html`. With `--keep-going`, it then looks for other bugs. See\n"
+    "`raftctl help own-nodes` and `raftctl help servers`.\n"
     "\n"
     "Without these, `sim` tests the program of the cluster that `-c` or\n"
     "`./raftctl.yaml` names, or otherwise the built-in Raft. It ignores\n"
@@ -356,10 +361,6 @@ static int run_request(struct call *call, const struct sim_request *request)
         return sim_open_trial(call, &trial);
     }
 
-    /* Scripts read the lines of the result, so only a terminal gets this one. */
-    if (isatty(STDERR_FILENO)) {
-        say(call, "testing raftctl's own Raft");
-    }
     return run_trials(call, &trial, request->replay, request->seeds);
 }
 

@@ -3,6 +3,7 @@
  * a story takes precedence over -c. */
 #include "simulate/sim_cluster.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/cluster_file.h"
@@ -102,6 +103,28 @@ static bool take_local_file(struct call *call, const char *asked)
     return true;
 }
 
+/* Every other command would act on the cluster of RAFTCTL_CLUSTER. */
+static void warn_of_environment(const struct call *call)
+{
+    static struct raft_spec spec; /* too large for a stack */
+    const char *name = getenv("RAFTCTL_CLUSTER");
+    struct raft_paths paths;
+    char path[PATH_MAX];
+    char why[256];
+    if (name == NULL || raft_paths_for(name, &paths, why, sizeof why) != RAFT_OK) {
+        return;
+    }
+
+    raft_paths_spec(&paths, path, sizeof path);
+    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
+        raft_spec_kind(&spec) != RAFT_KIND_BUILT_IN) {
+        call_warn(call,
+                  "testing raftctl's own Raft, because sim ignores RAFTCTL_CLUSTER; to test that "
+                  "cluster, add -c %s",
+                  paths.name);
+    }
+}
+
 void sim_choose_cluster(struct call *call)
 {
     if (has_own_subject(call)) {
@@ -109,7 +132,9 @@ void sim_choose_cluster(struct call *call)
     }
 
     if (!options_typed(&call->options, "cluster")) {
-        (void)take_local_file(call, NULL); /* Without one, the built-in Raft is tested. */
+        if (!take_local_file(call, NULL)) { /* Without one, the built-in Raft is tested. */
+            warn_of_environment(call);
+        }
         return;
     }
 

@@ -7,8 +7,8 @@
 
 #include "simulate/sim_search.h"
 
-/* Orders verdicts; the highest is reported. A finding ranks above a run that could not be made. */
-static int rank(enum sim_verdict verdict)
+/* A finding ranks above a run that could not be made. */
+int sim_rank(enum sim_verdict verdict)
 {
     static const int ranks[] = {
         [SIM_HELD] = 0,   [SIM_CUT] = 1,      [SIM_UNSEEN] = 2,  [SIM_REFUSED] = 2,
@@ -65,12 +65,20 @@ static void add_skipped(struct sim_search *search, const struct sim_run *run)
     }
 }
 
+static void count_situations(struct sim_search *search, const struct sim_run *run)
+{
+    for (enum raft_hunt_situation i = 0; i < RAFT_HUNT_SITUATION_COUNT; i++) {
+        search->planned[i] += run->situations.planned >> i & 1;
+        search->reached[i] += run->situations.reached >> i & 1;
+    }
+}
+
 void sim_count(struct sim_search *search, const struct sim_run *run)
 {
     struct sim_counts *sum = &search->counts;
 
     /* Of equally bad runs the lowest seed stays, so that the order of the runs does not matter. */
-    int order = rank(run->verdict) - rank(search->worst.verdict);
+    int order = sim_rank(run->verdict) - sim_rank(search->worst.verdict);
     if (sum->runs == 0 || order > 0 || (order == 0 && run->seed < search->worst.seed)) {
         search->worst = *run;
     }
@@ -83,6 +91,11 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
     search->has_cas |= run->has_cas;
     sum->runs++;
 
+    if (search->keeps_going && sim_is_finding(run->verdict)) {
+        sim_group_finding(search, run);
+    }
+
+    count_situations(search, run);
     count_unchecked(search, run);
     add_skipped(search, run);
 

@@ -27,12 +27,6 @@ struct shrinking {
     bool is_late;        /* the time for shrinking is used up */
 };
 
-static bool is_same_rule(const struct sim_run *one, const struct sim_run *other)
-{
-    return one->verdict == other->verdict && one->rule == other->rule &&
-           strcmp(one->checker, other->checker) == 0;
-}
-
 /* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
 static void note_alarm(int number)
 {
@@ -82,7 +76,7 @@ static bool still_fails(void *context, const char *story)
     play_within(search, story, left, &run);
     run.seed = search->worst.seed;
 
-    bool is_same = is_same_rule(&run, &search->worst);
+    bool is_same = sim_is_same_finding(search, &run, &search->worst);
     if (is_same) {
         search->worst = run;
         shrinking->play_seconds = sim_report_clock() - begin;
@@ -126,14 +120,15 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
     }
 
     /* An interrupt has cut the replay, so it cannot show that the finding does not repeat. */
-    return raft_guest_is_interrupted ||
-           (is_same_rule(&again, &search->worst) && again.counts.hash == search->worst.counts.hash);
+    return raft_guest_is_interrupted || (sim_is_same_finding(search, &again, &search->worst) &&
+                                         again.counts.hash == search->worst.counts.hash);
 }
 
 /* Chooses unused file names: the user may keep an earlier finding as a test. */
 static bool choose_names(const struct sim_search *search, struct sim_finding *finding)
 {
-    const char *page = options_text(&search->call->options, "report", NULL);
+    const char *page =
+        search->has_page ? NULL : options_text(&search->call->options, "report", NULL);
     struct stat about;
 
     for (unsigned i = 1; i <= FILES_MAX; i++) {
@@ -239,6 +234,7 @@ static void shrink_and_save(struct sim_search *search, const char *story,
     bool has_story = story != NULL && story[0] != '\0';
     if (has_story && shrink(&shrinking, story, finding)) {
         save(search, shrinking.play_seconds, finding);
+        search->has_page |= finding->page[0] != '\0';
     } else if (has_story) {
         const struct sim_run seen = *worst;
         if (seen.verdict != SIM_REFUSED) {

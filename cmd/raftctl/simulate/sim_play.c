@@ -143,6 +143,15 @@ static void doubt_restarts(const struct sim_search *search, const struct raft_si
     }
 }
 
+static uint64_t sign_finding(const struct sim_search *search, const struct sim_run *run)
+{
+    char causes[RAFT_GUEST_TEXT] = "";
+    if (run->verdict == SIM_NOT_LIVE) {
+        raft_guest_causes(search->guest, causes, sizeof causes);
+    }
+    return sim_sign(run->verdict == SIM_CRASHED ? run->text : causes);
+}
+
 /* Writes the verdict of a world in which a checker has failed. */
 static void read_failure(struct sim_search *search, const struct raft_sim *sim, struct sim_run *run)
 {
@@ -181,6 +190,10 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
         append(run->text, sizeof run->text, "no node has sent a message to another node; ");
     }
     append(run->text, sizeof run->text, "%s", sentence);
+
+    if (sim_is_finding(run->verdict)) {
+        run->signature = sign_finding(search, run);
+    }
 
     /* Before examine(), only a program that spins has stacks. They are its explanation. */
     if (report->stacks[0] != '\0') {
@@ -223,12 +236,47 @@ void sim_play(struct sim_search *search, const char *story, FILE *out, struct si
     end_story(search, playing, run);
 }
 
+static bool has_snapshot(const struct sim_search *search, const struct raft_sim *sim)
+{
+    if (search->guest != NULL) {
+        return raft_guest_report(search->guest)->situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0;
+    }
+    return sim != NULL && sim->counts.snapshots > 0;
+}
+
+/* Writes the story of a plan to `all`, plays it, and adds its situations to the outcome. Returns
+ * false if it has failed. */
+static bool play_part(const struct sim_search *search, const struct raft_hunt_plan *plan,
+                      struct raft_story *story, FILE *all, struct raft_hunt_outcome *outcome)
+{
+    struct raft_hunt_scenes scenes;
+    char *written = raft_hunt_write_scenes(plan, &scenes);
+    char *rest = plan->is_sequel ? strchr(written, '\n') + 1 : written;
+    uint32_t played = plan->is_sequel ? 1 : 0;
+    bool good = true;
+    (void)fputs(rest, all); /* fclose() reports an error. */
+
+    while (good && *rest != '\0') {
+        uint32_t misses = story->misses;
+        good = raft_story_play_lines(story, strsep(&rest, "\n"));
+        played++;
+        if (story->misses != misses) {
+            raft_hunt_note_miss(&scenes, played);
+        }
+    }
+
+    raft_hunt_judge_scenes(&scenes, played, has_snapshot(search, story->sim), outcome);
+    free(written);
+    return good;
+}
+
 /* Generates stories and plays them in one cluster, until --time is over. Only the first keeps its
  * first line (`nodes ..`), which makes the cluster. */
 static char *play_seed(struct sim_search *search, uint64_t seed, FILE *out, struct sim_run *run)
 {
     struct raft_story *story = begin_story(search, out);
     struct raft_hunt_plan plan = raft_hunt_draw(&search->plan, seed);
+    struct raft_hunt_outcome situations = {0};
     double begin = sim_report_clock();
     char *text = NULL;
     size_t bytes = 0;
@@ -239,17 +287,14 @@ static char *play_seed(struct sim_search *search, uint64_t seed, FILE *out, stru
     for (uint64_t part = 0; goes_on && part < STORIES_PER_SEED_MAX; part++) {
         plan.seed = seed + (part << 40); /* far from the seeds of other runs */
         plan.is_sequel = part > 0;
-        char *written = raft_hunt_write(&plan);
-        const char *lines = part == 0 ? written : strchr(written, '\n') + 1;
-
-        (void)fputs(lines, all); /* fclose() reports an error. */
-        goes_on = raft_story_play_lines(story, lines) && story->sim->elapsed < search->time;
-        free(written);
+        goes_on =
+            play_part(search, &plan, story, all, &situations) && story->sim->elapsed < search->time;
     }
 
     int closed = fclose(all);
     ASSERT(closed == 0);
     end_story(search, story, run);
+    run->situations = situations;
     run->seconds = sim_report_clock() - begin;
 
     if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {

@@ -41,7 +41,7 @@ bool sim_is_search(const struct call *call)
     (void)raft_fault_list_read(options_text(&call->options, "faults", ""), &list, NULL, 0);
     return has_program(call) || options_given(&call->options, "for") ||
            (list.named.kinds & SEARCH_KINDS) != 0 || options_given(&call->options, "fields") ||
-           options_given(&call->options, "folder") ||
+           options_given(&call->options, "folder") || options_given(&call->options, "keep-going") ||
            options_given(&call->options, "snapshot-every");
 }
 
@@ -107,6 +107,11 @@ static const char *find_nodes_conflict(const struct options *options,
 static const char *find_runs_conflict(const struct options *options,
                                       const struct search_request *request)
 {
+    bool is_one_seed = options_given(options, "seed") && !request->has_many_seeds;
+    if (options_given(options, "keep-going") && (request->is_story || is_one_seed)) {
+        return "--keep-going needs several runs; use it with --for or --seeds, and without --story";
+    }
+
     if (request->is_story) {
         bool describes_runs = request->has_many_seeds || options_given(options, "nodes") ||
                               options_given(options, "time") || options_given(options, "faults");
@@ -117,7 +122,7 @@ static const char *find_runs_conflict(const struct options *options,
         return NULL;
     }
 
-    if (options_given(options, "seed") && !request->has_many_seeds) {
+    if (is_one_seed) {
         return NULL;
     }
 
@@ -376,8 +381,44 @@ static int run_story(struct sim_search *search, const char *name)
     return code;
 }
 
+/* Shrinks, saves and reports the first run of each group. The first of the worst ones gives the
+ * search its verdict. */
+static int conclude_groups(struct sim_search *search)
+{
+    struct raft_json *findings = raft_json_array();
+    struct sim_run worst = {.verdict = SIM_HELD};
+    size_t place = 0;
+
+    for (uint32_t i = 0; i < search->groups_count; i++) {
+        const struct sim_group *group = &search->groups[i];
+        struct sim_finding finding;
+        raft_json_free(&search->details.exchange);
+        search->details = (struct sim_details){.causes = ""};
+        search->is_examined = false;
+        search->worst = group->first;
+
+        sim_settle(search, NULL, &finding);
+        finding.found_after = group->found_after;
+        finding.runs = group->runs;
+        raft_json_add(findings, NULL, sim_report_finding(search, &finding));
+        free(finding.story);
+
+        if (sim_rank(search->worst.verdict) > sim_rank(worst.verdict)) {
+            worst = search->worst;
+            place = i;
+        }
+    }
+
+    search->worst = worst;
+    return sim_print_findings(search, findings, place);
+}
+
 int sim_conclude(struct sim_search *search, const char *story)
 {
+    if (story == NULL && search->groups_count > 0) {
+        return conclude_groups(search);
+    }
+
     struct sim_finding finding;
     sim_settle(search, story, &finding);
 
@@ -441,6 +482,7 @@ int sim_search_run(struct call *call)
     struct sim_search *search = raft_calloc(1, sizeof *search);
     search->call = call;
     search->is_search = story == NULL;
+    search->keeps_going = options_given(&call->options, "keep-going");
     if (sched_getaffinity(0, sizeof search->cores, &search->cores) != 0) {
         CPU_SET(0, &search->cores);
     }

@@ -12,6 +12,9 @@
 #include "base/quote.h"
 #include "base/text.h"
 
+/* Scripts read the first and the last word of a result, so this stands between them. */
+#define SUBJECT "with raftctl's own Raft"
+
 static void print_failure(const struct raft_sim_trial *trial, const struct raft_sim_result *result,
                           const char *choices);
 static struct raft_json *describe(const struct raft_sim_trial *trial,
@@ -51,7 +54,7 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
     const char *verdict =
         result->verdict == RAFT_SIM_OK ? "passed" : raft_sim_verdict_name(result->verdict);
     double virtual_s = (double)result->at / 1e6;
-    printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx), %" PRIu64
+    printf("seed %" PRIu64 ": %s  %u node%s, %.1f s in %.2f s (%.0fx) " SUBJECT ", %" PRIu64
            " operation%s, %" PRIu64 " election%s, %" PRIu64 " crash%s, hash %016" PRIx64 "\n",
            trial->seed, verdict, (unsigned)trial->nodes, raft_plural(trial->nodes), virtual_s,
            real_s, virtual_s / real_s, counts->answered, raft_plural(counts->answered),
@@ -116,7 +119,7 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
     }
 
     printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " passed, %" PRIu64 " unsafe, %" PRIu64
-           " not live; %.2f simulated hours in %.1f s (%.0fx)\n",
+           " not live; %.2f simulated hours in %.1f s (%.0fx) " SUBJECT "\n",
            first, last, sum->ok, sum->unsafe, sum->not_live, sum->virtual_s / 3600, sum->real_s,
            sum->virtual_s / sum->real_s);
     printf("%" PRIu64 " operation%s answered, %" PRIu64 " election%s, %" PRIu64

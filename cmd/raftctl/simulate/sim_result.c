@@ -5,8 +5,10 @@
  */
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "simulate/sim_hints.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
@@ -203,15 +205,11 @@ static void add_unfinished(struct raft_json *list, const struct sim_search *sear
     }
 }
 
-static void print_json(const struct sim_search *search, const struct sim_finding *finding)
+static struct raft_json *describe_finding(const struct sim_search *search,
+                                          const struct sim_finding *finding)
 {
-    const struct sim_counts *counts = &search->counts;
     const struct raft_guest_report *report = find_report(search);
-    struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
-
-    char subject[RAFT_SPEC_PROGRAM_BYTES];
-    sim_write_subject(search, subject, sizeof subject);
-    add_text(json, "program", subject);
+    struct raft_json *json = raft_json_object();
 
     /* A run that held is no pass if it was interrupted, or if a wipe has ended its checks. */
     bool is_unchecked = search->worst.unchecked[0] != '\0';
@@ -234,12 +232,48 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     add_text(json, "story", finding->path);
     add_text(json, "page", finding->page);
     add_text(json, "replay", finding->path[0] != '\0' ? finding->again : NULL);
+    raft_json_add_number(json, "search_seconds", finding->found_after);
+    raft_json_add_known(json, "runs", finding->runs > 0, (int64_t)finding->runs);
+    return json;
+}
+
+/* Copies the keys of a finding to the result. Its "runs" are not those of the search. */
+static void copy_finding(struct raft_json *json, const struct raft_json *finding)
+{
+    struct raft_json *copy = NULL;
+    char why[200];
+    char *text = raft_json_text(finding);
+    enum raft_error error = raft_json_parse(text, strlen(text), &copy, why, sizeof why);
+    ASSERT(error == RAFT_OK);
+    free(text);
+
+    for (size_t i = 0; raft_json_key(finding, i) != NULL; i++) {
+        const char *key = raft_json_key(finding, i);
+        if (strcmp(key, "runs") != 0 && strcmp(key, "search_seconds") != 0) {
+            raft_json_add(json, key, raft_json_take(copy, key));
+        }
+    }
+    raft_json_free(&copy);
+}
+
+/* Takes the array `findings`. `worst` is one of them, or describes a run without a finding. */
+static void print_object_of(const struct sim_search *search, struct raft_json *findings,
+                            const struct raft_json *worst, double found_after)
+{
+    const struct sim_counts *counts = &search->counts;
+    bool is_unchecked = search->worst.unchecked[0] != '\0';
+    struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
+
+    char subject[RAFT_SPEC_PROGRAM_BYTES];
+    sim_write_subject(search, subject, sizeof subject);
+    add_text(json, "program", subject);
+    copy_finding(json, worst);
 
     raft_json_add_count(json, "runs", counts->runs);
     raft_json_add_count(json, "held", is_unchecked ? 0 : search->verdicts[SIM_HELD]);
     raft_json_add_number(json, "virtual_seconds", (double)counts->time / 1e6);
     raft_json_add_number(json, "seconds", sim_report_clock() - search->begin);
-    raft_json_add_number(json, "search_seconds", finding->found_after);
+    raft_json_add_number(json, "search_seconds", found_after);
     raft_json_add_count(json, "requests", counts->requests);
     raft_json_add_count(json, "writes_kept", counts->kept);
     raft_json_add_count(json, "runs_caught_up", counts->caught_up);
@@ -254,7 +288,22 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
     const struct coverage coverage = sim_coverage(search);
     coverage_add(&coverage, json);
+    sim_add_situations(search, json);
+    raft_json_add(json, "next", sim_list_advice(search));
+    raft_json_add(json, "findings", findings);
     print_object(json);
+}
+
+static void print_json(const struct sim_search *search, const struct sim_finding *finding)
+{
+    struct raft_json *findings = raft_json_array();
+    struct raft_json *worst = describe_finding(search, finding);
+    if (sim_is_finding(search->worst.verdict)) {
+        raft_json_add(findings, NULL, describe_finding(search, finding));
+    }
+
+    print_object_of(search, findings, worst, finding->found_after);
+    raft_json_free(&worst);
 }
 
 void sim_print_unstarted(const struct sim_search *search)
@@ -294,9 +343,44 @@ int sim_print_result(const struct sim_search *search, const struct sim_finding *
         print_no_verdict(search);
     } else if (!search->call->json && !search->failed_without_faults) {
         sim_print_summary(search);
+    } else if (!search->call->json) {
+        sim_print_subject(search);
     }
 
     return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[verdict].code;
+}
+
+struct raft_json *sim_report_finding(const struct sim_search *search,
+                                     const struct sim_finding *finding)
+{
+    if (!sim_is_finding(search->worst.verdict)) {
+        print_no_verdict(search);
+    } else if (!search->call->json) {
+        char command[2 * PATH_MAX];
+        sim_write_command(search, search->worst.seed, command, sizeof command);
+        print_finding(search, finding);
+        sim_print_lines(stdout, "Again: ", finding->path[0] == '\0' ? command : "", 1);
+        printf("Seen in %" PRIu64 " run%s.\n\n", finding->runs, raft_plural(finding->runs));
+    }
+    return describe_finding(search, finding);
+}
+
+int sim_print_findings(const struct sim_search *search, struct raft_json *findings, size_t worst)
+{
+    if (search->ungrouped > 0) {
+        call_warn(search->call,
+                  "%" PRIu64 " more runs failed in other ways; only %d findings are reported",
+                  search->ungrouped, SIM_GROUPS_MAX);
+    }
+
+    if (search->call->json) {
+        print_object_of(search, findings, raft_json_at(findings, worst),
+                        search->groups[worst].found_after);
+    } else {
+        raft_json_free(&findings);
+        sim_print_summary(search);
+    }
+    return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[search->worst.verdict].code;
 }
 
 int sim_print_story_result(const struct sim_search *search, const char *name)
@@ -306,6 +390,7 @@ int sim_print_story_result(const struct sim_search *search, const char *name)
         print_json(search, &no_finding);
     } else if (sim_is_finding(run->verdict)) {
         print_finding(search, &no_finding);
+        sim_print_subject(search);
     } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s before wipe", name);
     } else if (run->verdict == SIM_HELD) {

@@ -140,10 +140,12 @@ static uint64_t find_next_seed(const struct workers *workers, uint32_t i)
 static void count_run(struct sim_search *search, struct workers *workers, uint32_t i,
                       const struct sim_run *run)
 {
+    uint32_t groups = search->groups_count;
     workers->played[i]++;
     sim_count(search, run);
 
     bool is_listed = options_given(&search->call->options, "seeds") && run->verdict != SIM_HELD;
+    is_listed |= search->groups_count > groups;
     if (!search->call->json && (search->call->verbose || is_listed)) {
         sim_show_progress(search, "");
         sim_print_run(run);
@@ -191,6 +193,11 @@ static double find_grace(const struct sim_search *search)
     return search->grace_seconds > 0 ? search->grace_seconds : SIM_FIRST_SEED_SECONDS;
 }
 
+static bool stops_at_finding(const struct sim_search *search)
+{
+    return sim_is_finding(search->worst.verdict) && !search->keeps_going;
+}
+
 static bool is_over(const struct sim_search *search, double seconds)
 {
     /* Without any result there would be no verdict, so the first seed gets more time. */
@@ -201,7 +208,7 @@ static bool is_over(const struct sim_search *search, double seconds)
      * first finding. */
     return raft_guest_is_interrupted ||
            search->verdicts[SIM_REFUSED] + search->verdicts[SIM_FAILED] > 0 ||
-           (seconds > 0 && (is_late || sim_is_finding(search->worst.verdict)));
+           (seconds > 0 && (is_late || stops_at_finding(search)));
 }
 
 /* Returns the running worker with the lowest seed. Runs count in the order of their seeds, so that
@@ -218,7 +225,7 @@ static uint32_t find_next_worker(const struct workers *workers, uint32_t started
     return next;
 }
 
-/* Without a finding so far, the runs that the worker has finished still count. */
+/* Unless a finding has ended the search, the runs that the worker has finished still count. */
 static void end_worker(struct sim_search *search, struct workers *workers, uint32_t i)
 {
     struct pollfd *results = &workers->pipes[i];
@@ -227,9 +234,8 @@ static void end_worker(struct sim_search *search, struct workers *workers, uint3
     while (waitpid(workers->pids[i], NULL, 0) < 0 && errno == EINTR) {
     }
 
-    while (!sim_is_finding(search->worst.verdict) && !is_over(search, 0) &&
-           poll(results, 1, 0) > 0 && (results->revents & POLLIN) != 0 &&
-           read_run(results->fd, &run)) {
+    while (!stops_at_finding(search) && !is_over(search, 0) && poll(results, 1, 0) > 0 &&
+           (results->revents & POLLIN) != 0 && read_run(results->fd, &run)) {
         count_run(search, workers, i, &run);
     }
     raft_file_close(&results->fd);
@@ -257,7 +263,7 @@ static void note_cut_off(struct sim_search *search, const struct workers *worker
     }
     qsort(search->cut_off.list, search->cut_off.count, sizeof(uint64_t), compare_seeds);
 
-    if (workers->played[0] == 0) {
+    if (workers->played[0] == 0 && !sim_is_finding(search->worst.verdict)) {
         search->lacks_first_seed = true;
         search->worst = (struct sim_run){.seed = workers->first, .verdict = SIM_CUT};
         append(
@@ -296,7 +302,7 @@ void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, d
     }
 
     /* If nothing else has ended the search, its time was up. */
-    if (!sim_is_finding(search->worst.verdict) && !is_over(search, 0)) {
+    if (!stops_at_finding(search) && !is_over(search, 0)) {
         note_cut_off(search, &workers);
     }
 

@@ -7,7 +7,7 @@
  * 1. sim_first_runs.c measures the program's timers.
  * 2. sim_search.c plays seeds on all cores, each with sim_play.c. sim_count.c sums them up.
  * 3. sim_finding.c settles the verdict, and shrinks and saves a finding.
- * 4. sim_result.c, sim_hints.c and sim_summary.c print the result. They only read it.
+ * 4. sim_result.c and the files after it print the result. They only read it.
  * A file calls only those that are declared after it below.
  *
  * A finding is a run that shows a bug. A run "holds" if it shows none. "Our Raft" is raftctl's own.
@@ -21,7 +21,7 @@
 #include "common/command.h"
 #include "common/coverage.h"
 #include "guest/guest.h"
-#include "hunt/hunt.h"
+#include "hunt/scenes.h"
 
 /* Name in JSON, word for people, exit code. Those from UNSAFE to CRASHED are findings. */
 #define SIM_VERDICTS(X)                                                                            \
@@ -35,7 +35,8 @@
     X(FAILED, "failed", "failed", FALSE)                /* it does not start, or a story is wrong */
 
 enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_SEEDS_NAMED = 8, SIM_SKIPPED_BYTES = 600 };
-enum { SIM_NODES_DEFAULT = 3 };
+enum { SIM_NODES_DEFAULT = 3, SIM_GROUPS_MAX = 20 };
+enum { SIM_FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves little. */
 enum { SIM_WORKERS_MAX = 64, SIM_FIRST_SEED_SECONDS = 60, SIM_STORY_PATH_BYTES = 100 };
 
 enum sim_verdict {
@@ -73,6 +74,8 @@ struct sim_run {
     uint32_t rule;                   /* 1 + enum raft_program_rule; 0 = another one */
     uint32_t line;                   /* at which the story has ended */
     uint32_t tries;                  /* as in struct raft_story */
+    uint64_t signature;              /* of a finding without a rule; see sim_sign() */
+    struct raft_hunt_outcome situations;
     struct sim_counts counts;
     double seconds;  /* of real time, for the run of a seed */
     bool has_absent; /* these five as in struct raft_story_asked */
@@ -87,6 +90,13 @@ struct sim_run {
     char checker[32];
     char text[960];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
+};
+
+/* The runs that show the same finding. */
+struct sim_group {
+    struct sim_run first;
+    uint64_t runs;
+    double found_after; /* seconds */
 };
 
 /* Seeds whose run has not reached its end. */
@@ -116,10 +126,16 @@ struct sim_search {
     char unchecked[RAFT_LIVE_COUNT]
                   [RAFT_LIVE_WHY_BYTES]; /* why a check cannot be made; "" = it can */
     cpu_set_t cores;                     /* that the command may use */
+    bool keeps_going;                    /* after a finding */
     /* So far: */
     double begin; /* sim_report_clock() */
     struct sim_counts counts;
     uint64_t verdicts[SIM_FAILED + 1];
+    uint64_t planned[RAFT_HUNT_SITUATION_COUNT]; /* runs that have attempted the situation */
+    uint64_t reached[RAFT_HUNT_SITUATION_COUNT]; /* .. and in which it took place */
+    struct sim_group groups[SIM_GROUPS_MAX];     /* with keeps_going, in the order of their seeds */
+    uint32_t groups_count;
+    uint64_t ungrouped; /* runs with further findings, for which there was no room */
     struct sim_unread {
         uint64_t runs; /* that could not make a check which the run without faults made */
         uint64_t seeds[SIM_SEEDS_NAMED]; /* of the first of them */
@@ -149,12 +165,14 @@ struct sim_search {
     } details;
     bool is_search; /* it plays seeds, and no story of the user */
     bool is_traced; /* --trace has been printed */
+    bool has_page;  /* an earlier finding has taken the file of --report */
     bool is_interrupted;
 };
 
 /* What was made of the run search->worst, if that is a finding. */
 struct sim_finding {
     double found_after;              /* seconds */
+    uint64_t runs;                   /* that show it; 0 = they were not counted */
     char *story;                     /* shrunk; owned; NULL = there is none */
     uint32_t steps;                  /* of that story */
     char path[SIM_STORY_PATH_BYTES]; /* of its file; "" = it was not written */
@@ -218,8 +236,8 @@ void sim_pin(size_t core);
 void sim_note_interrupt(int number); /* for SIGINT: sets raft_guest_is_interrupted */
 /* Replaces the line of progress, if stderr is a terminal. "" removes it. */
 void sim_show_progress(const struct sim_search *search, const char *text);
-/* Plays `count` seeds. With seconds > 0 it ends at the first finding, or after that time. The first
- * seed may play longer. */
+/* Plays `count` seeds. With seconds > 0 it ends after that time, or at the first finding unless
+ * the search keeps going. The first seed may play longer. */
 void sim_play_seeds(struct sim_search *search, uint64_t first, uint64_t count, double seconds);
 
 /* -- sim_play.c -- */
@@ -241,12 +259,32 @@ void sim_limit_repeats(struct raft_story *story);
 
 /* -- sim_count.c -- */
 
+/* Orders verdicts; the highest is reported. */
+int sim_rank(enum sim_verdict verdict);
 /* Adds a run to the counts, and keeps it if it is the worst one. */
 void sim_count(struct sim_search *search, const struct sim_run *run);
 /* If the runs have held, warns of each check that one of them could not make. */
 void sim_warn_unchecked(const struct sim_search *search);
 
+/* -- sim_distinct.c -- */
+
+/* Returns a hash of the words of a text, without those that contain a digit, such as times, nodes
+ * and addresses. */
+uint64_t sim_sign(const char *text);
+bool sim_is_same_finding(const struct sim_search *search, const struct sim_run *one,
+                         const struct sim_run *other);
+/* Adds a run with a finding to search->groups. */
+void sim_group_finding(struct sim_search *search, const struct sim_run *run);
+
 /* -- sim_result.c -- */
+
+/* Call it right after sim_settle(), because it reads the guest's newest world. Without --json it
+ * also prints the finding. Returns the finding as JSON, which the caller owns. */
+struct raft_json *sim_report_finding(const struct sim_search *search,
+                                     const struct sim_finding *finding);
+/* Prints the end of a search whose findings are these. Takes the array. `worst` is the place of
+ * search->worst in it. Returns the exit code. */
+int sim_print_findings(const struct sim_search *search, struct raft_json *findings, size_t worst);
 
 /* Prints the result of a search that sim_settle() has ended. Returns the exit code. */
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding);
@@ -268,6 +306,20 @@ void sim_print_summary(const struct sim_search *search);
 /* Returns the latter as an array of texts. */
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons);
 struct coverage sim_coverage(const struct sim_search *search);
+/* Prints the line that names what was tested. */
+void sim_print_subject(const struct sim_search *search);
+
+/* -- sim_situations.c -- */
+
+void sim_print_situations(const struct sim_search *search);
+/* Adds the key "situations". */
+void sim_add_situations(const struct sim_search *search, struct raft_json *json);
+
+/* -- sim_advice.c -- */
+
+/* Returns the sentences that say what to do after a pass, as an array; else an empty one. */
+struct raft_json *sim_list_advice(const struct sim_search *search);
+void sim_print_advice(const struct sim_search *search);
 
 /* -- sim_words.c -- */
 

@@ -197,6 +197,8 @@ void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end)
     if (search->server != NULL) {
         search->program = raft_guest_server_program(search->server);
         search->plan.has_setup = sim_abilities(search)->has_setup;
+        search->plan.has_snapshot = sim_abilities(search)->has_snapshot;
+        search->plan.has_transfer = sim_abilities(search)->has_transfer;
         search->plan.lacks_requests = sim_abilities(search)->no_requests[0] != '\0';
         warn_of_skipped_steps(search);
     }

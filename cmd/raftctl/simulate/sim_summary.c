@@ -9,8 +9,6 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
-enum { FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves little. */
-
 struct unchecked_list {
     struct raft_json *texts;
     bool has_reasons;
@@ -39,10 +37,41 @@ static void name_seeds(const struct sim_search *search, const struct sim_unread 
     }
 }
 
+/* The names of the checks mean little without their reasons, so the short list only counts them. */
+static void count_rules(const struct unchecked_list *list, const struct sim_search *search)
+{
+    uint32_t never = 0;
+    uint32_t sometimes = 0;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        uint64_t runs = search->unread[check].runs;
+        if (runs > 0 && runs < search->counts.runs) {
+            sometimes++;
+        } else if (search->unchecked[check][0] != '\0') {
+            never++;
+        }
+    }
+
+    char text[64];
+    if (never > 0) {
+        raft_text_format(text, sizeof text, "%u rule%s of Raft", never, raft_plural(never));
+        add_item(list, text, NULL);
+    }
+    if (sometimes > 0) {
+        raft_text_format(text, sizeof text, "%u rule%s of Raft in some runs", sometimes,
+                         raft_plural(sometimes));
+        add_item(list, text, NULL);
+    }
+}
+
 /* Adjacent checks with one reason share a text. */
 static void add_rules(const struct unchecked_list *list, const struct sim_search *search)
 {
     char text[200] = "";
+    if (!list->has_reasons) {
+        count_rules(list, search);
+        return;
+    }
+
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         const char *why = search->unchecked[check];
         if (why[0] == '\0') {
@@ -51,12 +80,6 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
 
         raft_text_join(text, sizeof text, ", ", "%s", raft_live_name(check));
         if (check + 1 == RAFT_LIVE_COUNT || strcmp(why, search->unchecked[check + 1]) != 0) {
-            uint64_t runs = search->unread[check].runs;
-            if (!list->has_reasons && runs > 0 && runs < search->counts.runs) {
-                append(text, sizeof text, " (in %" PRIu64 " of %" PRIu64 " runs)", runs,
-                       search->counts.runs);
-            }
-
             char reason[2 * RAFT_LIVE_WHY_BYTES] = "";
             append(reason, sizeof reason, "%s", why);
             name_seeds(search, &search->unread[check], reason, sizeof reason);
@@ -207,7 +230,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
                  has_reasons ? "races between threads that make no system call" : "data races",
                  NULL);
     }
-    if (search->guest != NULL && search->counts.cuts == 0 &&
+    if (search->guest != NULL && search->counts.cuts == 0 && search->unchecked_files[0] == '\0' &&
         !options_given(&search->call->options, "lab")) {
         add_item(&list, has_reasons ? "a missing fsync" : "fsync", "no power was cut");
     }
@@ -219,6 +242,12 @@ static const char *explain_no_snapshot(const struct sim_search *search)
 {
     if (search->guest == NULL) {
         return "search longer";
+    }
+    if (search->server != NULL && sim_abilities(search)->has_snapshot) {
+        return "the recipe's snapshot step never succeeded, or no story had it";
+    }
+    if (search->server != NULL) {
+        return "none was seen; add a snapshot step to the recipe";
     }
     if (options_given(&search->call->options, "lab")) {
         return "Snapshot() never stored a snapshot; use --snapshot-every 3 to call it more often";
@@ -245,9 +274,9 @@ struct coverage sim_coverage(const struct sim_search *search)
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
 
-    /* The snapshots of a socket server are not seen, and its votes are not probed. */
+    /* A socket server is not seen to install a snapshot, and its votes are not probed. */
+    advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
     if (search->server == NULL) {
-        advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
         advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     }
     if (search->guest == NULL) {
@@ -285,6 +314,7 @@ static void print_checked(const struct sim_search *search)
     if (counts->runs > 0) {
         const struct coverage coverage = sim_coverage(search);
         coverage_print(&coverage, "Tried", "Not tried");
+        sim_print_situations(search);
     }
 
     for (size_t i = 0; i < count; i++) {
@@ -373,23 +403,14 @@ static void print_caveats(const struct sim_search *search)
     if (!search->has_file) {
         puts("  but the nodes stored nothing in their data directories: a restart would lose all "
              "data");
-    } else if (search->may_cut_power && !search->plan.cuts_power) {
-        puts("  but the program was not seen to sync its files: use --faults all,power to test "
-             "power cuts");
     }
 
-    if (lacks_requests(search) && !sim_abilities(search)->skips_requests) {
-        puts("  but no client wrote, which most log bugs need: pass a recipe with put and get to "
-             "-f");
-    }
-
-    if (search->counts.runs < FEW_RUNS) {
-        printf("  but little was tried: many bugs need hundreds of runs. Search longer with %s\n",
-               options_given(&search->call->options, "seeds") ? "more --seeds" : "--for");
+    if (search->counts.runs < SIM_FEW_RUNS) {
+        puts("  but little was tried: many bugs need hundreds of runs");
     }
 }
 
-static void print_subject(const struct sim_search *search)
+void sim_print_subject(const struct sim_search *search)
 {
     char subject[160];
     sim_write_subject(search, subject, sizeof subject);
@@ -411,8 +432,13 @@ void sim_print_summary(const struct sim_search *search)
     uint64_t runs = search->counts.runs;
     uint64_t failed = runs - search->verdicts[SIM_HELD] - search->verdicts[SIM_CUT];
     if (failed > 0) {
+        if (search->groups_count > 0) {
+            printf("%u distinct finding%s. ", search->groups_count,
+                   raft_plural(search->groups_count));
+        }
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, runs);
         print_totals(search);
+        sim_print_subject(search);
         print_next_step(search);
         return;
     }
@@ -429,10 +455,11 @@ void sim_print_summary(const struct sim_search *search)
     print_checked(search);
     print_unfinished(search, "Cut short for too much work", &search->cut_short);
     print_unfinished(search, "Cut off by --for", &search->cut_off);
-    print_subject(search);
+    sim_print_subject(search);
 
     if (options_given(&search->call->options, "report")) {
         printf("No HTML report was written, because the search found no bug.\n");
     }
+    sim_print_advice(search);
     print_next_step(search);
 }

@@ -123,6 +123,11 @@ static void write_unequal_rivals(struct story_writer *writer)
     raft_hunt_write_entries(writer, better, 1 + raft_hunt_below(writer, 3));
     raft_hunt_run(writer, 5);
 
+    /* A library may ignore the third node while it leads. This makes it miss its quorum. */
+    if (writer->plan->has_sockets) {
+        raft_hunt_step(writer, "clock n%u +%" PRIu64 "ms\nrun for 5ms", better, writer->timeout_ms);
+    }
+
     /* A third node gives all nodes the same term. It hears nothing, so it cannot win. */
     raft_hunt_step(writer, "partition one-way !n%u:all", writer->order[2]);
     start_campaign(writer, writer->order[2]);

@@ -44,6 +44,7 @@ struct raft_sim {
     const char *rule;      /* the rule that a guest has broken, as a sentence; may be NULL */
     raft_id suspect;       /* the node that a finding of a story is about; 0 = none */
     bool has_wrong_cas;    /* the answer that fits no order is that of a cas */
+    bool has_lost_write;   /* a read has missed the only write of its key */
     bool has_read_refused; /* a read has returned the value of a refused write */
     struct raft_limits limits;
     raft_time now;

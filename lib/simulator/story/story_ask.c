@@ -314,6 +314,7 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
         asked->reread++;
         raft_acked_note(&asked->acked, write, 0, value);
         if (write->state == RAFT_ACKED_LOST) {
+            read->process->sim->has_lost_write = true;
             raft_sim_fail(read->process->sim, &raft_check_linear,
                           "an acknowledged write is missing: n%u confirmed the only write to key "
                           "%u (value %" PRIu64 ") at %" PRIu64

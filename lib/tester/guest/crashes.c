@@ -45,7 +45,10 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
                          loss.unchecked);
     }
 
-    if (!loss.is_blind) {
+    if (loss.is_blind) {
+        raft_text_format(guest->report.unchecked_files, sizeof guest->report.unchecked_files,
+                         "any file (asynchronous writes escape the power cuts)");
+    } else {
         guest->report.cuts++;
     }
 

@@ -54,6 +54,12 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
         clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
     }
 
+    if (sim->has_lost_write && has_election) {
+        clues |= RAFT_ANSWER_LOST_ENTRY;
+    } else if ((clues & RAFT_ANSWER_BY_OLD_LEADER) != 0 && guest->server != NULL) {
+        clues |= RAFT_ANSWER_LATE_REPLIES;
+    }
+
     raft_rules_answer_causes(clues, text, bytes);
 }
 

@@ -16,18 +16,38 @@ enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to
 
 enum standstill_kind {
     STANDSTILL_UNCLEAR,
+    STANDSTILL_NEW_LEADER, /* the same, but the leader is not the first one */
     STANDSTILL_FLOOD,
-    STANDSTILL_HANG,    /* a node has fallen silent */
-    STANDSTILL_BLOCKED, /* the same for a socket server */
+    STANDSTILL_CIRCLE,    /* a flood in which the leader begins its search again and again */
+    STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
+    STANDSTILL_HANG,      /* a node has fallen silent */
+    STANDSTILL_BLOCKED,   /* the same for a socket server */
     STANDSTILL_NO_LEADER,
     STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
     STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
+    STANDSTILL_NOT_REPAIRED,   /* the same, after a change of the leader */
     STANDSTILL_KINDS
 };
+
+#define NOT_REPLICATED                                                                             \
+    "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
+    "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "      \
+    "retry after a message is lost"
+#define REPLACED_ENTRY                                                                             \
+    "has committed an entry that was later replaced: a leader commits an entry of an older term, " \
+    "or takes a follower's last index for its match index"
 
 /* One in each line, the likeliest first. */
 static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_UNCLEAR] = "",
+    [STANDSTILL_NEW_LEADER] = "a new leader commits no entry of its own term, so a read that waits "
+                              "for its commit index is never answered",
+    [STANDSTILL_CIRCLE] =
+        "after it installs a snapshot, the follower still compares the previous entry with its "
+        "stale log, so the leader sends the snapshot again\n"
+        "the leader raises nextIndex again, although the follower has refused the entries",
+    [STANDSTILL_SHUT_DOWN] = "a node has shut down its Raft, because it " REPLACED_ENTRY "\n"
+                             "a node has shut down its Raft after an error of its storage",
     [STANDSTILL_FLOOD] =
         "after a refusal the leader sends again immediately, but nextIndex has not moved\n"
         "the follower's hint is wrong, such as an array offset after a snapshot\n"
@@ -43,14 +63,13 @@ static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_NO_LEADER] =
         "the election timeout is not randomised again, or a refused vote request resets it\n"
         "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "
-        "term is wrong",
+        "term is wrong\n"
+        "a deposed leader does not restart its election timer, so it never campaigns",
     [STANDSTILL_NOT_APPLIED] =
         "a follower does not take its commit index from leaderCommit\na follower does not apply or "
         "report committed entries, or the thread that applies them is never woken",
-    [STANDSTILL_NOT_REPLICATED] =
-        "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "
-        "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "
-        "retry after a message is lost",
+    [STANDSTILL_NOT_REPLICATED] = NOT_REPLICATED,
+    [STANDSTILL_NOT_REPAIRED] = NOT_REPLICATED "\nthe follower " REPLACED_ENTRY,
 };
 
 struct standstill {
@@ -147,10 +166,35 @@ static bool has_entries_to_apply(const struct raft_guest *guest, raft_id leader)
     return raft_facts_stored(node->adapter.facts, guest->sim->suspect) >= node->told.applied;
 }
 
+/* Does the probe of a running node show its term, but none of the roles of Raft? */
+static bool has_node_without_role(const struct raft_guest *guest)
+{
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && guest->nodes.is_probed; i++) {
+        struct raft_node_status status;
+        if (guest->list[i].process->node == NULL) {
+            continue;
+        }
+
+        raft_node_status(&guest->list[i].adapter.base, &status);
+        if ((status.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == RAFT_KNOWN_ROLE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct standstill diagnose(const struct raft_guest *guest)
 {
+    bool has_new_leader = guest->sim->counts.elections > 1;
+    enum standstill_kind behind =
+        has_new_leader ? STANDSTILL_NOT_REPAIRED : STANDSTILL_NOT_REPLICATED;
+
     if (guest->flood.is_found) {
-        return (struct standstill){.kind = STANDSTILL_FLOOD};
+        bool has_circled = guest->flood.refusals[guest->sim->suspect - 1].has_circled;
+        return (struct standstill){.kind = has_circled ? STANDSTILL_CIRCLE : STANDSTILL_FLOOD};
+    }
+    if (has_node_without_role(guest)) {
+        return (struct standstill){.kind = STANDSTILL_SHUT_DOWN};
     }
 
     /* A node that hangs can also be why there is no leader, or why it stays behind. */
@@ -167,16 +211,18 @@ static struct standstill diagnose(const struct raft_guest *guest)
 
     /* The leader has not answered. One of its threads may hang while another one still sends. */
     raft_id suspect = guest->sim->suspect;
+    if (suspect == 0 && needs_follower(guest, leader)) {
+        return (struct standstill){.kind = behind, .stuck = leader};
+    }
     if (suspect == 0) {
-        return (struct standstill){.kind = needs_follower(guest, leader) ? STANDSTILL_NOT_REPLICATED
-                                                                         : STANDSTILL_UNCLEAR,
-                                   .stuck = leader};
+        return (struct standstill){
+            .kind = has_new_leader ? STANDSTILL_NEW_LEADER : STANDSTILL_UNCLEAR, .stuck = leader};
     }
 
     if (has_entries_to_apply(guest, leader)) {
         return (struct standstill){.kind = STANDSTILL_NOT_APPLIED, .stuck = suspect};
     }
-    return (struct standstill){.kind = STANDSTILL_NOT_REPLICATED};
+    return (struct standstill){.kind = behind};
 }
 
 const char *raft_guest_standstill_causes(const struct raft_guest *guest)
@@ -219,7 +265,10 @@ static void describe_node(const struct raft_guest_node *node, char *text, size_t
     raft_node_status(&node->adapter.base, &status);
     raft_text_append(text, bytes, "n%u %s", node->adapter.id,
                      node->process->is_frozen ? "is frozen" : "runs");
-    if (status.core.term != 0) {
+    if (status.core.term != 0 && node->guest->nodes.is_probed &&
+        (status.unknown & RAFT_KNOWN_ROLE) != 0) {
+        raft_text_append(text, bytes, ", without a known role in term %" PRIu64, status.core.term);
+    } else if (status.core.term != 0) {
         raft_text_append(text, bytes, ", last seen as %s in term %" PRIu64,
                          raft_role_name(status.core.role), status.core.term);
     }

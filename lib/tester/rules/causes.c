@@ -70,6 +70,7 @@ static const struct rule_cause usual[] = {
     {RULE(COMPLETE_LEADER), RAFT_CLUE_OLDER_LOG,
      "the entry was committed without a majority, or a voter has granted its vote to a log with an "
      "older last term"},
+    {RULE(COMPLETE_LEADER), 0, "a follower has deleted entries that did not conflict"},
     {RULE(COMPLETE_LEADER), RAFT_CLUE_RESTART,
      "a voter has lost entries in a restart, because they were not stored and synced"},
     {RULE(LAST_ENTRY), 0, "after a snapshot the last index or term is wrong"},

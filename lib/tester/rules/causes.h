@@ -58,8 +58,11 @@ enum raft_answer_clue {
     RAFT_ANSWER_RECIPE = 1 << 14, /* a recipe interprets its responses */
     RAFT_ANSWER_LEASES = 1 << 15, /* it is known to use lease reads */
     RAFT_ANSWER_BANK = 1 << 16,
-    RAFT_ANSWER_SHARED = 1 << 17,  /* other clients can reach it */
-    RAFT_ANSWER_EMBEDDED = 1 << 18 /* it is a program on our library */
+    RAFT_ANSWER_SHARED = 1 << 17,   /* other clients can reach it */
+    RAFT_ANSWER_EMBEDDED = 1 << 18, /* it is a program on our library */
+    /* What only a story shows, after an election: */
+    RAFT_ANSWER_LOST_ENTRY = 1 << 19,  /* a key that was written once is missing */
+    RAFT_ANSWER_LATE_REPLIES = 1 << 20 /* a deposed leader may have got replies of its own term */
 };
 
 /* Appends the causes that fit a mask of these clues, one on each line. */

@@ -32,6 +32,13 @@ static const struct answer_cause {
     {CLUE(RESTART), CLUE(REFUSED_WRITE),
      "a write is acknowledged before it is stored, or a restarted node does not reload and reapply "
      "its whole log"},
+    {CLUE(LOST_ENTRY), CLUE(RESTART),
+     "a committed entry was replaced: a leader commits an entry of an older term, or takes a "
+     "follower's last index for its match index, or a follower deletes entries that do not "
+     "conflict"},
+    {CLUE(LATE_REPLIES), CLUE(REFUSED_WRITE),
+     "a leader confirms its leadership for a read with replies to heartbeats that it has sent "
+     "before the read began"},
     {CLUE(ELECTION), CLUE(REFUSED_WRITE),
      "a write is acknowledged before it is committed or after its entry was replaced, or a voter "
      "grants its vote to an outdated log"},

@@ -71,6 +71,7 @@ describe() {
   cluster_up 3 -f store.yaml
   run -10 raftctl chaos --seed 1
   assert_output --partial commit
+  assert_line --regexp '^ok +a leader that is cut off is replaced'
   assert_line --partial 'not checked: write'
 }
 

@@ -29,6 +29,9 @@ assert_mine() {
   raftctl use mine
   assert_built_in
   RAFTCTL_CLUSTER=mine assert_built_in
+  assert_line --partial 'add -c mine'
+  RAFTCTL_CLUSTER=mine run -0 --separate-stderr raftctl sim --seeds 1..1 --nodes 1 --time 10
+  assert_output --partial 'own Raft'
   run -4 raftctl sim -c other
 
   echo 'name: mine' > raftctl.yaml

@@ -70,3 +70,51 @@ play() { run "-$1" raftctl sim --story s.story -f kv.yaml; }
   assert_line --regexp '^UNSAFE.* key 4'
   assert_line --partial 'until answer'
 }
+
+@test "sim: a pass of a server says what took place, and what to do next" {
+  recipe loyal
+  run -0 raftctl sim --nodes 3 --seeds 1..1 -f kv.yaml
+  assert_line --regexp '^Not tried: snapshots'
+  assert_line --regexp '^Planned situations reached: [1-9]'
+  refute_output --partial '(in 0 of'
+  refute_output --partial log_matching
+  assert_equal "$(tail -n 3 <<< "$output" | grep -c '^Next: ')" 3
+  assert_line --regexp '^Next: Add a snapshot step'
+}
+
+@test "sim: --keep-going reports each distinct finding once, with its story" {
+  recipe fragile slow local
+  run -10 --separate-stderr raftctl sim --nodes 3 --seeds 11..13 --keep-going --json -f kv.yaml
+  local result=$output
+  assert_equal "$(json '["verdict"]' <<< "$result")" unsafe
+  assert_equal "$(json '["findings"].__len__()' <<< "$result")" 2
+
+  local -A codes=([unsafe]=10 [crashed]=13)
+  for i in 0 1; do
+    run "-${codes[$(json "['findings'][$i]['verdict']" <<< "$result")]}" \
+      raftctl sim -q --story "$(json "['findings'][$i]['story']" <<< "$result")" -f kv.yaml
+  done
+
+  run -2 raftctl sim --seed 1 --keep-going -f kv.yaml
+}
+
+@test "sim: the causes include a follower that deletes entries without a conflict" {
+  recipe truncates blank
+  story 3 'elect n1' 'ask n1 write count=5' 'run for 500ms' 'elect n2 voters=n3'
+  play 10
+  assert_line --regexp 'causes: .*follower has deleted entries'
+}
+
+@test "sim: the causes include a new leader that commits no entry of its own" {
+  recipe idle
+  story 3 'elect n1' 'ask n1 write' 'run for 200ms' 'elect n2' verify
+  play 12
+  assert_line --regexp 'causes: .*no entry of its own term'
+}
+
+@test "sim: the causes include a deposed leader that does not restart its timer" {
+  recipe sleepy
+  story 3 'elect n1' 'run for 200ms' 'partition n1,n2' 'ask n1 write' 'run for 1s' 'kill n2' verify
+  play 12
+  assert_line --regexp 'causes: .*does not restart its election timer'
+}

@@ -20,6 +20,7 @@
 enum situation_need { NEEDS_NOTHING, NEEDS_DELAYS, NEEDS_PUT, NEEDS_FRESH_READS };
 
 enum { USUAL_TIMEOUTS = 3 }; /* A situation begins only if it has so many election timeouts. */
+enum { ALL_TIMEOUTS = 80 };  /* With less time, the last situations may be left out. */
 
 #define FIND_LEADER "old=$(raftctl status leader -o id)\n"
 #define AWAIT_OTHER                                                                                \
@@ -40,7 +41,7 @@ enum { USUAL_TIMEOUTS = 3 }; /* A situation begins only if it has so many electi
                 "sleep 4  # longer than any election timer\n"                                      \
                 "raftctl start down; raftctl resume $old\n" AWAIT_ALL "raftctl check\n"
 
-/* In the order of play. The last row is judged after each of the others. */
+/* In the usual order of play. The last row is judged after each of the others. */
 static const struct planned_situation {
     const char *name;
     const char *title;
@@ -302,14 +303,44 @@ static void print_why_none_was_played(const struct chaos *chaos)
     chaos_rows_print(chaos, &row);
 }
 
+static bool writes(const struct planned_situation *situation)
+{
+    return situation->need == NEEDS_PUT || situation->need == NEEDS_FRESH_READS ||
+           situation->play == chaos_play_crash_of_all;
+}
+
+/* If time is short, the situations that write come first, because they find the worst bugs. */
+static void choose_order(const struct chaos_stage *stage, uint64_t limit_ms,
+                         uint32_t order[CHAOS_SITUATIONS])
+{
+    uint64_t needed_ms = chaos_now_ms(stage->chaos) + ALL_TIMEOUTS * chaos_stage_timeout_ms(stage);
+    bool writes_first = limit_ms < needed_ms && chaos_can_put(stage->chaos);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+        if (writes_first && writes(&situations[i])) {
+            order[count++] = i;
+        }
+    }
+    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+        if (!writes_first || !writes(&situations[i])) {
+            order[count++] = i;
+        }
+    }
+}
+
 int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
 {
     struct chaos_stage stage = {.chaos = chaos, .rejoin = &chaos->rows[REJOIN]};
     stage.has_acked = chaos->recipe != NULL && chaos_has_data(chaos->recipe); /* chaos_trial() */
     chaos->has_rows = true;
 
+    uint32_t order[CHAOS_SITUATIONS];
+    choose_order(&stage, limit_ms, order);
+
     uint32_t printed = 0;
-    for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
+    for (uint32_t turn = 0; turn < CHAOS_SITUATIONS; turn++) {
+        uint32_t i = order[turn];
         stage.row = &chaos->rows[i];
         stage.row->name = situations[i].name;
         stage.row->title = situations[i].title;
@@ -322,9 +353,9 @@ int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
 
         /* Rows are printed only after one has made a fault, or has another result than "not tried".
          * If none does, one line replaces the table. */
-        bool has_table = stage.played != NULL || chaos_rows_count(chaos, CHAOS_NOT_TRIED) <= i;
-        while (has_table && printed <= i) {
-            chaos_rows_print(chaos, &chaos->rows[printed++]);
+        bool has_table = stage.played != NULL || chaos_rows_count(chaos, CHAOS_NOT_TRIED) <= turn;
+        while (has_table && printed <= turn) {
+            chaos_rows_print(chaos, &chaos->rows[order[printed++]]);
         }
     }
     if (printed == 0) {

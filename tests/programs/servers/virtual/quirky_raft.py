@@ -13,7 +13,9 @@ These are bugs:
 
     local       a leader whose log is committed answers reads from its own store
     stuck       a restarted follower refuses all appends until the log has grown by 40 entries
-    truncates   a follower deletes all entries after the previous one, even without a conflict
+    truncates   after a few commits, a follower deletes all entries after the previous one
+    idle        a new leader appends no entry, but refuses reads until it has committed one
+    sleepy      a deposed leader never times out again
     fragile     a node exits if it starts with a stored state
 """
 import json
@@ -42,7 +44,7 @@ def respond(client, text):
 class Node(socket_raft.Node):
     def __init__(self, udp, peers):
         self.has_leader, self.free_at, self.retry_at = False, None, 0
-        self.sent, self.request = 0, None
+        self.sent, self.request, self.has_led, self.is_new = 0, None, False, False
         self.values, self.applied, self.waiting, self.responses = {}, 0, {}, []
         super().__init__(udp, peers)
 
@@ -60,9 +62,23 @@ class Node(socket_raft.Node):
 
     def campaign(self):
         self.has_leader = False
-        super().campaign()
+        if "sleepy" in QUIRKS and self.has_led:
+            self.become("follower")
+        else:
+            super().campaign()
+
+    def count_votes(self):
+        length = len(self.log)
+        self.is_new = True
+        super().count_votes()
+        self.is_new = False
+        self.has_led |= self.role == "leader"
+        if "idle" in QUIRKS:
+            del self.log[length:]
 
     def replicate(self):
+        if "idle" in QUIRKS and self.is_new:
+            return
         super().replicate()
         if "blank" in QUIRKS:
             for peer in self.peers:
@@ -82,7 +98,7 @@ class Node(socket_raft.Node):
                 self.become("follower")
                 self.send(peer, "append_entries_reply", success=False)
                 return
-            if "truncates" in QUIRKS and prev < len(self.log):
+            if "truncates" in QUIRKS and prev < len(self.log) and self.commit > 2:
                 del self.log[prev + 1:]
         super().on_append_entries(peer, message)
 
@@ -99,6 +115,8 @@ class Node(socket_raft.Node):
     def serve(self, client):
         words = client.recv(200).decode().split()
         if self.role != "leader" or not words:
+            respond(client, "refused")
+        elif words[0] == "get" and "idle" in QUIRKS and self.log[self.commit]["term"] != self.term:
             respond(client, "refused")
         elif words[0] == "get" and "local" in QUIRKS:
             respond(client, self.look_up(words[1]) if self.applied == len(self.log) - 1 else "refused")

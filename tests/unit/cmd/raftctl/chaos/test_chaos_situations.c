@@ -787,6 +787,13 @@ static void faults_do_not_inflate_the_time_limit(void **state)
     expect_output("no new leader in 60 s");
 }
 
+static void those_that_write_come_first_if_time_is_short(void **state)
+{
+    (void)state;
+    give_put_and_get();
+    play(3000, 0, "-----o----o");
+}
+
 static void none_begins_without_time_or_with_a_node_down(void **state)
 {
     (void)state;
@@ -844,6 +851,7 @@ int main(void)
         TEST(a_death_at_any_time_gets_a_verdict),
         TEST(a_fault_of_a_client_is_no_obstacle),
         TEST(faults_do_not_inflate_the_time_limit),
+        TEST(those_that_write_come_first_if_time_is_short),
         TEST(none_begins_without_time_or_with_a_node_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -121,7 +121,7 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
         sim_count(&search, &run);
     }
     assert_int_equal(conclude(NULL), 0);
-    expect_output("Not checked: election_safety; one_vote (in 3 of 4 runs); lost writes; "
+    expect_output("Not checked: 1 rule of Raft; 1 rule of Raft in some runs; lost writes; "
                   "catching up. -v says more");
     call.verbose = true;
     assert_int_equal(conclude(NULL), 0);
@@ -223,9 +223,11 @@ static void failed_trials_are_counted_and_described(void **state)
         if (!is_json) {
             expect_output(
                 "seeds 4..9: 1 passed, 2 unsafe, 3 not live; 0.00 simulated hours in 1.0 s "
-                "(15x)\n30 operations answered, 18 elections, 24 crashes");
+                "(15x) with raftctl");
+            expect_output("s own Raft\n30 operations answered, 18 elections, 24 crashes");
+            expect_output("seed 9: not live  4 nodes, 2.5 s in 0.50 s (5x) with raftctl");
             expect_output(
-                "seed 9: not live  4 nodes, 2.5 s in 0.50 s (5x), 5 operations, 3 elections, 4 "
+                "s own Raft, 5 operations, 3 elections, 4 "
                 "crashes, hash 00000000000000ff\n"
                 "  checker: c\n  broken:  s\n  after:   2.500 s\n  replay:  raftctl sim --seed 9 ");
             expect_output(
@@ -506,6 +508,7 @@ static void a_pass_of_a_program_says_why_it_proves_little(void **state)
     (void)state;
     begin_search("--seeds 1..1");
     search.plan.nodes = 1;
+    search.is_search = true;
     search.guest = (struct raft_guest *)&search; /* The summary only compares it with NULL. */
     sim_count(&search, &run);
 
@@ -513,19 +516,72 @@ static void a_pass_of_a_program_says_why_it_proves_little(void **state)
     expect_output("No finding in 1 run with 1 node: 3.0 virtual minutes in ");
     expect_output(" s, 1 request, 1 election, 1 crash, 1 with a power cut.\n  but the nodes stored "
                   "nothing in their data directories");
-    expect_output("hundreds of runs. Search longer with more --seeds\n");
+    expect_output("\n  but little was tried");
+    expect_output("\nNext: Search longer with more --seeds");
 
     search.has_file = search.may_cut_power = search.is_interrupted = true;
     search.counts.runs = search.verdicts[SIM_HELD] = 200;
     print_summary();
     expect_output("Interrupted. No finding in 200 runs ");
-    expect_output("\n  but the program was not seen to sync its files");
+    expect_output("\nNext: Add --faults all,power");
     expect_part("stored nothing", false);
     expect_part("little was tried", false);
 
     search.plan.cuts_power = true;
     print_summary();
     expect_part("  but ", false);
+}
+
+static void a_pass_ends_with_three_sentences_and_json_has_all(void **state)
+{
+    (void)state;
+    begin_search("");
+    search.plan.faults = 0;
+    search.plan.has_files = search.is_search = search.has_file = search.may_cut_power = true;
+    search.guest = (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+    count(1, SIM_HELD);
+
+    print_summary();
+    const char *first = strstr(output, "\nNext: Add --faults all,power");
+    assert_non_null(first);
+    assert_ptr_equal(first, strstr(output, "\nNext: "));
+    expect_output("because no snapshot was seen.\nNext: Search longer");
+    assert_string_equal(strchr(strstr(output, "Next: Search longer"), '\n'), "\n");
+
+    struct raft_json *all = sim_list_advice(&search);
+    assert_int_equal(raft_json_count(all), 5);
+    raft_json_free(&all);
+}
+
+static void a_pass_names_the_situations_that_were_rarely_reached(void **state)
+{
+    const uint32_t figure_8 = 1 << RAFT_HUNT_FIGURE_8;
+    const uint32_t second_term = 1 << RAFT_HUNT_SECOND_TERM;
+    (void)state;
+    begin_search("");
+    search.is_search = true;
+    for (unsigned i = 0; i < 10; i++) {
+        struct sim_run run = {.situations = {UINT32_MAX, ~(figure_8 | second_term)}};
+        run.situations.reached |= i == 0 ? figure_8 : 0;
+        sim_count(&search, &run);
+    }
+
+    assert_int_equal(conclude(NULL), 0);
+    expect_output("Planned situations reached: 10 of 11. Never or rarely reached: two leaders in "
+                  "turn, as in Figure 8 (in 1 of 10 runs); a second term after replaced entries "
+                  "(in 0 of 10 runs).\n");
+    call.json = true;
+    assert_int_equal(conclude(NULL), 0);
+    expect_output("Figure 8','planned':10,'reached':1,'rare':true},{'name':'read_at_handover'");
+    expect_output("'planned':10,'reached':10,'rare':false}");
+}
+
+static void crashes_are_the_same_finding_if_only_their_numbers_differ(void **state)
+{
+    (void)state;
+    assert_int_equal(sim_sign("n1 exited at 0x7f3a: no term"),
+                     sim_sign("n3 exited at 0xb1: no term"));
+    assert_int_not_equal(sim_sign("n1 exited: no term"), sim_sign("n1 exited: no vote"));
 }
 
 static void a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it(void **state)
@@ -565,6 +621,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_worker_that_dies_is_a_crash_of_its_seed),
         cmocka_unit_test(a_pass_sums_up_what_it_has_tried),
         cmocka_unit_test(a_pass_of_a_program_says_why_it_proves_little),
+        cmocka_unit_test(a_pass_ends_with_three_sentences_and_json_has_all),
+        cmocka_unit_test(a_pass_names_the_situations_that_were_rarely_reached),
+        cmocka_unit_test(crashes_are_the_same_finding_if_only_their_numbers_differ),
         cmocka_unit_test(a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it),
     };
     return argc > 3 ? replay(argv) : cmocka_run_group_tests(tests, enter_folder, leave_folder);
