@@ -176,7 +176,7 @@ size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span by
         return gob->needed != 0 ? 0 : raft_traffic_stop(flow, "it has damaged gob");
     }
 
-    return bytes.bytes - gob->reader.left;
+    return bytes.bytes - gob->rest.bytes;
 }
 
 void raft_traffic_free_gob(struct raft_gob_stream *gob)

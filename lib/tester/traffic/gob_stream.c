@@ -100,6 +100,13 @@ static void begin_message(struct raft_gob_stream *gob)
         return;
     }
 
+    /* The parts of an interface within an interface lie inside one message. */
+    if (reader->left > 0) {
+        (void)raft_gob_read_uint(reader);
+        return;
+    }
+
+    raft_reader_init(reader, gob->rest);
     bool may_be_cut = reader->left <= sizeof(uint64_t);
     uint64_t length = raft_gob_read_uint(reader);
     if (reader->bad && may_be_cut) {
@@ -111,13 +118,18 @@ static void begin_message(struct raft_gob_stream *gob)
     }
 
     raft_reader_require(reader, gob->needed == 0);
+    if (!reader->bad) {
+        gob->rest = (struct raft_span){reader->next + length, reader->left - (size_t)length};
+        reader->left = (size_t)length;
+    }
 }
 
 int64_t raft_gob_read_message(struct raft_gob_stream *gob, struct raft_span bytes)
 {
     gob->needed = 0;
     gob->available = bytes.bytes;
-    raft_reader_init(&gob->reader, bytes);
+    gob->rest = bytes;
+    gob->reader = (struct raft_reader){.left = 0};
     begin_message(gob);
 
     int64_t id = raft_gob_read_int(&gob->reader);

@@ -49,8 +49,9 @@ struct raft_gob_stream {
     struct raft_gob_type *types[RAFT_GOB_TYPES_MAX];
     uint32_t count;
     size_t needed; /* bytes, before the next value is tried again; SIZE_MAX = it is too large */
-    struct raft_reader reader; /* of the present value */
-    size_t available;          /* the bytes with which the reader began */
+    struct raft_reader reader; /* of the present message, beyond which it cannot read */
+    struct raft_span rest;     /* the bytes after that message */
+    size_t available;          /* the bytes with which the value began */
 };
 
 uint64_t raft_gob_read_uint(struct raft_reader *reader);
