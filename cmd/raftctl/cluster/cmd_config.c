@@ -7,6 +7,7 @@
 
 #include "cluster/cluster_file.h"
 #include "cluster/export/export.h"
+#include "cluster/up.h"
 #include "common/ignored_options.h"
 #include "common/print.h"
 #include "comms/endpoint.h"
@@ -278,6 +279,7 @@ static int run_config(struct call *call)
 
     if (export_is_local(&file->spec) || raft_spec_is_connected(&file->spec)) {
         export_fill(&plan, file); /* the checks of `up` */
+        up_check_recipe(call, path, file, &plan.spec);
     } else {
         export_take_file(&plan, file); /* those of `export systemd` */
         export_check_hosts(&plan);

@@ -58,8 +58,12 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
 void up_read_names(struct up *up);
 /* Returns why these options do not fit the cluster; NULL = they do. */
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec);
-/* The part of that check that concerns the .proto file and the recipe's grpc steps. */
+/* The part of that check that concerns the .proto file and the recipe's steps. */
 const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec);
+/* Makes the checks of the .proto file and the steps for a command without options for them. An
+ * error is fatal. */
+void up_check_recipe(struct call *call, const char *path, const struct raft_spec_file *file,
+                     const struct raft_spec *spec);
 /* Puts the names into a cluster; with is_file_new also those of the file. True: they are new. */
 bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new);
 
@@ -70,6 +74,10 @@ void up_refuse_other_owner(const struct up *up);
 
 /* For a program that did not start: says if its command line seems meant for a server. */
 void up_hint_at_recipes(const struct call *call);
+
+/* Warns of files that have changed since this date (CLOCK_REALTIME) in a directory that all nodes
+ * share. */
+void up_warn_of_shared_files(const struct call *call, uint64_t since_ns);
 
 /* Prints the recipe's `tuning` and `notice`, if it has them. */
 void up_say_notices(const struct call *call);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* `up --fields` and `--proto`: the names by which messages are read. They can change, because no
- * stored data depends on them. */
+ * stored data depends on them. The check of a recipe's steps needs them, so it is called here. */
 #include "cluster/up.h"
 
 #include <stdlib.h>
@@ -9,9 +9,25 @@
 #include "base/assert.h"
 #include "dialect/names.h"
 #include "grpc/steps.h"
+#include "probe/check.h"
 #include "spec/program.h"
 #include "traffic/proto.h"
 #include "view/traffic.h"
+
+/* Parses the file here, so that an error in it is reported before a node starts. "" = no file. */
+static void check_proto(const struct call *call, const char *path)
+{
+    char why[PATH_MAX + 256];
+    if (path[0] == 0) {
+        return;
+    }
+
+    struct raft_proto *parsed = raft_proto_load(path, why, sizeof why);
+    if (parsed == NULL) {
+        fatal(call, EXIT_USAGE, "%s", why);
+    }
+    raft_proto_free(&parsed);
+}
 
 void up_read_names(struct up *up)
 {
@@ -32,22 +48,16 @@ void up_read_names(struct up *up)
         fatal(call, EXIT_USAGE, "--proto: cannot find %s", proto);
     }
 
-    /* Parse the file here, so that an error in it is reported before a node starts. */
-    const char *path = proto == NULL && up->file != NULL ? up->file->spec.proto : up->proto;
-    if (path[0] != 0) {
-        struct raft_proto *parsed = raft_proto_load(path, why, sizeof why);
-        if (parsed == NULL) {
-            fatal(call, EXIT_USAGE, "%s", why);
-        }
-        raft_proto_free(&parsed);
-    }
+    check_proto(call, proto == NULL && up->file != NULL ? up->file->spec.proto : up->proto);
 }
 
-/* Checks the steps against the .proto file that the cluster is going to have. */
-static const char *refuse_grpc_steps(const struct up *up, const struct raft_spec *spec,
-                                     const struct raft_recipe *recipe)
+/* Checks the recipe with the .proto file that the cluster is going to have. */
+static const char *refuse_steps(const struct up *up, const struct raft_spec *spec,
+                                const struct raft_recipe *recipe)
 {
-    static char refusal[2 * PATH_MAX];
+    static struct raft_probe_findings findings;
+    static bool has_warned; /* `up` checks a recipe more than once. */
+
     struct raft_spec named = *spec;
     if (up->proto[0] != 0) {
         memcpy(named.proto, up->proto, sizeof named.proto);
@@ -55,22 +65,16 @@ static const char *refuse_grpc_steps(const struct up *up, const struct raft_spec
         memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
     }
 
-    struct raft_proto *proto = NULL;
-    if (!raft_grpc_load_proto(&named, &proto, refusal, sizeof refusal)) {
-        return refusal;
+    if (!raft_probe_check(&named, recipe, up->path != NULL ? up->path : "recipe", &findings)) {
+        return findings.error;
     }
 
-    char why[900];
-    const struct raft_recipe_step *misfit =
-        raft_grpc_find_misfit(proto, spec, recipe, why, sizeof why);
-    raft_proto_free(&proto);
-    if (misfit == NULL) {
-        return NULL;
+    char *rest = has_warned ? NULL : findings.warnings;
+    for (const char *line; (line = strsep(&rest, "\n")) != NULL && line[0] != 0;) {
+        call_warn(up->call, "%s", line);
+        has_warned = true;
     }
-
-    raft_text_format(refusal, sizeof refusal, "%s:%u: %s", up->path != NULL ? up->path : "recipe",
-                     misfit->line, why);
-    return refusal;
+    return NULL;
 }
 
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
@@ -89,9 +93,9 @@ const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
     /* An invalid recipe is reported where it is used. */
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     char why[256];
-    bool has_grpc = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
-                    raft_grpc_is_used(recipe);
-    const char *refusal = has_grpc ? refuse_grpc_steps(up, spec, recipe) : NULL;
+    bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+    bool has_grpc = is_read && raft_grpc_is_used(recipe);
+    const char *refusal = is_read ? refuse_steps(up, spec, recipe) : NULL;
     free(recipe);
 
     if (up->proto[0] != 0 && !has_grpc && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {
@@ -100,6 +104,19 @@ const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
                "raftctl decodes its traffic";
     }
     return refusal;
+}
+
+void up_check_recipe(struct call *call, const char *path, const struct raft_spec_file *file,
+                     const struct raft_spec *spec)
+{
+    static struct up up; /* too large for a stack */
+    up = (struct up){.call = call, .path = path, .file = file};
+    check_proto(call, file->spec.proto);
+
+    const char *refusal = up_refuse_proto(&up, spec);
+    if (refusal != NULL) {
+        fatal(call, EXIT_USAGE, "%s", refusal);
+    }
 }
 
 /* Precedence: the option, a value in the file, the stored value. */

@@ -1,23 +1,31 @@
 /* SPDX-License-Identifier: MIT */
+/* Decides whether a search gets a draft recipe, and saves or prints it. */
 #include "simulate/sim_draft.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "grpc/steps.h"
+#include "base/assert.h"
+#include "base/file.h"
+#include "base/quote.h"
+#include "simulate/sim_outline.h"
 #include "spec/program.h"
 #include "json/bytes.h"
 
+enum { FILES_MAX = 1000, FILE_BYTES = 1 << 16, COMMAND_BYTES = 2 * PATH_MAX };
+
 /* A JSON string is also valid YAML. */
-static void print_field(const char *key, const char *value)
+static void write_field(FILE *out, const char *key, const char *value)
 {
     char *quoted = raft_json_escape_controls(raft_json_quote(value, strlen(value)));
-    printf("%s: %s\n", key, quoted);
+    (void)fprintf(out, "%s: %s\n", key, quoted);
     free(quoted);
 }
 
-/* Prints the command line of the search as the fields of a recipe. */
-static void print_server(const struct options *options)
+/* Writes the command line of the search as the fields of a recipe. */
+static void write_server(FILE *out, const struct options *options)
 {
     static const char *const keys[][2] = {{"each", "each"},
                                           {"join", "join"},
@@ -30,72 +38,186 @@ static void print_server(const struct options *options)
         (void)raft_spec_program_append(line, sizeof line,
                                        options->argv[i]); /* It has fitted before. */
     }
-    print_field("run", line);
+    write_field(out, "run", line);
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (options_given(options, keys[i][0])) {
-            print_field(keys[i][1], options_text(options, keys[i][0], ""));
+            write_field(out, keys[i][1], options_text(options, keys[i][0], ""));
         }
     }
     if (options_given(options, "nodes")) {
-        printf("nodes: %u\n", (unsigned)options_number(options, "nodes", 0));
+        (void)fprintf(out, "nodes: %u\n", (unsigned)options_number(options, "nodes", 0));
     }
 }
 
-static void print_step(const char *key, const char *step, const char *outline)
+static void write_command(const struct options *options, const char *path,
+                          char command[COMMAND_BYTES])
 {
-    if (step[0] != 0) {
-        printf("%s: %s\n", key, step);
-    } else {
-        printf("# %s: {grpc: '{port}/METHOD', body: %s}\n", key, outline);
+    raft_text_format(command, COMMAND_BYTES, "raftctl sim -f %s", raft_quote_word(path).text);
+    if (options_given(options, "faults")) {
+        append(command, COMMAND_BYTES, " --faults %s",
+               raft_quote_word(options_text(options, "faults", "")).text);
     }
 }
 
-static void print_recipe(const struct options *options, const struct raft_grpc_draft *draft)
+/* Returns the allocated text of a recipe that has this path. */
+static char *make_recipe(const struct options *options, const struct sim_outline *outline,
+                         const char *path)
 {
-    const char *file = options_text(options, "file", NULL);
-    if (file != NULL) {
-        printf("\n# To test the log, use these steps in ");
-        raft_text_print(stdout, file);
-        printf(" and search again.\n");
-    } else {
-        printf(
-            "\n# To test the log, save this as recipe.yaml and run: raftctl sim -f recipe.yaml\n");
-        print_server(options);
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&text, &bytes);
+    ASSERT(out != NULL);
+
+    (void)fputs("# A recipe for raftctl. Its put and get steps let clients write and read keys, "
+                "which\n# tests the server's log.\n",
+                out);
+    write_server(out, options);
+    sim_write_outline(out, outline);
+
+    char command[COMMAND_BYTES];
+    write_command(options, path, command);
+    (void)fprintf(out, "\n# Then search again:\n# %s\n", command);
+
+    int closed = fclose(out);
+    ASSERT(closed == 0);
+    return text;
+}
+
+/* Returns the allocated beginning of a file; "" if it cannot be read. */
+static char *read_start(const char *path)
+{
+    char *text = raft_calloc(FILE_BYTES, 1);
+    (void)raft_file_read(path, text, FILE_BYTES);
+    return text;
+}
+
+/* Returns 0 if a file with this text has been created or exists already, else an errno. */
+static int create_file(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "wxe");
+    if (file == NULL && errno == EEXIST) {
+        char *present = read_start(path);
+        bool is_same = strcmp(present, text) == 0;
+        free(present);
+        return is_same ? 0 : EEXIST;
+    }
+    if (file == NULL) {
+        return errno;
     }
 
-    print_step("put", draft->put, "'{\"FIELD\": \"{key}\", \"FIELD\": \"{value}\"}', ok: .FIELD");
-    print_step("get", draft->get, "'{\"FIELD\": \"{key}\"}', value: .FIELD, missing: NOT_FOUND");
-    if (draft->put[0] == 0 || draft->get[0] == 0) {
-        printf("# Fill in METHOD and FIELD. The methods that are not Raft's: %s\n", draft->methods);
+    int error = fputs(text, file) < 0 ? errno : 0;
+    if (fclose(file) != 0) {
+        error = errno;
+    }
+    if (error != 0) {
+        (void)unlink(path);
+    }
+    return error;
+}
+
+/* The name has a suffix, because a server may read NAME.yaml as its own configuration. */
+static int save(const struct sim_search *search, const struct sim_outline *outline,
+                char path[SIM_STORY_PATH_BYTES])
+{
+    int error = EEXIST;
+    for (unsigned i = 1; error == EEXIST && i <= FILES_MAX; i++) {
+        raft_text_format(path, SIM_STORY_PATH_BYTES, i > 1 ? "%s-recipe-%u.yaml" : "%s-recipe.yaml",
+                         search->name, i);
+        char *text = make_recipe(&search->call->options, outline, path);
+        error = create_file(path, text);
+        free(text);
+    }
+    return error;
+}
+
+static void save_recipe(const struct sim_search *search, const struct sim_outline *outline)
+{
+    const struct call *call = search->call;
+    FILE *out = call->json ? stderr : stdout;
+    char path[SIM_STORY_PATH_BYTES];
+
+    int error = save(search, outline, path);
+    if (error != 0) {
+        char *text = make_recipe(&call->options, outline, path);
+        (void)fprintf(out, "\n# Cannot write %s: %s. Save this text elsewhere:\n%s", path,
+                      strerror(error), text);
+        free(text);
+        return;
     }
 
-    printf(
-        "# This draft is guessed from the names in the .proto file. Check that ok matches only a\n"
-        "# committed write, and missing only an absent key. A refused rule overrides missing, so\n"
-        "# it must not match an absent key. See raftctl help recipes.\n");
+    char command[COMMAND_BYTES];
+    write_command(&call->options, path, command);
+    (void)fprintf(
+        out, "\nSaved the command line as %s. To test the log, %s its put and get, and run:\n%s\n",
+        path, sim_outline_is_complete(outline) ? "review" : "complete", command);
+}
+
+static void print_steps(const struct sim_search *search, const struct sim_outline *outline)
+{
+    const char *path = options_text(&search->call->options, "file", "");
+    char *recipe = read_start(path);
+    bool has_outline = strstr(recipe, "\n# put: ") != NULL || strstr(recipe, "\n# get: ") != NULL;
+    free(recipe);
+
+    if (has_outline && !sim_outline_is_complete(outline)) {
+        printf("\nTo test the log, complete put and get in ");
+        raft_text_print(stdout, path);
+        printf(", remove the # before them, and search again.\n");
+        return;
+    }
+
+    printf("\n# To test the log, add put and get to the recipe, and search again.\n");
+    sim_write_outline(stdout, outline);
+}
+
+static void make_outline(const struct sim_search *search, struct sim_outline *outline)
+{
+    const struct raft_spec *spec = search->spec;
+    *outline = (struct sim_outline){.protocol = *raft_guest_server_protocol(search->server),
+                                    .has_port2 = raft_recipe_count_ports(spec->program) > 1 ||
+                                                 raft_recipe_count_ports(spec->recipe) > 1,
+                                    .lacks_leader = search->counts.elections == 0 &&
+                                                    !sim_is_finding(search->worst.verdict)};
+
+    struct raft_proto *proto = NULL;
+    char why[256];
+    if (raft_grpc_load_proto(spec, &proto, why, sizeof why) && proto != NULL) {
+        outline->has_proto = true;
+        raft_grpc_draft(proto, outline->has_port2, &outline->grpc);
+    }
+    raft_proto_free(&proto);
+}
+
+/* A recipe cannot help a server that does not run in virtual time. But its probe can help one whose
+ * leader was not seen. */
+static bool may_help(const struct sim_search *search)
+{
+    const struct sim_run *worst = &search->worst;
+    if (worst->verdict == SIM_REFUSED) {
+        return worst->subject == RAFT_CHECK_LIVENESS && search->counts.elections == 0;
+    }
+    return worst->verdict != SIM_FAILED;
 }
 
 void sim_print_draft(const struct sim_search *search)
 {
-    const struct raft_spec *spec = search->spec;
-    struct raft_proto *proto = NULL;
-    char why[256];
-    if (!raft_grpc_load_proto(spec, &proto, why, sizeof why) || proto == NULL) {
+    const struct call *call = search->call;
+    const struct raft_guest_abilities *abilities = sim_abilities(search);
+    if (abilities == NULL || abilities->no_requests[0] == '\0' || !may_help(search)) {
         return;
     }
 
-    struct raft_grpc_draft draft;
-    bool has_port2 =
-        raft_recipe_count_ports(spec->program) > 1 || raft_recipe_count_ports(spec->recipe) > 1;
-    raft_grpc_draft(proto, has_port2, &draft);
-    raft_proto_free(&proto);
+    struct sim_outline *outline = raft_malloc(sizeof *outline);
+    make_outline(search, outline);
 
-    if (draft.methods[0] != 0) {
-        print_recipe(&search->call->options, &draft);
-    } else {
-        printf("\n# The .proto file has only Raft's methods. If another file defines those for "
-               "clients,\n"
-               "# concatenate both and pass the result to --proto for a draft of put and get.\n");
+    /* A recipe whose steps run commands has put and get already, but a draft can replace them. */
+    bool has_file = options_given(&call->options, "file") || options_given(&call->options, "like");
+    bool needs_steps = !abilities->skips_requests || outline->grpc.methods[0] != 0;
+    if (!has_file) {
+        save_recipe(search, outline);
+    } else if (needs_steps && !call->json) {
+        print_steps(search, outline);
     }
+    free(outline);
 }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Suggests a recipe with put and get after a search of a gRPC server in which no client wrote.
+ * Drafts a recipe with put and get after a search of a socket server in which no client wrote.
  */
 #ifndef RAFTCTL_SIM_DRAFT_H
 #define RAFTCTL_SIM_DRAFT_H
 
 #include "simulate/sim_search.h"
 
-/* Prints a blank line and then YAML, with its instructions as comments. Prints nothing if the
- * server has no .proto file. */
+/* Saves a server's command line as a recipe, and prints the command that continues with it. For a
+ * server that has a recipe, prints the steps to add. Call it last, whatever the search was. */
 void sim_print_draft(const struct sim_search *search);
 
 #endif

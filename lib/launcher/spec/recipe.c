@@ -49,6 +49,7 @@ static const struct raft_fields_row step_rows[] = {
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP},
     {"grpc", STEP(target), .given = 1 << RAFT_RECIPE_GRPC},
+    {"netrpc", STEP(target), .given = 1 << RAFT_RECIPE_NETRPC},
     {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP},
     {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND},
     {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE},
@@ -115,6 +116,21 @@ static void check_grpc_target(struct raft_fields *fields, const struct raft_tree
     }
 }
 
+/* Checks the form "{port}/Type.Method", or "{port}/PATH/Type.Method" for the HTTP handshake. */
+static void check_netrpc_target(struct raft_fields *fields, const struct raft_tree *value)
+{
+    const char *text = value->text;
+    const char *path = text + strcspn(text, ":./");
+    bool has_port = raft_text_starts_with(text, "{port") || strspn(text, "0123456789") > 0;
+    bool has_method = path[0] == '/' && strchr(strrchr(path, '/'), '.') != NULL;
+
+    if (!has_port || !has_method || strpbrk(path, "{ \t\r\n") != NULL) {
+        raft_fields_expect(fields, value,
+                           "a port and a method, such as '{port}/Store.Put', or "
+                           "'{port}/_goRPC_/Store.Put' over HTTP");
+    }
+}
+
 static void check_target(struct raft_fields *fields, const struct raft_tree *map,
                          const struct raft_recipe_step *step)
 {
@@ -126,6 +142,8 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
                            "a method, a port and a path, such as \"GET {port}/status\"");
     } else if (step->source == RAFT_RECIPE_GRPC) {
         check_grpc_target(fields, raft_tree_find(map, "grpc"));
+    } else if (step->source == RAFT_RECIPE_NETRPC) {
+        check_netrpc_target(fields, raft_tree_find(map, "netrpc"));
     } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
                strspn(text, "0123456789") == 0) {
         raft_fields_expect(fields, raft_tree_find(map, "tcp"), "a port, such as '{port}'");
@@ -150,8 +168,8 @@ static void check_source(struct raft_fields *fields, const struct raft_tree *ite
     if (strcmp(item->key, "send") == 0 || strcmp(item->key, "until") == 0) {
         raft_fields_complain(fields, item, "this field requires tcp");
     } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP &&
-               source != RAFT_RECIPE_GRPC) {
-        raft_fields_complain(fields, item, "this field requires http, grpc or tcp");
+               source != RAFT_RECIPE_GRPC && source != RAFT_RECIPE_NETRPC) {
+        raft_fields_complain(fields, item, "this field requires http, grpc, netrpc or tcp");
     }
 }
 
@@ -243,7 +261,7 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
 
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
-        raft_fields_complain(fields, map, "expected exactly one of http, grpc, tcp%s",
+        raft_fields_complain(fields, map, "expected exactly one of http, grpc, netrpc, tcp%s",
                              needed_rule != NULL ? " and command" : ", command and file");
         return;
     }

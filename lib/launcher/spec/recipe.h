@@ -77,6 +77,7 @@ enum raft_recipe_source {
     RAFT_RECIPE_NONE, /* the recipe has no such step */
     RAFT_RECIPE_HTTP,
     RAFT_RECIPE_GRPC,
+    RAFT_RECIPE_NETRPC,
     RAFT_RECIPE_TCP,
     RAFT_RECIPE_COMMAND,
     RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
@@ -86,13 +87,19 @@ enum raft_recipe_source {
 struct raft_recipe_step {
     enum raft_recipe_source source;
     uint32_t line;                       /* in the cluster file */
-    char target[RAFT_RECIPE_TEXT_BYTES]; /* the text of http, grpc, tcp, command or file */
+    char target[RAFT_RECIPE_TEXT_BYTES]; /* the text of its source, such as http */
     char body[RAFT_RECIPE_TEXT_BYTES];
     char send[RAFT_RECIPE_TEXT_BYTES];
     char until[RAFT_RECIPE_RULE_BYTES]; /* tcp: a regular expression that ends the answer */
     char rules[RAFT_RECIPE_RULES][RAFT_RECIPE_RULE_BYTES];
     bool is_base64; /* the value of get */
 };
+
+/* Returns whether a step makes a remote call, whose body and response are shown as JSON. */
+static inline bool raft_recipe_is_rpc(const struct raft_recipe_step *step)
+{
+    return step->source == RAFT_RECIPE_GRPC || step->source == RAFT_RECIPE_NETRPC;
+}
 
 /* Steps that run in this order. Each is repeated until its rule `ok` matches. */
 struct raft_recipe_sequence {
@@ -252,8 +259,8 @@ const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *r
 /* A step with all words replaced. */
 struct raft_recipe_request {
     char method[16]; /* http */
-    char *target;    /* http: the whole URL; grpc and tcp: the port; file: its name */
-    char *data;      /* http and grpc: the body; tcp: what is sent. NULL = nothing */
+    char *target;    /* http: the whole URL; grpc, netrpc and tcp: the port; file: its name */
+    char *data;      /* the body; tcp: what is sent. NULL = nothing */
     size_t data_bytes;
     bool is_json;              /* the body is JSON */
     struct raft_words command; /* its arguments */

@@ -56,7 +56,7 @@ static const char *const names[NO_WORD] = {
     "count", "host",  "folder",  "shared_folder", "all",   "peers", "key",   "value",
     "old",   "key64", "value64", "old64",         "body",  "bytes", "random"};
 
-/* These words exist only in http, grpc and tcp steps. Elsewhere they are text. */
+/* These words exist only in steps, and not in a command. Elsewhere they are text. */
 static const char *const length_words[CLIENT_TEXTS] = {"{key_bytes}", "{value_bytes}",
                                                        "{old_bytes}"};
 static const char request_word[] = "{request_number}";
@@ -649,7 +649,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     size_t message_bytes)
 {
     struct expansion expansion = {.words = words, .step = step};
-    bool is_grpc = step->source == RAFT_RECIPE_GRPC;
+    bool is_rpc = raft_recipe_is_rpc(step);
     bool is_http = step->source == RAFT_RECIPE_HTTP;
     memset(request, 0, sizeof *request);
 
@@ -667,7 +667,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         return RAFT_INVALID;
     }
 
-    if (is_grpc) {
+    if (is_rpc) {
         expansion.escape = JSON;
         request->data =
             expand(&expansion, step->body[0] != 0 ? step->body : "{}", &request->data_bytes);
@@ -692,7 +692,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     } else {
         request->target = raft_recipe_text(words, step->target);
     }
-    if (is_grpc) {
+    if (is_rpc) {
         request->target[strcspn(request->target, "/")] = 0;
     }
 

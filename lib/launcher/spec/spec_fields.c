@@ -62,6 +62,13 @@ static bool is_object(const char *text)
     return text[0] == '{';
 }
 
+static void refuse_like(struct raft_fields *fields, const struct raft_tree *value)
+{
+    raft_fields_complain(fields, value,
+                         "this is an option, not a field; run raftctl up --like NAME, or copy and "
+                         "edit the recipe whose path raftctl config --like NAME prints");
+}
+
 static void take_election_timeout(struct raft_fields *fields, const struct raft_tree *value)
 {
     if (!raft_timing_read_range(value->text, fields->into)) {
@@ -164,6 +171,7 @@ static const struct raft_fields_row rows[] = {
     {"wire", OF_RECIPE},
     {"proto", RAFT_FIELD_TEXT, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM, SPEC(proto),
      .wanted = "a .proto file"},
+    {"like", RAFT_FIELD_CUSTOM, IN_FILE, .take = refuse_like},
     {"probe", OF_RECIPE},
     {"roles", OF_RECIPE},
     {"radix", OF_RECIPE},

@@ -360,6 +360,12 @@ static bool write_get_rules(const struct raft_proto_type *type, char *text, size
      * and the flag says whether the key exists. */
     if (flag != NULL && type->count == 2) {
         raft_text_append(text, bytes, "|\"%s\":false", flag->name);
+    } else if (flag != NULL && has_kind(value, DATA & ~INTEGER) &&
+               is_named(value->name, "val* v")) {
+        /* Some servers set the flag only for writes, so a response with a value is no refusal. A
+         * field with a vaguer name, such as "data", may hold the text of an error. */
+        raft_text_format(signs.failure, sizeof signs.failure, "^(?!.*\"%s\":\"[^\"]).*\"%s\":false",
+                         value->name, flag->name);
     } else if (flag != NULL) {
         raft_text_format(signs.failure, sizeof signs.failure, "\"%s\":false", flag->name);
     }

@@ -14,9 +14,7 @@
 #include "grpc/message.h"
 #include "grpc/status.h"
 #include "spec/program.h"
-
-enum { SINGLE_STEPS = 5 }; /* put, get, cas, snapshot and transfer */
-enum { STEPS_MAX = 3 * RAFT_RECIPE_STEPS_MAX + SINGLE_STEPS };
+#include "spec/recipe_steps.h"
 
 /* The message types that a method uses, each once. */
 struct grpc_types {
@@ -112,55 +110,51 @@ const struct raft_proto_method *raft_grpc_find_method(const struct raft_proto *p
     return NULL;
 }
 
-static bool check_body(const struct raft_proto_type *type, struct raft_recipe_words words,
-                       const struct raft_recipe_step *step, char *why, size_t why_bytes)
+static bool check_body(const struct raft_proto_type *type, const struct raft_spec *spec,
+                       const struct raft_recipe *recipe, const struct raft_recipe_step *step,
+                       char *why, size_t why_bytes)
 {
-    /* "1" fits a string or a number but is not base64, so {key} in a bytes field is refused. A kept
-     * value may be base64 already. */
-    words.key = words.value = words.old = (struct raft_span){"1", 1};
-    words.kept = raft_calloc(RAFT_RECIPE_KEPT_MAX, sizeof *words.kept);
-    for (size_t i = 0; i < RAFT_RECIPE_KEPT_MAX; i++) {
-        raft_text_format(words.kept[i], sizeof words.kept[i], "1234");
-    }
-
     struct raft_recipe_request request;
     struct raft_buffer message = {0};
-    bool is_valid = raft_recipe_request(&words, step, &request, why, why_bytes) == RAFT_OK &&
+    bool is_valid = raft_recipe_sample_request(spec, recipe, step, &request, why, why_bytes) &&
                     raft_grpc_encode(type, (struct raft_span){request.data, request.data_bytes},
                                      &message, why, why_bytes);
 
     free(message.data);
-    free(words.kept);
     raft_recipe_request_finish(&request);
     return is_valid;
 }
 
-/* A path with a misspelled field would never match. Other rules are not checked. */
-static bool check_rule(const struct raft_proto_type *type, const char *rule, char *why,
-                       size_t why_bytes)
+/* Returns the innermost field that a path names; NULL = one of them does not exist. Sets *is_whole
+ * unless the path goes on into a list or a map. */
+static const struct raft_proto_field *follow_path(const struct raft_proto_type *type,
+                                                  const char *rule, bool *is_whole, char *why,
+                                                  size_t why_bytes)
 {
-    if (!raft_recipe_is_path(rule)) {
-        return true;
-    }
-
     char path[RAFT_RECIPE_RULE_BYTES];
     raft_text_format(path, sizeof path, "%s", rule + 1);
-    for (char *rest = path; rest != NULL;) {
-        const struct raft_proto_field *field =
-            raft_grpc_find_field(type, strsep(&rest, "."), why, why_bytes);
-        if (field == NULL) {
-            return false;
-        }
-        if (field->kind != RAFT_PROTO_MESSAGE || field->is_map) {
+
+    const struct raft_proto_field *field = NULL;
+    for (char *rest = path; rest != NULL; type = field->type) {
+        field = raft_grpc_find_field(type, strsep(&rest, "."), why, why_bytes);
+        *is_whole = rest == NULL;
+        if (field == NULL || field->kind != RAFT_PROTO_MESSAGE || field->is_map) {
             break;
         }
 
         if (field->is_repeated) {
             (void)strsep(&rest, "."); /* Skips the index. */
         }
-        type = field->type;
     }
-    return true;
+    return field;
+}
+
+/* A path with a misspelled field would never match. Other rules are not checked. */
+static bool check_rule(const struct raft_proto_type *type, const char *rule, char *why,
+                       size_t why_bytes)
+{
+    bool is_whole = false;
+    return !raft_recipe_is_path(rule) || follow_path(type, rule, &is_whole, why, why_bytes) != NULL;
 }
 
 static bool check_rules(const struct raft_proto_type *type, const struct raft_recipe_step *step,
@@ -181,56 +175,72 @@ static bool check_rules(const struct raft_proto_type *type, const struct raft_re
     return true;
 }
 
-/* Returns the number of grpc steps. The unused steps of a recipe have no source. */
-static size_t list_steps(const struct raft_recipe *recipe,
-                         const struct raft_recipe_step *steps[STEPS_MAX])
-{
-    const struct raft_recipe_step *all[STEPS_MAX] = {&recipe->put, &recipe->get, &recipe->cas,
-                                                     &recipe->snapshot, &recipe->transfer};
-    for (size_t i = 0, next = SINGLE_STEPS; i < RAFT_RECIPE_STEPS_MAX; i++) {
-        all[next++] = &recipe->probes[i];
-        all[next++] = &recipe->setup.steps[i];
-        all[next++] = &recipe->after_start.steps[i];
-    }
-
-    size_t count = 0;
-    for (size_t i = 0; i < STEPS_MAX; i++) {
-        if (all[i]->source == RAFT_RECIPE_GRPC) {
-            steps[count++] = all[i];
-        }
-    }
-    return count;
-}
-
 const struct raft_recipe_step *raft_grpc_find_misfit(const struct raft_proto *proto,
                                                      const struct raft_spec *spec,
                                                      const struct raft_recipe *recipe, char *why,
                                                      size_t why_bytes)
 {
-    const struct raft_recipe_words words = {.recipe = recipe, .spec = spec, .node = spec->nodes};
-    const struct raft_recipe_step *steps[STEPS_MAX];
-    size_t count = list_steps(recipe, steps);
+    const struct raft_recipe_steps steps = raft_recipe_find_steps(recipe, RAFT_RECIPE_GRPC);
 
     /* The step would send its headers and its data in the clear. */
-    if (count > 0 && (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0)) {
+    if (steps.count > 0 && (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0)) {
         raft_text_format(why, why_bytes, "the recipe has tls, but " RAFT_RECIPE_NO_GRPC_TLS);
-        return steps[0];
+        return steps.list[0];
     }
 
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < steps.count; i++) {
         const struct raft_proto_method *method =
-            raft_grpc_find_method(proto, steps[i], why, why_bytes);
+            raft_grpc_find_method(proto, steps.list[i], why, why_bytes);
         if (method == NULL ||
-            !check_body(method->messages[0].type, words, steps[i], why, why_bytes) ||
-            !check_rules(method->messages[1].type, steps[i], why, why_bytes)) {
-            return steps[i];
+            !check_body(method->messages[0].type, spec, recipe, steps.list[i], why, why_bytes) ||
+            !check_rules(method->messages[1].type, steps.list[i], why, why_bytes)) {
+            return steps.list[i];
         }
     }
     return NULL;
 }
 
+bool raft_grpc_always_matches(const struct raft_proto *proto, const struct raft_recipe_step *step,
+                              enum raft_recipe_rule rule, char *why, size_t why_bytes)
+{
+    const char *path = step->rules[rule];
+    const struct raft_proto_method *method = raft_grpc_find_method(proto, step, why, why_bytes);
+    if (method == NULL || !raft_recipe_is_path(path)) {
+        return false;
+    }
+
+    bool is_whole = false;
+    const struct raft_proto_field *field =
+        follow_path(method->messages[1].type, path, &is_whole, why, why_bytes);
+    if (field == NULL || !is_whole) {
+        return false;
+    }
+
+    const char *name = raft_recipe_rule_name(rule);
+    if (field->is_map) {
+        raft_text_format(why, why_bytes,
+                         "%s: %s matches even an empty map; use a regular expression, such as "
+                         "'\"%s\":\\{\"'",
+                         name, path, field->name);
+        return true;
+    }
+
+    if (field->kind != RAFT_PROTO_ENUM || field->is_repeated) {
+        return false;
+    }
+
+    raft_text_format(why, why_bytes,
+                     "%s: %s matches every value of the enum %s; use a regular expression, such as "
+                     "'\"%s\":\"NAME\"' with one of",
+                     name, path, field->type->name, field->name);
+    for (size_t i = 0; i < field->type->count; i++) {
+        raft_text_append(why, why_bytes, "%s %s", i > 0 ? "," : "", field->type->fields[i].name);
+    }
+    raft_text_mark_cut(why, why_bytes);
+    return true;
+}
+
 bool raft_grpc_is_used(const struct raft_recipe *recipe)
 {
-    const struct raft_recipe_step *steps[STEPS_MAX];
-    return list_steps(recipe, steps) > 0;
+    return raft_recipe_find_steps(recipe, RAFT_RECIPE_GRPC).count > 0;
 }

@@ -28,6 +28,11 @@ const struct raft_recipe_step *raft_grpc_find_misfit(const struct raft_proto *pr
                                                      const struct raft_recipe *recipe, char *why,
                                                      size_t why_bytes);
 
+/* Returns whether a rule is a path that matches whatever its field contains, as that to an enum
+ * does. `why` then suggests a better rule. */
+bool raft_grpc_always_matches(const struct raft_proto *proto, const struct raft_recipe_step *step,
+                              enum raft_recipe_rule rule, char *why, size_t why_bytes);
+
 bool raft_grpc_is_used(const struct raft_recipe *recipe);
 
 /* The values for the keys put and get of a recipe, as YAML; "" = no method fits. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends requests to a server without blocking: over HTTP, over plain TCP, or by running a command.
- * libcurl runs HTTP requests. For TCP and gRPC it only connects; serve_stream() then sends and
- * reads, as it reads the output of a command. All descriptors and one timer are in one epoll set.
- * set_outcome() marks a request as over, and raft_probe_poll() then calls its callback and frees
- * it.
+ * libcurl runs HTTP requests. For TCP and remote calls it only connects; serve_stream() then sends
+ * and reads, as it reads the output of a command. All descriptors and one timer are in one epoll
+ * set. set_outcome() marks a request as over, and raft_probe_poll() then calls its callback and
+ * frees it.
  */
 #include "probe/ask.h"
 
@@ -454,16 +454,14 @@ static void serve_connection(struct raft_probe *probe, struct ask *ask)
     }
 }
 
-/* Gives a gRPC call all that has arrived. */
-static void receive_grpc(struct ask *ask)
+/* Gives a remote call all that has arrived. */
+static void receive_rpc(struct ask *ask)
 {
     char chunk[CHUNK_BYTES];
     ssize_t got = 0;
     while ((got = read(ask->stream, chunk, sizeof chunk)) > 0) {
-        const struct raft_grpc_response *response =
-            raft_grpc_receive(ask->request.grpc, (struct raft_span){chunk, (size_t)got});
-        if (response != NULL) {
-            ask->answer = raft_probe_grpc_answer(response);
+        const struct raft_span bytes = {chunk, (size_t)got};
+        if (raft_probe_rpc_receive(&ask->request.rpc, bytes, &ask->answer)) {
             ask->is_over = true;
             return;
         }
@@ -476,19 +474,19 @@ static void receive_grpc(struct ask *ask)
     }
 }
 
-static void serve_grpc(struct raft_probe *probe, struct ask *ask)
+static void serve_rpc(struct raft_probe *probe, struct ask *ask)
 {
-    struct raft_grpc_call *call = ask->request.grpc;
-    receive_grpc(ask);
+    struct raft_probe_rpc *call = &ask->request.rpc;
+    receive_rpc(ask);
 
     /* After an error of send(), the next read() ends the call. */
-    struct raft_span output = raft_grpc_output(call);
+    struct raft_span output = raft_probe_rpc_output(call);
     if (!ask->is_over && output.bytes > 0) {
         ssize_t written = send(ask->stream, output.data, output.bytes, MSG_NOSIGNAL);
-        raft_grpc_note_sent(call, written > 0 ? (size_t)written : 0);
+        raft_probe_rpc_note_sent(call, written > 0 ? (size_t)written : 0);
     }
 
-    bool has_more = raft_grpc_output(call).bytes > 0;
+    bool has_more = raft_probe_rpc_output(call).bytes > 0;
     set_events(probe, ask->stream, has_more ? EPOLLIN | EPOLLOUT : EPOLLIN, 0);
 }
 
@@ -496,8 +494,8 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
 {
     if (ask->program != NULL) {
         serve_command(probe, ask);
-    } else if (ask->request.grpc != NULL) {
-        serve_grpc(probe, ask);
+    } else if (raft_probe_rpc_is_open(&ask->request.rpc)) {
+        serve_rpc(probe, ask);
     } else {
         serve_connection(probe, ask);
     }
@@ -524,7 +522,7 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
     }
 
     raft_json_free(&ask->answer.text.json);
-    raft_grpc_close(&ask->request.grpc);
+    raft_probe_rpc_close(&ask->request.rpc);
     curl_slist_free_all(ask->headers);
     free(ask->body);
     free(ask->received);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Asks a server by HTTP, gRPC, TCP or with a command, without blocking. The only user of libcurl.
+ * Asks a server by HTTP, gRPC, net/rpc, TCP or with a command, without blocking. The only user of
+ * libcurl.
  *
  * Each request gets exactly one answer, in raft_probe_poll() or raft_probe_close(). A write is sent
  * at most once. No proxy is used and no redirect is followed. The time of a request and the size of
@@ -9,8 +10,8 @@
 #ifndef RAFT_PROBE_ASK_H
 #define RAFT_PROBE_ASK_H
 
-#include "grpc/call.h"
 #include "probe/field.h"
+#include "probe/rpc.h"
 
 enum { RAFT_PROBE_ANSWER_MAX = 2 << 20, RAFT_PROBE_HEADERS = 10 };
 
@@ -38,7 +39,7 @@ struct raft_probe_request {
     const struct raft_probe_field *until; /* borrowed; ends an answer over TCP. NULL = only EOF */
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
-    struct raft_grpc_call *grpc;          /* replaces the body over TCP; the host closes it */
+    struct raft_probe_rpc rpc;            /* replaces the body over TCP; the host closes it */
     uint32_t timeout_ms;
     uint32_t node; /* the id of the server, by which a simulation routes the request */
     /* Gets the answer, and may make another request. It can set `failure` if the wrong server has
@@ -46,18 +47,6 @@ struct raft_probe_request {
     void (*done)(void *context, struct raft_probe_answer *answer);
     void *context;
 };
-
-/* Returns the answer for a gRPC call that is over. It borrows the call's texts. */
-static inline struct raft_probe_answer
-raft_probe_grpc_answer(const struct raft_grpc_response *response)
-{
-    return (struct raft_probe_answer){
-        .failure = response->failure,
-        .is_sent = true,
-        .is_too_large = response->is_too_large,
-        .is_success = response->status != NULL && response->status->is_ok,
-        .text = {.bytes = response->text, .grpc_status = response->status}};
-}
 
 struct raft_probe *raft_probe_open(void);         /* NULL: errno has the reason */
 void raft_probe_close(struct raft_probe **probe); /* NULL is allowed */

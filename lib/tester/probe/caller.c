@@ -111,11 +111,51 @@ void raft_probe_caller_finish(struct raft_probe_caller *caller)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Adds the headers, and passes the request to the host. Returns its refusal, or NULL. `method` is
- * that of a grpc step, or NULL. */
-static const char *send_request(struct raft_probe_caller *caller,
-                                const struct raft_proto_method *method,
-                                struct raft_probe_request request)
+static bool open_grpc(const struct raft_probe_caller *caller, const struct raft_recipe_step *step,
+                      struct raft_probe_request *request, struct raft_span authority, char *why)
+{
+    const struct raft_proto_method *method =
+        raft_grpc_find_method(caller->proto, step, why, RAFT_PROBE_TEXT_BYTES);
+    struct raft_buffer message = {0};
+
+    if (method != NULL && raft_grpc_encode(method->messages[0].type, request->body, &message, why,
+                                           RAFT_PROBE_TEXT_BYTES)) {
+        request->rpc.grpc =
+            raft_grpc_open(&(struct raft_grpc_request){.method = method,
+                                                       .authority = authority,
+                                                       .headers = request->headers,
+                                                       .headers_count = RAFT_PROBE_HEADERS,
+                                                       .message = {message.data, message.bytes}});
+    }
+
+    free(message.data);
+    return request->rpc.grpc != NULL;
+}
+
+/* Replaces the JSON body of a grpc or netrpc step with a call. False: see `why`. */
+static bool open_rpc(const struct raft_probe_caller *caller, const struct raft_recipe_step *step,
+                     struct raft_probe_request *request, char *why)
+{
+    const char *host = request->url + strlen("http://");
+    const struct raft_span authority = {host, strlen(host)};
+
+    bool is_open;
+    if (step->source == RAFT_RECIPE_GRPC) {
+        is_open = open_grpc(caller, step, request, authority, why);
+    } else {
+        const struct raft_netrpc_request call = {strchr(step->target, '/'), authority,
+                                                 request->body};
+        request->rpc.netrpc = raft_netrpc_open(&call, why, RAFT_PROBE_TEXT_BYTES);
+        is_open = request->rpc.netrpc != NULL;
+    }
+
+    request->body = (struct raft_span){0};
+    return is_open;
+}
+
+/* Adds the headers, and passes the request to the host. False: `why` says why not. */
+static bool send_request(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
+                         struct raft_probe_request request, char *why)
 {
     const struct raft_spec *spec = caller->words.spec;
     const struct raft_recipe *recipe = caller->words.recipe;
@@ -144,28 +184,22 @@ static const char *send_request(struct raft_probe_caller *caller,
         request.headers[count] = cluster;
     }
 
-    if (method != NULL) {
-        const char *authority = request.url + strlen("http://");
-        request.grpc =
-            raft_grpc_open(&(struct raft_grpc_request){.method = method,
-                                                       .authority = {authority, strlen(authority)},
-                                                       .headers = request.headers,
-                                                       .headers_count = RAFT_PROBE_HEADERS,
-                                                       .message = request.body});
-        request.body = (struct raft_span){0};
+    if (raft_recipe_is_rpc(step) && !open_rpc(caller, step, &request, why)) {
+        return false;
     }
 
     const char *refusal = caller->host->send(caller, &request);
     if (refusal != NULL) {
-        raft_grpc_close(&request.grpc);
+        raft_probe_rpc_close(&request.rpc);
+        raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "line %u of the recipe %s", step->line,
+                         refusal);
     }
-    return refusal;
+    return refusal == NULL;
 }
 
-static const char *
-send_step(struct raft_probe_caller *caller, const struct raft_recipe_words *words,
-          const struct raft_recipe_step *step, const struct raft_recipe_request *filled,
-          const struct raft_proto_method *method, struct raft_probe_request request)
+static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe_words *words,
+                      const struct raft_recipe_step *step, const struct raft_recipe_request *filled,
+                      struct raft_probe_request request, char *why)
 {
     char *argv[RAFT_WORDS_MAX + 1] = {NULL};
     char address[300];
@@ -192,30 +226,7 @@ send_step(struct raft_probe_caller *caller, const struct raft_recipe_words *word
     request.body = (struct raft_span){filled->data, filled->data_bytes};
     request.is_json = filled->is_json;
     request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
-    return send_request(caller, method, request);
-}
-
-/* Replaces the JSON of a grpc step with its encoding. Returns the step's method; NULL = see `why`.
- */
-static const struct raft_proto_method *encode_body(const struct raft_probe_caller *caller,
-                                                   const struct raft_recipe_step *step,
-                                                   struct raft_recipe_request *filled, char *why)
-{
-    const struct raft_proto_method *method =
-        raft_grpc_find_method(caller->proto, step, why, RAFT_PROBE_TEXT_BYTES);
-    if (method == NULL) {
-        return NULL;
-    }
-
-    const struct raft_span json = {filled->data, filled->data_bytes};
-    struct raft_buffer message = {0};
-    bool is_valid =
-        raft_grpc_encode(method->messages[0].type, json, &message, why, RAFT_PROBE_TEXT_BYTES);
-
-    free(filled->data);
-    filled->data = message.data;
-    filled->data_bytes = message.bytes;
-    return is_valid ? method : NULL;
+    return send_request(caller, step, request, why);
 }
 
 bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
@@ -233,24 +244,12 @@ bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_
     }
 
     struct raft_recipe_request filled;
-    bool is_filled =
-        raft_recipe_request(&words, step, &filled, why, RAFT_PROBE_TEXT_BYTES) == RAFT_OK;
-
-    const struct raft_proto_method *method = NULL;
-    if (is_filled && step->source == RAFT_RECIPE_GRPC) {
-        method = encode_body(caller, step, &filled, why);
-        is_filled = method != NULL;
-    }
-
-    const char *refusal =
-        is_filled ? send_step(caller, &words, step, &filled, method, request) : NULL;
-    if (refusal != NULL) {
-        raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "line %u of the recipe %s", step->line,
-                         refusal);
-    }
+    bool is_sent =
+        raft_recipe_request(&words, step, &filled, why, RAFT_PROBE_TEXT_BYTES) == RAFT_OK &&
+        send_step(caller, &words, step, &filled, request, why);
 
     raft_recipe_request_finish(&filled);
-    return is_filled && refusal == NULL;
+    return is_sent;
 }
 
 /* -- quotes ------------------------------------------------------------------------------------ */

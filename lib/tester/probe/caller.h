@@ -7,6 +7,7 @@
  *     caller.c    turns a step into a request, and quotes responses without their secrets
  *     requests.c  runs put, get, cas, snapshot and transfer
  *     setup.c     runs `setup` and `after_start`
+ *     check.c     checks a recipe before any server starts (check.h)
  *     poller.c    runs the probes (poller.h)
  */
 #ifndef RAFT_PROBE_CALLER_H
@@ -36,6 +37,8 @@ struct raft_probe_host {
     /* Stores the value of recipe->kept[index] for all nodes. Returns why that failed, or NULL. */
     const char *(*keep)(struct raft_probe_caller *caller, uint32_t index, const char *value);
     bool (*has_kept)(const struct raft_probe_caller *caller, uint32_t index);
+    /* Tells the user of a mistake in the recipe. NULL = the caller's `warn` does that. */
+    void (*warn_of_recipe)(const struct raft_probe_caller *caller, const char *text);
     bool wants_raw_quotes; /* It escapes all texts itself. */
 };
 
@@ -68,6 +71,7 @@ struct raft_probe_caller {
     struct raft_proto *loaded_proto;
     char *headers[RAFT_RECIPE_HEADERS_MAX]; /* as last sent; NULL = a value of `setup` is missing */
     struct raft_probe_rules rules[RAFT_PROBE_OPS];
+    bool has_warned_of_rules;
     uint32_t open_count; /* requests of clients that wait for the server */
     struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];
     struct raft_probe_sequence setup, after_start;

@@ -202,6 +202,55 @@ static void take_get_answer(const struct step_request *request, struct raft_prob
     free(value);
 }
 
+/* Returns whether a write matches both `ok` and a path for `refused`. That path may lead to a field
+ * that the server always sets, so a retry could repeat a write that has succeeded. */
+static bool is_ambiguous(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    const struct raft_probe_caller *caller = request->caller;
+    const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, request->op);
+    bool is_write = request->op == RAFT_KV_PUT || request->op == RAFT_KV_CAS;
+    if (!is_write || !raft_recipe_is_rpc(step) ||
+        !raft_recipe_is_path(step->rules[RAFT_RECIPE_REFUSED])) {
+        return false;
+    }
+
+    if (!answer->is_success || !matches(request, RAFT_RECIPE_REFUSED, answer) ||
+        !matches(request, RAFT_RECIPE_OK, answer)) {
+        return false;
+    }
+
+    /* The status OK says nothing about the message, so it does not contradict a flag in it. */
+    char *value = raft_probe_field_read(caller->rules[request->op].fields[RAFT_RECIPE_REFUSED],
+                                        &answer->text);
+    bool is_flag = strcmp(value, "true") == 0;
+    free(value);
+    return !is_flag || step->source != RAFT_RECIPE_GRPC ||
+           raft_grpc_status_named(step->rules[RAFT_RECIPE_OK]) == NULL;
+}
+
+static void finish_ambiguous(const struct step_request *request,
+                             const struct raft_probe_answer *answer)
+{
+    struct raft_probe_caller *caller = request->caller;
+    char text[2 * RAFT_PROBE_TEXT_BYTES];
+    raft_text_format(text, sizeof text,
+                     "both refused and ok match a %s, so its outcome is unknown; fix line %u of "
+                     "the recipe",
+                     verbs[request->op],
+                     raft_probe_find_step(caller->words.recipe, request->op)->line);
+
+    if (!caller->has_warned_of_rules) {
+        caller->has_warned_of_rules = true;
+        (caller->host->warn_of_recipe != NULL ? caller->host->warn_of_recipe : caller->warn)(caller,
+                                                                                             text);
+    }
+
+    char said[RAFT_PROBE_TEXT_BYTES];
+    raft_probe_describe(caller, caller->words.node->id, verbs[request->op], answer, false, said);
+    raft_text_append(text, sizeof text, ": %s", said);
+    request->done(request->context, RAFT_REPLY_UNKNOWN, 0, (struct raft_span){text, strlen(text)});
+}
+
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct step_request *request = context;
@@ -209,7 +258,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     bool lacks_leader = is_rest && answer->text.status == 503;
     request->caller->open_count--;
 
-    if (!answer->is_sent || lacks_leader || matches(request, RAFT_RECIPE_REFUSED, answer)) {
+    if (is_ambiguous(request, answer)) {
+        finish_ambiguous(request, answer);
+    } else if (!answer->is_sent || lacks_leader || matches(request, RAFT_RECIPE_REFUSED, answer)) {
         finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
     } else if (is_rest && answer->failure == NULL) {
         finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,

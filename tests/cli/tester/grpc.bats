@@ -40,12 +40,12 @@ END
   run -0 /usr/bin/python3 "$programs/agree.py" "${RAFTCTL_BIN%/*}/convert_proto" 1
 }
 
-@test "grpc: up and sim refuse a step that does not fit, with its line" {
+@test "grpc: config, up and sim refuse a step that does not fit, with its line" {
   local file edit expected command
   while IFS='|' read -r file edit expected; do
     choose_subject grpc-python
     sed -i "$edit" "$file"
-    for command in 'up 1 -d' sim; do
+    for command in config 'up 1 -d' sim; do
       # shellcheck disable=SC2086 # The command has several words.
       run -2 raftctl $command "${subject[@]}"
       assert_output --regexp "grpc_raft.yaml:$expected"
@@ -59,6 +59,12 @@ grpc_raft.yaml|$a tls: {ca: raft.proto}|4: .*TLS
 raft.proto|s/(Found)/(stream Found)/|6: .*stream
 raft.proto|s/Written { bool/Written { google.protobuf.BoolValue/|4: .*imported
 END
+}
+
+@test "grpc: a path to an enum gets a warning" {
+  sed -i 's/Written { bool/Written { enum Code { DONE = 0; BUSY = 1; } Code/' raft.proto
+  run -0 raftctl config "${subject[@]}"
+  assert_line --regexp 'grpc_raft.yaml:4: ok: .success .*regular expression.* DONE, BUSY'
 }
 
 @test "grpc: the status decides the outcome, and large values pass flow control" {
@@ -116,13 +122,12 @@ END
   BUG=nosync run -10 raftctl sim --story s.story "${subject[@]}"
 }
 
-@test "grpc: a search without writes says so, and prints a recipe that writes" {
+@test "grpc: a search without writes says so, and saves a recipe that writes" {
   story 'verify all'
   run -0 raftctl sim --nodes 3 --seeds 1..1 --each '127.0.0.1:{port}' -- /usr/bin/python3 grpc_raft.py {host}:{port} {peers}
   assert_line --regexp '^No finding .*the log was not tested'
 
-  sed '1,/^$/d' <<< "$output" > recipe.yaml
-  run -0 raftctl sim --story s.story --trace -f recipe.yaml
+  run -0 raftctl sim --story s.story --trace -f grpc_raft-recipe.yaml
   assert_line --regexp 'answers the write .*: ok$'
   assert_line --regexp 'answers the read .*: no such key$'
 }

@@ -253,3 +253,26 @@ fails_until_fixed() {
   story 'elect n1 voters=n2' 'elect n3' 'run for 200ms'
   run -10 eval "$command --story s.story"
 }
+
+@test "sim: a forwarding loop is shown with its request and its stack" {
+  cp "$CHECKOUT/clusters/own/socket_raft.py" .
+  cat > loop.py << 'END'
+import socket, sys, threading, socket_raft
+address = ("127.0.0.1", int(sys.argv.pop(1)))
+def forward():
+    listener, waiting = socket.create_server(address), []
+    while True:
+        waiting += [listener.accept()[0], socket.create_connection(address)]
+        waiting[-1].sendall(waiting[-2].recv(100))
+threading.Thread(target=forward, daemon=True).start()
+socket_raft.main()
+END
+  cat > loop.yaml << 'END'
+run: /usr/bin/python3 -B loop.py {port2} {host}:{port} {peers}
+put: {tcp: '{port2}', send: "PUT {key} {value}", ok: OK}
+get: {tcp: '{port2}', send: "GET {key}", value: '.*'}
+END
+  run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 -f loop.yaml
+  assert_line --regexp 'connections.*"(PUT|GET) '
+  assert_line --regexp 'forward loop.py:[0-9]+'
+}

@@ -31,7 +31,8 @@ struct raft_guest_call {
     bool is_accepted;
     bool is_too_large;
     struct raft_buffer received;
-    const struct raft_grpc_response *grpc_response; /* NULL = none has arrived */
+    bool has_rpc_answer;
+    struct raft_probe_answer rpc_answer;
     /* For HTTP: */
     struct raft_http_reader http;
     size_t parsed; /* bytes of `received` that the reader has got */
@@ -133,11 +134,11 @@ static void send_data(const struct raft_guest_call *call, struct raft_span bytes
     }
 }
 
-static void send_grpc_output(const struct raft_guest_call *call)
+static void send_rpc_output(struct raft_guest_call *call)
 {
-    const struct raft_span output = raft_grpc_output(call->request.grpc);
+    const struct raft_span output = raft_probe_rpc_output(&call->request.rpc);
     send_data(call, output);
-    raft_grpc_note_sent(call->request.grpc, output.bytes);
+    raft_probe_rpc_note_sent(&call->request.rpc, output.bytes);
 }
 
 static void begin_call(struct raft_guest_node *node, const struct raft_probe_request *request,
@@ -164,8 +165,8 @@ static void begin_call(struct raft_guest_node *node, const struct raft_probe_req
     host->caller.words.request_number = id;
 
     send_frame(call, RAFT_FRAME_OPEN, (struct raft_span){0});
-    if (request->grpc != NULL) {
-        send_grpc_output(call);
+    if (raft_probe_rpc_is_open(&request->rpc)) {
+        send_rpc_output(call);
     } else {
         send_data(call, bytes);
     }
@@ -218,8 +219,8 @@ static void finish(struct raft_guest_call *call, const char *failure, bool is_se
                                        .is_success = failure == NULL,
                                        .text.bytes = read_from(&call->received, call->parsed)};
 
-    if (call->grpc_response != NULL) {
-        answer = raft_probe_grpc_answer(call->grpc_response);
+    if (call->has_rpc_answer) {
+        answer = call->rpc_answer;
     } else if (call->is_http && failure == NULL) {
         answer.text.status = strtol(call->http.target + 1, NULL, 10);
         answer.is_success = answer.text.status / 100 == 2;
@@ -237,7 +238,7 @@ static void finish(struct raft_guest_call *call, const char *failure, bool is_se
 
     raft_json_free(&answer.text.json);
     raft_http_reader_next(&call->http);
-    raft_grpc_close(&call->request.grpc);
+    raft_probe_rpc_close(&call->request.rpc);
     free(call->received.data);
     free(call);
 }
@@ -306,13 +307,13 @@ static void take_data(struct raft_guest_call *call, struct raft_span data)
     }
 }
 
-static void take_grpc_data(struct raft_guest_call *call, struct raft_span data)
+static void take_rpc_data(struct raft_guest_call *call, struct raft_span data)
 {
-    call->grpc_response = raft_grpc_receive(call->request.grpc, data);
-    if (call->grpc_response != NULL) {
-        close_and_finish(call, call->grpc_response->failure);
+    call->has_rpc_answer = raft_probe_rpc_receive(&call->request.rpc, data, &call->rpc_answer);
+    if (call->has_rpc_answer) {
+        close_and_finish(call, call->rpc_answer.failure);
     } else {
-        send_grpc_output(call);
+        send_rpc_output(call);
     }
 }
 
@@ -354,8 +355,8 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
 
     if (frame->kind == RAFT_FRAME_ACCEPT) {
         call->is_accepted = true;
-    } else if (frame->kind == RAFT_FRAME_DATA && call->request.grpc != NULL) {
-        take_grpc_data(call, data);
+    } else if (frame->kind == RAFT_FRAME_DATA && raft_probe_rpc_is_open(&call->request.rpc)) {
+        take_rpc_data(call, data);
     } else if (frame->kind == RAFT_FRAME_DATA) {
         take_data(call, data);
     } else if (frame->kind == RAFT_FRAME_END) {

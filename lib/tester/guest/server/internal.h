@@ -47,6 +47,7 @@ struct raft_guest_server {
     struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
+    struct raft_traffic_protocol protocol; /* as seen in any world of this process */
     struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
 };
 

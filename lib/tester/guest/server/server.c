@@ -354,6 +354,12 @@ void raft_guest_server_release(struct raft_guest_server **server)
     *server = NULL;
 }
 
+const struct raft_traffic_protocol *
+raft_guest_server_protocol(const struct raft_guest_server *server)
+{
+    return &server->protocol;
+}
+
 struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server)
 {
     return server->program;

@@ -14,6 +14,7 @@
 #define RAFT_GUEST_SERVER_H
 
 #include "spec/recipe.h"
+#include "traffic/protocol.h"
 #include "virtual/virtual.h"
 
 enum { RAFT_GUEST_REASON_BYTES = 200 };
@@ -55,7 +56,9 @@ struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec
                                                     struct raft_virtual_end *end);
 void raft_guest_server_release(struct raft_guest_server **server); /* NULL is fine */
 
-/* Both are borrowed. */
+/* These are borrowed. */
+const struct raft_traffic_protocol *
+raft_guest_server_protocol(const struct raft_guest_server *server);
 struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server);
 const struct raft_guest_abilities *
 raft_guest_server_abilities(const struct raft_guest_server *server);

@@ -40,6 +40,15 @@ static void trace(const struct raft_probe_caller *caller, const char *text)
     raft_sim_trace(node->guest->sim, RAFT_SIM_WORLD, node->adapter.id, "%s", safe);
 }
 
+static void add_notice(const struct raft_probe_caller *caller, const char *text)
+{
+    char *notices = ((const struct raft_guest_node *)caller->context)->guest->report.notices;
+    if (strstr(notices, text) == NULL) {
+        raft_text_append(notices, RAFT_GUEST_TEXT, "%s\n", text);
+    }
+    trace(caller, text);
+}
+
 static bool reads_log(const struct raft_guest_server *server, uint32_t index)
 {
     return server->uses[index] != RAFT_GUEST_UNUSED &&
@@ -76,8 +85,11 @@ void raft_guest_start_idle_probes(const struct raft_guest *guest)
 
 void raft_guest_steps_start(struct raft_guest_node *node)
 {
-    static const struct raft_probe_host virtual_time = {
-        .send = raft_guest_call, .keep = keep, .has_kept = has_kept, .wants_raw_quotes = true};
+    static const struct raft_probe_host virtual_time = {.send = raft_guest_call,
+                                                        .keep = keep,
+                                                        .has_kept = has_kept,
+                                                        .warn_of_recipe = add_notice,
+                                                        .wants_raw_quotes = true};
     const struct raft_guest_server *server = node->guest->server;
     struct raft_guest_servers *servers = node->guest->servers;
     struct raft_guest_host *host = raft_guest_host_of(node);

@@ -278,6 +278,7 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
                                                &node->guest->names,
                                                &node->guest->servers->layouts,
                                                node->guest->server->proto,
+                                               &node->guest->servers->server->protocol,
                                                .state = raft_traffic_state_create(&facts),
                                                .life = host->traffic.life};
 
