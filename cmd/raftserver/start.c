@@ -96,8 +96,8 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .cluster = parts->spec.cluster,
                                          .seed = raft_random_system(),
                                          .shm = adapter.shm,
-                                         .decoder = probes.recipe.reads_traffic ? traffic_open()
-                                                                                : wire_open(),
+                                         .decoder = probes.recipe.taps_traffic ? traffic_open()
+                                                                               : wire_open(),
                                          .report = report_missed,
                                          .stepped = server_rest};
 

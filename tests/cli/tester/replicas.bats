@@ -124,6 +124,19 @@ has_check() { raftctl check --json | grep -qE "\"state_machine_safety\"[^}]*\"$1
   assert_output --partial 'read twice'
 }
 
+is_elected_alone() {
+  raftctl transfer --timeout 3s
+  raftctl check | grep 'with 1 vote'
+}
+
+@test "check reads the traffic although a probe reads the roles" {
+  require_pidfd_getfd
+  recipe "$ROLES" hasty
+  cluster_up 3 -f r.yaml
+  until_true raftctl put hurry 1
+  until_true is_elected_alone
+}
+
 @test "snapshot and transfer run the steps of the recipe" {
   recipe "$ROLES, $STATE" forgetful
   cluster_up 3 -f r.yaml

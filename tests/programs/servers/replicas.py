@@ -7,6 +7,7 @@ A client sends one line to PORT. The flaws are:
     drifting   each node stores a value of its own for the key "drift"
     torn       every third status has the digest of an earlier state (a flaw of the probe only)
     gullible   a candidate counts refusals as votes
+    hasty      a candidate that has applied the key "hurry" waits for no vote
     founder    the first node is the only voter, which is correct Raft
 """
 import hashlib
@@ -32,7 +33,8 @@ class Store(raft.Node):
                 self.applied, self.values = json.load(file)
 
     def is_majority(self, count):
-        return FLAW == "founder" or super().is_majority(count)
+        is_hasty = FLAW == "hasty" and self.role == "candidate" and "hurry" in self.values
+        return FLAW == "founder" or is_hasty or super().is_majority(count)
 
     def campaign(self):
         if FLAW != "founder":
