@@ -14,7 +14,7 @@
 #include "adapter/adapter.h"
 #include "lines.h"
 #include "parts.h"
-#include "shm/notes.h"
+#include "shm/node_kinds.h"
 
 /* start_program() sets it, before the server makes the node. */
 struct adapter {
@@ -77,10 +77,6 @@ void adapter_end_program(void);
 
 /* -- verdicts.c -------------------------------------------------------------------------------- */
 
-/* Writes a note of the status table, and frees it. */
-bool adapter_write_note(enum raft_shm_note_kind kind, uint64_t number, struct raft_json *note);
-/* Returns NULL if there is none. */
-struct raft_json *adapter_read_note(enum raft_shm_note_kind kind, uint64_t number);
 /* Publishes whether the program that has just started has a clock that can be stopped. */
 void adapter_note_clock(void);
 /* Reports which checks cannot be made. */
@@ -103,7 +99,8 @@ void adapter_tell_proof(const struct adapter_proof *proof);
 /* Looks for a second leader of a term. */
 void adapter_compare_leaders(struct raft_adapter *common, int64_t id);
 /* Keeps the message with an entry for the commands that compare logs. */
-void adapter_note_entry(struct raft_adapter *common, uint64_t hash, const char *note);
+void adapter_note_entry(struct raft_adapter *common, uint64_t hash,
+                        const struct raft_note_evidence *evidence);
 /* Takes a message that the program has addressed to raftctl. */
 void adapter_take_applied(struct raft_adapter *common, const struct raft_program_message *message);
 

@@ -9,6 +9,7 @@
 
 #include "adapter.h"
 #include "base/clock.h"
+#include "notes/program.h"
 #include "rules/rules.h"
 
 enum { STEP_MS = 200 }; /* the time in which a frozen program must answer one message */
@@ -35,33 +36,20 @@ struct raft_program_promise adapter_read_promise(void)
         .term = record.promised_term, .vote = record.promised_vote, .last = record.promised_index};
 }
 
-static raft_term read_campaign(void)
-{
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_CAMPAIGN, adapter.slot);
-    raft_term term = (raft_term)raft_json_integer(note, "term", 0);
-    raft_json_free(&note);
-    return term;
-}
-
 void adapter_note_campaign(struct raft_adapter *common, raft_term term)
 {
     (void)common;
-    if (term <= read_campaign()) {
-        return;
+    if (term > raft_note_campaign_read(adapter.shm, adapter.slot)) {
+        raft_note_campaign_write(adapter.shm, adapter.slot, term);
     }
-
-    struct raft_json *note = raft_json_object();
-    raft_json_add_count(note, "term", term);
-
-    /* The election goes on even if the table has no room for the note. */
-    (void)adapter_write_note(RAFT_SHM_NOTE_CAMPAIGN, adapter.slot, note);
 }
 
 static enum raft_error start(struct raft_node *node, raft_time now)
 {
     const struct raft_program_promise promised = adapter_read_promise();
     (void)node;
-    raft_rules_recall_campaign(adapter.common.facts, read_campaign());
+    raft_rules_recall_campaign(adapter.common.facts,
+                               raft_note_campaign_read(adapter.shm, adapter.slot));
     return raft_adapter_start(&adapter.common, &promised, now);
 }
 
@@ -209,15 +197,10 @@ static int get_fd(const struct raft_node *node)
 /* The note sums up all processes of the node. */
 static void count_situation(struct raft_adapter *common, enum raft_situation situation)
 {
-    const char *key = raft_situation_key(situation);
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_COVERAGE, adapter.slot);
+    struct raft_note_coverage note = raft_note_coverage_read(adapter.shm, adapter.slot);
     (void)common;
-    if (note == NULL) {
-        note = raft_json_object();
-    }
-
-    raft_json_add_integer(note, key, raft_json_integer(note, key, 0) + 1);
-    (void)adapter_write_note(RAFT_SHM_NOTE_COVERAGE, adapter.slot, note); /* It is a lower bound. */
+    note.counts[situation]++;
+    raft_note_coverage_write(adapter.shm, adapter.slot, &note);
 }
 
 const struct raft_adapter_host adapter_host = {

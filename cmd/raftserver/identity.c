@@ -28,7 +28,6 @@
 #include "base/text.h"
 #include "probes.h"
 #include "raft/known.h"
-#include "shm/notes.h"
 #include "view/contact.h"
 
 enum { CHANGE_MS = 1000 }; /* time for the other nodes to show a changed value too */
@@ -89,23 +88,22 @@ static bool is_self_unchanged(void)
 
 /* Adds this node's values to its note. The first call takes over the pinned values from the note of
  * the node's former process. */
-void identity_add_to_note(struct raft_json *note)
+void identity_add_to_note(struct raft_note_probed *note)
 {
     static bool has_read_former;
     if (!has_read_former) {
         has_read_former = true;
-        struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_PROBED, adapter.slot);
-        pinned.cluster = (uint64_t)raft_json_integer(former, "cluster_pinned", 0);
-        pinned.self = (uint64_t)raft_json_integer(former, "self_pinned", 0);
-        raft_json_free(&former);
+        struct raft_note_probed former;
+        (void)raft_note_probed_read(adapter.shm, adapter.slot, &former);
+        pinned = (struct values){former.cluster_pinned, former.self_pinned};
     }
 
-    raft_json_add_string(note, "answers_as", answers_as);
-    raft_json_add_bool(note, "is_asked", is_asked);
-    raft_json_add_bool(note, "has_former_self", is_self_unchanged());
-    raft_json_add_count(note, "self_pinned", pinned.self);
-    raft_json_add_count(note, "cluster_shown", shown.cluster);
-    raft_json_add_count(note, "cluster_pinned", pinned.cluster);
+    raft_text_format(note->answers_as, sizeof note->answers_as, "%s", answers_as);
+    note->is_asked = is_asked;
+    note->has_former_self = is_self_unchanged();
+    note->self_pinned = pinned.self;
+    note->cluster_shown = shown.cluster;
+    note->cluster_pinned = pinned.cluster;
 }
 
 /* Steps 1 and 2: returns the doubt about shown.cluster. If a majority confirms that value, pins it.
@@ -119,19 +117,18 @@ static const char *compare_with_others(void)
     bool is_first_pin = pinned.cluster == 0;   /* no node has pinned another value */
     for (uint32_t i = 0; i < spec->nodes_count && shown.cluster != pinned.cluster; i++) {
         if (spec->nodes[i].slot != adapter.slot) {
-            struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-            bool is_equal = (uint64_t)raft_json_integer(note, "cluster_shown", 0) == shown.cluster;
-            uint64_t theirs = (uint64_t)raft_json_integer(note, "cluster_pinned", 0);
-            asked += raft_json_bool(note, "is_asked", false);
+            struct raft_note_probed note;
+            (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note);
+            bool is_equal = note.cluster_shown == shown.cluster;
+            uint64_t theirs = note.cluster_pinned;
+            asked += note.is_asked;
             if (is_equal) {
                 equal++;
             }
-            if (theirs == shown.cluster ||
-                (is_equal && raft_json_bool(note, "has_former_self", false))) {
+            if (theirs == shown.cluster || (is_equal && note.has_former_self)) {
                 confirming++;
             }
             is_first_pin &= theirs == 0 || theirs == shown.cluster;
-            raft_json_free(&note);
         }
     }
 
@@ -258,15 +255,15 @@ static raft_id find_same_self(const char *self)
 
     for (uint32_t i = 0; i < spec->nodes_count && self[0] != 0; i++) {
         uint64_t bit = UINT64_C(1) << spec->nodes[i].slot;
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        if (note != NULL && spec->nodes[i].slot != adapter.slot) {
-            bool is_equal = strcmp(raft_json_string(note, "answers_as", ""), self) == 0;
+        struct raft_note_probed note;
+        if (spec->nodes[i].slot != adapter.slot &&
+            raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note)) {
+            bool is_equal = strcmp(note.answers_as, self) == 0;
             same = is_equal ? same | bit : same & ~bit;
         }
         if ((same & bit) != 0) {
             other = spec->nodes[i].id;
         }
-        raft_json_free(&note);
     }
 
     return other;

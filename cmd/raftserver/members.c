@@ -5,7 +5,7 @@
  * the rule `voters` of the recipe (voters.c).
  *
  * A raftnode on another host is connected: its process here only asks it for its state. Each
- * process publishes a "note", a JSON text in the status table. The notes of all connected raftnodes
+ * process publishes a "note" in the status table. The notes of all connected raftnodes
  * are compared, to find two kinds of trouble:
  * - A member redirects clients to another address of this node than the watched one.
  * - Two nodes have different "foundings", the random id that a cluster gets at its bootstrap. Their
@@ -22,7 +22,6 @@
 #include "probes.h"
 #include "raft/config.h"
 #include "shm/cause.h"
-#include "shm/notes.h"
 
 static bool is_asking;               /* a GET /members is under way */
 static bool has_other_founding;      /* when the last note was written */
@@ -66,8 +65,6 @@ static void check_redirects(void)
 {
     const struct raft_spec *spec = &server.parts->spec;
     const struct raft_spec_node *own = raft_spec_find(spec, adapter.common.id);
-    char name[16];
-    (void)snprintf(name, sizeof name, "n%u", adapter.common.id);
 
     redirect_warning[0] = '\0';
     for (uint32_t slot = 0; own != NULL && slot < RAFT_NODES_MAX; slot++) {
@@ -75,8 +72,9 @@ static void check_redirects(void)
             continue;
         }
 
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, slot);
-        const char *address = raft_json_string(raft_json_get(note, "http"), name, "");
+        struct raft_note_probed note;
+        (void)raft_note_probed_read(adapter.shm, slot, &note);
+        const char *address = raft_note_probed_http(&note, adapter.common.id, "");
         struct raft_endpoint http = {.port = 0};
         struct raft_shm_node other;
 
@@ -90,8 +88,6 @@ static void check_redirects(void)
                 "clients are redirected to %.72s, not to its watched address; use member move",
                 address);
         }
-
-        raft_json_free(&note);
     }
 }
 
@@ -169,33 +165,34 @@ void members_set(const struct raft_config *config, raft_index index, bool is_com
 }
 
 /* Also compares the foundings, and keeps the result for members_status(). */
-void members_add_to_note(struct raft_json *note)
+void members_add_to_note(struct raft_note_probed *note)
 {
     has_other_founding = members_find_other_founding() != 0;
-    raft_json_add_string(note, "founding", probes.founding);
-    raft_json_add_count(note, "needed", voters_count_needed());
-    raft_json_add_bool(note, "has_one_port", probes.has_one_port);
+    raft_text_format(note->founding, sizeof note->founding, "%s", probes.founding);
+    note->needed = voters_count_needed();
+    note->has_one_port = probes.has_one_port;
 
-    struct raft_json *hosts = raft_json_add_object(note, "http");
-    for (size_t i = 0; i < raft_json_count(probes.members); i++) {
-        const struct raft_json *member = raft_json_at(probes.members, i);
-        raft_json_add_string(hosts, raft_json_string(member, "id", ""),
-                             raft_json_string(member, "http", NULL));
+    for (size_t i = 0; i < raft_json_count(probes.members) && i < RAFT_NODES_MAX; i++) {
+        const struct raft_json *json = raft_json_at(probes.members, i);
+        const char *http = raft_json_string(json, "http", NULL);
+        if (http != NULL) {
+            struct raft_note_member *member = &note->members[note->members_count++];
+            member->id = raft_text_node(raft_json_string(json, "id", ""));
+            raft_text_format(member->http, sizeof member->http, "%s", http);
+        }
     }
 }
 
 static void read_founding(uint32_t slot)
 {
+    struct raft_note_probed note;
     raft_id id = watch_find_node(slot);
-    struct raft_json *note = id != 0 ? adapter_read_note(RAFT_SHM_NOTE_PROBED, slot) : NULL;
 
-    if (id == 0 || note != NULL) {
+    if (id == 0 || raft_note_probed_read(adapter.shm, slot, &note)) {
         watched[slot].id = id;
-        (void)snprintf(watched[slot].founding, sizeof watched[slot].founding, "%s",
-                       raft_json_string(note, "founding", ""));
+        raft_text_format(watched[slot].founding, sizeof watched[slot].founding, "%s",
+                         id != 0 ? note.founding : "");
     }
-
-    raft_json_free(&note);
 }
 
 raft_id members_find_other_founding(void)

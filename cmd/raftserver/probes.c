@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Runs the recipe in real time. probe/poller.h makes the decisions about probes. This file follows
- * log files, checks that the right server answers, and publishes the details as a "note", a JSON
- * text in the status table. Read probes.h first.
+ * log files, checks that the right server answers, and publishes the details as a "note" in the
+ * status table. Read probes.h first.
  */
 #include "probes.h"
 
@@ -16,18 +16,23 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "notes/checked.h"
+#include "notes/verdict.h"
+#include "probe/marker.h"
 #include "raft/known.h"
 #include "shm/cause.h"
-#include "shm/notes.h"
 #include "traffic_note.h"
 #include "wire.h"
 
-enum { WIRE_MS = 1000 };   /* the pause of a probe while messages show the state */
-enum { AGAIN_MS = 10 };    /* after an early answer */
-enum { START_MS = 10000 }; /* a server may take so long until its first answer */
+enum { WIRE_MS = 1000 };    /* the pause of a probe while messages show the state */
+enum { AGAIN_MS = 10 };     /* after an early answer */
+enum { START_MS = 10000 };  /* a server may take so long until its first answer */
+enum { QUOTE_BYTES = 508 }; /* of the response that shows a leader */
 enum { NOTE_MS = RAFT_PROBE_SETUP_MS, LINE_BYTES = RAFT_PROBE_LINE_BYTES, READ_BYTES = 1 << 16 };
 
-#define SET_UP_FILE "%s/.raftctl-setup"
+_Static_assert((int)RAFT_RECIPE_STEPS_MAX <= (int)RAFT_NOTE_PROBES_MAX &&
+                   (int)RAFT_RECIPE_OK <= (int)RAFT_NOTE_RULES_MAX,
+               "the note has room for each probe and each of its rules");
 
 /* What only real time needs for a probe. */
 struct probe_input {
@@ -125,12 +130,9 @@ static void tell_applied(void)
 /* Keeps what shows that the node leads this term, in case another node leads it too. */
 static void note_leadership(raft_term term)
 {
-    char note[RAFT_SHM_NOTE_SMALL_BYTES / 2];
-    raft_text_format(note, sizeof note, "0 %llu ", (unsigned long long)term);
-    raft_probe_quote_role(&poller, note + strlen(note), sizeof note - strlen(note));
-    (void)raft_shm_note_write(adapter.shm, RAFT_SHM_NOTE_ENTRY,
-                              term * RAFT_NODES_MAX + adapter.slot,
-                              note); /* A verdict does not need it. */
+    struct raft_note_evidence evidence = {.term = term};
+    raft_probe_quote_role(&poller, evidence.line, QUOTE_BYTES);
+    raft_note_evidence_write(adapter.shm, term * RAFT_NODES_MAX + adapter.slot, &evidence);
 }
 
 static void tell_observers(void)
@@ -161,12 +163,11 @@ static void tell_observers(void)
                             probes.has_wire_facts ? NULL : adapter.common.base.observers);
 }
 
-/* Adds what was seen of the first probe that has failed or lacks a field for the role. */
-static void add_trouble(struct raft_json *note)
+/* Writes what was seen of the first probe that has failed or lacks a field for the role. */
+static void describe_trouble(char text[RAFT_SHM_CAUSE_TEXT])
 {
     static const enum raft_recipe_rule needed[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_SELF,
                                                    RAFT_RECIPE_LEADER};
-    char text[RAFT_SHM_CAUSE_TEXT] = "";
     char said[100];
     for (uint32_t i = 0; i < probes.recipe.probes_count && text[0] == 0; i++) {
         const struct raft_probe_source *source = &reading->sources[i];
@@ -175,87 +176,91 @@ static void add_trouble(struct raft_json *note)
         raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
 
         if (source->has_failed) {
-            (void)snprintf(text, sizeof text, "its last probe failed: %s", said);
+            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its last probe failed: %s", said);
         } else if (source->is_error && run->status != 0) {
-            (void)snprintf(text, sizeof text, "its probe got HTTP %ld: %s", run->status, said);
+            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe got HTTP %ld: %s", run->status,
+                           said);
         } else if (source->is_error && probes.recipe.probes[i].source == RAFT_RECIPE_GRPC) {
-            (void)snprintf(text, sizeof text, "its probe got %s", said);
+            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe got %s", said);
         } else if (source->is_error) {
-            (void)snprintf(text, sizeof text, "its probe command exited with an error: %s", said);
+            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe command exited with an error: %s",
+                           said);
         }
 
         for (size_t k = 0; k < sizeof needed / sizeof needed[0] && run->read_ms != 0; k++) {
             if (text[0] == 0 && raft_probe_find(reading, needed[k]) == i &&
                 (source->had >> needed[k] & 1) == 0) {
-                (void)snprintf(text, sizeof text,
+                (void)snprintf(text, RAFT_SHM_CAUSE_TEXT,
                                "the %s rule of the recipe does not match its response",
                                raft_recipe_rule_name(needed[k]));
             }
         }
     }
+}
 
-    raft_json_add_string(note, "trouble", text);
+static void add_probe(struct raft_note_probed *note, uint32_t index)
+{
+    const struct raft_probe_source *source = &reading->sources[index];
+    const struct raft_probe_run *run = &runs[index];
+    struct raft_note_probe *probe = &note->probes[index];
+    int answer_bytes = (int)(sizeof run->answer / probes.recipe.probes_count);
+
+    probe->line = probes.recipe.probes[index].line;
+    probe->http_status = (uint32_t)run->status;
+    probe->has_failed = source->has_failed;
+    raft_text_format(probe->failure, sizeof probe->failure, "%s", run->failure);
+    raft_text_format(probe->answer, sizeof probe->answer, "%.*s", answer_bytes, run->answer);
+
+    for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
+        if (source->rules.fields[rule] != NULL) {
+            struct raft_note_value *value = &probe->values[probe->values_count++];
+            value->is_found = (source->has >> rule & 1) != 0;
+            raft_text_format(value->rule, sizeof value->rule, "%s", raft_recipe_rule_name(rule));
+            raft_text_format(value->text, sizeof value->text, "%s", source->values[rule]);
+        }
+    }
+
+    if ((source->has >> RAFT_RECIPE_SELF & 1) != 0) {
+        note->has_self = true;
+        raft_text_format(note->self, sizeof note->self, "%s", source->values[RAFT_RECIPE_SELF]);
+    }
 }
 
 void probes_write_note(void)
 {
-    struct raft_json *note = raft_json_object();
-    struct raft_json *list = raft_json_add_array(note, "probes");
-    const char *cause = "";
+    struct raft_note_probed note = {.probes_count = probes.recipe.probes_count,
+                                    .is_set_up = probes.is_set_up};
     uint64_t read_ms = raft_clock_ms(); /* becomes the time of the oldest reading */
 
-    raft_json_add_bool(note, "set_up", probes.is_set_up);
-    identity_add_to_note(note);
-    members_add_to_note(note);
+    identity_add_to_note(&note);
+    members_add_to_note(&note);
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        const struct raft_probe_source *source = &reading->sources[i];
-        const struct raft_probe_run *run = &runs[i];
-        struct raft_json *probe = raft_json_add_object(list, NULL);
-        struct raft_json *read = raft_json_add_object(probe, "read");
         bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
+        if (is_request && runs[i].read_ms < read_ms) {
+            read_ms = runs[i].read_ms;
+        }
+        if (note.cause[0] == 0) {
+            memcpy(note.cause, inputs[i].cause, sizeof note.cause);
+        }
 
-        if (is_request && run->read_ms < read_ms) {
-            read_ms = run->read_ms;
-        }
-        if (cause[0] == 0) {
-            cause = inputs[i].cause;
-        }
-
-        raft_json_add_count(probe, "line", probes.recipe.probes[i].line);
-        raft_json_add_string(probe, "failure", source->has_failed ? run->failure : NULL);
-        if (run->status != 0) {
-            raft_json_add_integer(probe, "http_status", run->status);
-        }
-        raft_json_add_bytes(probe, "answer", run->answer,
-                            strnlen(run->answer, sizeof run->answer / probes.recipe.probes_count));
-
-        for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
-            const char *value = (source->has >> rule & 1) != 0 ? source->values[rule] : NULL;
-            if (source->rules.fields[rule] != NULL) {
-                raft_json_add_string(read, raft_recipe_rule_name(rule), value);
-            }
-            if (rule == RAFT_RECIPE_SELF && value != NULL) {
-                raft_json_add_string(note, "self", value);
-            }
-        }
+        add_probe(&note, i);
     }
 
     /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
-    char unfinished[RAFT_SHM_CAUSE_TEXT];
     if (!probes.is_set_up) {
-        raft_probe_describe_setup(&probes.caller, are_all_up(reading->spec), unfinished,
-                                  sizeof unfinished);
-        cause = unfinished;
+        raft_probe_describe_setup(&probes.caller, are_all_up(reading->spec), note.cause,
+                                  sizeof note.cause);
     }
 
-    raft_json_add_string(note, "cause", cause);
-    raft_json_add_string(note, "other_leader", raft_probe_other_leader(reading));
-    raft_json_add_known(note, "read_ms", probes.recipe.probes_count > 0, (int64_t)read_ms);
-    watch_leaders(note);
-    add_trouble(note);
+    const char *other_leader = raft_probe_other_leader(reading);
+    raft_text_format(note.other_leader, sizeof note.other_leader, "%s",
+                     other_leader != NULL ? other_leader : "");
+    note.read_ms = probes.recipe.probes_count > 0 ? (int64_t)read_ms : INT64_MAX;
+    watch_leaders(&note);
+    describe_trouble(note.trouble);
 
-    (void)adapter_write_note(RAFT_SHM_NOTE_PROBED, adapter.slot, note); /* Repeated later. */
+    raft_note_probed_write(adapter.shm, adapter.slot, &note);
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
 }
 
@@ -263,23 +268,20 @@ void probes_write_note(void)
 static void read_notes(void)
 {
     const struct raft_spec *spec = reading->spec;
-    char path[PATH_MAX];
     bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
 
     for (uint32_t i = 0; i < spec->nodes_count && (has_self || !probes.is_set_up); i++) {
-        struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        const char *self = raft_json_string(note, "self", NULL);
-        if (self != NULL) {
-            (void)snprintf(reading->selves[i], sizeof reading->selves[i], "%s", self);
+        struct raft_note_probed note;
+        (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note);
+        if (note.has_self) {
+            (void)snprintf(reading->selves[i], sizeof reading->selves[i], "%.*s",
+                           (int)sizeof reading->selves[i] - 1, note.self);
         }
-        probes.is_set_up |= raft_json_bool(note, "set_up", false);
-        raft_json_free(&note);
+        probes.is_set_up |= note.is_set_up;
     }
 
-    (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
-    if (probes.is_set_up && probes.recipe.setup.count > 0 &&
-        access(path, F_OK) != 0) { /* After an error, a later start repeats `setup`. */
-        (void)raft_file_replace(path, (struct raft_span){"", 0}, 0);
+    if (probes.is_set_up && probes.recipe.setup.count > 0) {
+        (void)raft_probe_mark_setup(adapter.common.folder, true); /* The next call tries again. */
     }
 }
 
@@ -474,31 +476,34 @@ void probes_poll(void)
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
-void probes_add_unchecked(struct raft_json *note)
+void probes_add_unchecked(struct raft_note_checked *note)
 {
+    const char *reasons[RAFT_LIVE_COUNT] = {NULL};
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
             (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
              i == raft_probe_find(reading, RAFT_RECIPE_COMMIT))) {
-            raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
-                                 "the recipe reads the term or the commit index from a log");
+            reasons[RAFT_LIVE_MONOTONE] =
+                "the recipe reads the term or the commit index from a log";
         }
     }
 
     if (raft_probe_has_loose_terms(reading)) {
-        raft_json_add_string(note, raft_live_name(RAFT_LIVE_ELECTION),
-                             "the recipe does not read roles, so a leader's term may be outdated");
+        reasons[RAFT_LIVE_ELECTION] =
+            "the recipe does not read roles, so a leader's term may be outdated";
     }
 
     if (raft_spec_is_connected(reading->spec)) {
-        raft_json_add_string(note, raft_live_name(RAFT_LIVE_MONOTONE),
-                             "a remote node may restart without being noticed");
+        reasons[RAFT_LIVE_MONOTONE] = "a remote node may restart without being noticed";
     }
 
-    const char *limit =
+    reasons[RAFT_LIVE_STATE_MACHINE] =
         replicas_explain_limit("a probe does not show which entries a node has applied");
-    if (limit != NULL) {
-        raft_json_add_string(note, raft_live_name(RAFT_LIVE_STATE_MACHINE), limit);
+
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        const char *why = reasons[check] != NULL ? reasons[check] : wire_explain_unchecked(check);
+        raft_text_format(note->unchecked[check], sizeof note->unchecked[check], "%s",
+                         why != NULL ? why : "");
     }
 }
 
@@ -510,16 +515,14 @@ void probes_note_unchecked(void)
         return;
     }
 
-    struct raft_json *note = wire_list_unchecked();
-    probes_add_unchecked(note);
-    raft_json_add_bool(note, "applied", replicas_has_compared());
-    (void)adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, note); /* It only adds reasons. */
+    struct raft_note_checked note = {.has_compared = replicas_has_compared()};
+    probes_add_unchecked(&note);
+    (void)raft_note_checked_write(adapter.shm, adapter.slot, &note,
+                                  NULL); /* It only adds reasons. */
 }
 
 enum raft_error probes_open(struct parts *parts)
 {
-    char path[PATH_MAX];
-
     reading->recipe = &probes.recipe;
     reading->spec = &parts->spec;
     reading->id = adapter.common.id;
@@ -561,12 +564,10 @@ enum raft_error probes_open(struct parts *parts)
                                                  "cannot start the probes: %s", strerror(errno));
     }
 
-    (void)snprintf(path, sizeof path, SET_UP_FILE, adapter.common.folder);
-
     /* There is nothing to set up without steps, for a server that runs elsewhere, or after an
      * earlier success. */
     probes.is_set_up = probes.recipe.setup.count == 0 || !raft_spec_runs_program(&parts->spec) ||
-                       access(path, F_OK) == 0;
+                       raft_probe_mark_setup(adapter.common.folder, false);
 
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
 

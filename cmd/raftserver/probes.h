@@ -3,7 +3,7 @@
  * Asks the server what its recipe says: probes.c for its state, clients.c for its data.
  *
  * The probes run in real time, also while the cluster is frozen. What they have read is in a note
- * of the status table (shm/notes.h), for `raftctl config` and for the other nodes.
+ * of the status table (notes/probed.h), for `raftctl config` and for the other nodes.
  *
  * Words of probes.c:
  * - A "rule" finds one field, such as the role or the term, in the answer to a probe.
@@ -17,6 +17,8 @@
 #ifndef RAFTSERVER_PROBES_H
 #define RAFTSERVER_PROBES_H
 
+#include "notes/checked.h"
+#include "notes/probed.h"
 #include "probe/poller.h"
 #include "server.h"
 
@@ -56,7 +58,7 @@ void probes_write_note(void);
 /* Tells the safety checks what they cannot compare, although the fields may be known. */
 void probes_note_unchecked(void);
 /* Adds the reasons for that to a note, if the probes supply the state of Raft. */
-void probes_add_unchecked(struct raft_json *note);
+void probes_add_unchecked(struct raft_note_checked *note);
 /* Adds the applied index to a status that comes from the traffic. */
 void probes_add_applied(struct raft_node_status *status);
 
@@ -76,7 +78,7 @@ void members_ask(void);
  * this raftnode, which has answered. "" = none. */
 const char *members_cause(bool has_answered);
 void members_set(const struct raft_config *config, raft_index index, bool is_committed);
-void members_add_to_note(struct raft_json *note);
+void members_add_to_note(struct raft_note_probed *note);
 /* Returns a node that answers with another founding, or 0. Such nodes are ignored if none of them
  * leads, and a majority of all nodes has this node's founding. */
 raft_id members_find_other_founding(void);
@@ -115,7 +117,7 @@ raft_id watch_find_node(uint32_t slot);
  * observers learn of this state. read_ms: when the request began that gave the role. */
 void watch_terms(const struct raft_node_status *now, uint64_t read_ms);
 /* Adds to the note when this node led. Writes a verdict if another node led that term meanwhile. */
-void watch_leaders(struct raft_json *note);
+void watch_leaders(struct raft_note_probed *note);
 
 /* -- identity.c -------------------------------------------------------------------------------- */
 
@@ -130,7 +132,7 @@ const char *identity_find_doubt(struct raft_probe_answer *answer);
 /* The same for the role of the server. "" = it does not lead: the client shows only the last
  * reason, and that of the leader matters. */
 const char *identity_find_wrong_role(bool may_follow);
-void identity_add_to_note(struct raft_json *note);
+void identity_add_to_note(struct raft_note_probed *note);
 
 /* -- stale.c ----------------------------------------------------------------------------------- */
 

@@ -6,35 +6,34 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "notes/program.h"
 #include "probe/states.h"
 #include "probes.h"
 
 static bool has_compared; /* a digest was equal to that of another node */
 
-/* The table has fewer notes than indexes, so the state may be of another index. */
+/* Returns zeros if no note has a state of this index. */
 static struct raft_probe_state read_first(raft_index applied)
 {
-    struct raft_json *note = adapter_read_note(RAFT_SHM_NOTE_APPLIED, applied);
-    struct raft_probe_state state = {.node = (raft_id)raft_json_integer(note, "node", 0),
-                                     .life = (uint64_t)raft_json_integer(note, "life", 0),
-                                     .applied = (raft_index)raft_json_integer(note, "index", 0),
-                                     .hash = (uint64_t)raft_json_integer(note, "digest", 0)};
-    raft_text_format(state.digest, sizeof state.digest, "%s", raft_json_string(note, "line", ""));
-    raft_json_free(&note);
+    struct raft_note_applied note;
+    if (!raft_note_applied_read(adapter.shm, (int64_t)applied, &note)) {
+        return (struct raft_probe_state){.node = 0};
+    }
+
+    struct raft_probe_state state = {
+        .node = note.node, .life = note.life, .applied = applied, .hash = (uint64_t)note.digest};
+    raft_text_format(state.digest, sizeof state.digest, "%s", note.line);
     return state;
 }
 
 static void write_first(const struct raft_probe_state *state)
 {
-    struct raft_json *note = raft_json_object();
-    raft_json_add_integer(note, "node", state->node);
-    raft_json_add_integer(note, "life", (int64_t)state->life);
-    raft_json_add_integer(note, "index", (int64_t)state->applied);
-    raft_json_add_integer(note, "digest", (int64_t)state->hash);
-    raft_json_add_string(note, "line", state->digest);
-
-    /* If this fails, the next response tries again. */
-    (void)adapter_write_note(RAFT_SHM_NOTE_APPLIED, state->applied, note);
+    struct raft_note_applied note = {.index = (int64_t)state->applied,
+                                     .digest = (int64_t)state->hash,
+                                     .node = state->node,
+                                     .life = state->life};
+    raft_text_format(note.line, sizeof note.line, "%s", state->digest);
+    raft_note_applied_write(adapter.shm, &note);
 }
 
 static void report_difference(const struct raft_probe_state *first,

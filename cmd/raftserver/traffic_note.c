@@ -10,104 +10,47 @@
 #include "adapter/adapter.h"
 #include "base/text.h"
 #include "live/live.h"
+#include "notes/verdict.h"
 #include "probes.h"
 #include "rules/causes.h"
+#include "traffic/note.h"
 
 #define BIT RAFT_PROGRAM_BIT
 
-/* The number of the note with the group that all nodes show. It follows those of the nodes. */
-enum { GROUP_NOTE = RAFT_NODES_MAX };
+enum { TEXT_BYTES = RAFT_TRAFFIC_NOTE_TEXT };
 
-enum { TEXT_BYTES = RAFT_TRAFFIC_TEXT_BYTES + 64 };
+static struct raft_traffic_note note;  /* The first text of each kind stays. */
+static struct raft_traffic_note other; /* of the node that was read last; too large for a stack */
+static uint64_t vote_layout;           /* of the message that is the hint for request_vote */
 
-/* What the user may have to name in program_fields. */
-struct traffic_hints {
-    uint32_t found;       /* mask of the fields and types that were understood */
-    uint32_t hinted;      /* mask of those that have a text */
-    bool has_term;        /* a request with a term was seen */
-    uint64_t vote_layout; /* of the message that is the hint for request_vote */
-    char texts[RAFT_PROGRAM_FIELD_COUNT][RAFT_TRAFFIC_TEXT_BYTES];
-};
-
-/* An empty text is left out of the note. The first one of each kind stays. */
-static struct {
-    struct raft_traffic_record record;
-    struct traffic_hints hints;
-    char format[TEXT_BYTES];
-    char unread[TEXT_BYTES];
-    char needs_proto[TEXT_BYTES];
-    char group[TEXT_BYTES];
-    char mixed[TEXT_BYTES];
-    char doubts[RAFT_LIVE_COUNT][TEXT_BYTES]; /* why a check is not made although it could be */
-} note;
-
-static const struct {
-    const char *key;
-    char *text;
-} texts[] = {{"format", note.format},
-             {"unread", note.unread},
-             {"needs_proto", note.needs_proto},
-             {"group", note.group},
-             {"mixed", note.mixed}};
-
-static void add_reasons(struct raft_json *json)
+/* A check that is doubted keeps that reason. */
+static void add_limits(void)
 {
-    struct raft_json *doubts = raft_json_add_object(json, "doubts");
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *reason = raft_traffic_explain_limit(check);
+        const char *limit = raft_traffic_explain_limit(check);
         if (check == RAFT_LIVE_STATE_MACHINE) {
-            reason = replicas_explain_limit(reason);
+            limit = replicas_explain_limit(limit);
         }
-        if (note.doubts[check][0] != 0) {
-            reason = note.doubts[check];
-            raft_json_add_bool(doubts, raft_live_name(check), true);
-        }
-
-        if (reason != NULL) {
-            raft_json_add_string(json, raft_live_name(check), reason);
+        if (!note.is_doubted[check]) {
+            raft_text_format(note.checked.unchecked[check], TEXT_BYTES, "%s",
+                             limit != NULL ? limit : "");
         }
     }
-}
-
-/* A field that was found has the hint null, which overrules the hints of other nodes. */
-static void add_hints(struct raft_json *json)
-{
-    struct raft_json *hints = raft_json_add_object(json, "hints");
-    raft_json_add_bool(json, "has_term", note.hints.has_term);
-    for (enum raft_program_field field = 0; field < RAFT_PROGRAM_FIELD_COUNT; field++) {
-        if ((note.hints.found & 1U << field) != 0) {
-            raft_json_add_null(hints, raft_program_field_name(field));
-        } else if ((note.hints.hinted & 1U << field) != 0) {
-            raft_json_add_string(hints, raft_program_field_name(field), note.hints.texts[field]);
-        }
-    }
-}
-
-static bool try_write_note(void)
-{
-    struct raft_json *json = raft_traffic_write_record(&note.record);
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        if (texts[i].text[0] != 0) {
-            raft_json_add_string(json, texts[i].key, texts[i].text);
-        }
-    }
-
-    if (probes.recipe.reads_traffic) {
-        add_reasons(json);
-        add_hints(json);
-    } else {
-        probes_add_unchecked(json);
-    }
-
-    raft_json_add_bool(json, "applied", replicas_has_compared());
-    return adapter_write_note(RAFT_SHM_NOTE_CHECKED, adapter.slot, json);
 }
 
 /* Leaves out the oldest claims if the note is too long. Without the note, two leaders of a term
  * make the check "not checked". */
 static void write_note(void)
 {
-    while (!try_write_note() && note.record.claims_count > 0) {
+    note.checked.has_compared = replicas_has_compared();
+    if (probes.recipe.reads_traffic) {
+        add_limits();
+    } else {
+        probes_add_unchecked(&note.checked);
+    }
+
+    while (!raft_traffic_note_write(adapter.shm, adapter.slot, &note) &&
+           note.record.claims_count > 0) {
         raft_traffic_drop_claim(&note.record, 0);
     }
 }
@@ -131,40 +74,29 @@ static bool note_once(char place[TEXT_BYTES], const char *text)
 
 static void note_doubt(enum raft_live_check check, const char *text)
 {
-    if (probes.recipe.reads_traffic && note_once(note.doubts[check], text)) {
+    if (probes.recipe.reads_traffic && !note.is_doubted[check]) {
+        note.is_doubted[check] = true;
+        raft_text_format(note.checked.unchecked[check], TEXT_BYTES, "%s", text);
+        write_note();
         adapter_tell(&adapter.common, 0, text);
-    }
-}
-
-static void read_former_note(const struct raft_json *json)
-{
-    raft_traffic_read_record(json, &note.record);
-    note.record.has_restarted = true;
-
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        raft_text_format(texts[i].text, TEXT_BYTES, "%s", raft_json_string(json, texts[i].key, ""));
-    }
-
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *name = raft_live_name(check);
-        if (raft_json_bool(raft_json_get(json, "doubts"), name, false)) {
-            raft_text_format(note.doubts[check], TEXT_BYTES, "%s",
-                             raft_json_string(json, name, ""));
-        }
     }
 }
 
 void traffic_note_open(void)
 {
-    struct raft_json *former = adapter_read_note(RAFT_SHM_NOTE_CHECKED, adapter.slot);
-    memset(&note, 0, sizeof note);
-
-    if (raft_json_integer(former, "node", 0) == adapter.common.id) {
-        read_former_note(former);
+    bool is_restarted = raft_traffic_note_read(adapter.shm, adapter.slot, &note) &&
+                        note.record.node == adapter.common.id;
+    if (!is_restarted) {
+        memset(&note, 0, sizeof note);
     }
-    raft_json_free(&former);
 
     note.record.node = adapter.common.id;
+    note.record.has_restarted = is_restarted;
+
+    /* The user may have changed program_fields meanwhile, so the hints begin anew. */
+    memset(&note.hints, 0, sizeof note.hints);
+    vote_layout = 0;
+
     write_note();
 }
 
@@ -195,7 +127,7 @@ static void set_found(uint32_t fields)
  * hint for appends is the next one of another kind. */
 static void hint_at_types(const struct raft_traffic_reading *reading)
 {
-    struct traffic_hints *hints = &note.hints;
+    struct raft_traffic_hints *hints = &note.hints;
     const struct raft_traffic_layout *layout = reading->layout;
     bool has_term = layout->places[RAFT_PROGRAM_TERM] >= 0;
     uint32_t wanted = (BIT(REQUEST_VOTE) | BIT(APPEND_ENTRIES)) & ~hints->found & ~hints->hinted;
@@ -204,9 +136,9 @@ static void hint_at_types(const struct raft_traffic_reading *reading)
     }
 
     if ((wanted & BIT(REQUEST_VOTE)) != 0) {
-        hints->vote_layout = layout->hash;
+        vote_layout = layout->hash;
         set_hints(BIT(REQUEST_VOTE), reading);
-    } else if (layout->hash != hints->vote_layout) {
+    } else if (layout->hash != vote_layout) {
         set_hints(wanted, reading);
     }
 }
@@ -220,7 +152,7 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
                                           BIT(APPEND_ENTRIES) | BIT(TERM) | BIT(LEADER_COMMIT),
                                       [RAFT_MESSAGE_APPEND_REPLY] = BIT(SUCCESS)};
 
-    struct traffic_hints *hints = &note.hints;
+    struct raft_traffic_hints *hints = &note.hints;
     enum raft_program_field type = reading->layout->type;
     uint32_t fields = needed[message->meaning.type];
     bool may_be_request = reading->value->part != RAFT_TRAFFIC_RETURN && reading->keys.count > 0 &&
@@ -280,20 +212,20 @@ void traffic_note_mixed(void)
 
 bool traffic_note_has_verdict(void *context)
 {
-    char text[RAFT_SHM_NOTE_BYTES];
+    struct raft_note_verdict verdict =
+        raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, RAFT_LIVE_ELECTION);
+    bool exists = verdict.text != NULL;
     (void)context;
-    return raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_ELECTION, text) > 0;
+    raft_note_verdict_finish(&verdict);
+    return exists;
 }
 
 bool traffic_note_shows_group(void *context, const char *group)
 {
     (void)context;
     if (note.group[0] == 0) {
-        char first[RAFT_SHM_NOTE_BYTES];
-        bool is_agreed =
-            raft_shm_note_write_once(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, group) &&
-            raft_shm_note_read(adapter.shm, RAFT_SHM_NOTE_CHECKED, GROUP_NOTE, first) > 0;
-        (void)note_once(note.group, is_agreed ? first : group);
+        raft_note_choose_group(adapter.shm, group, note.group, sizeof note.group);
+        write_note();
     }
 
     return strcmp(note.group, group) == 0;
@@ -305,9 +237,8 @@ static bool has_any_restarted(void)
 {
     bool has_restarted = false;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot);
-        has_restarted |= raft_json_bool(other, "restarted", false);
-        raft_json_free(&other);
+        has_restarted |=
+            raft_traffic_note_read(adapter.shm, slot, &other) && other.record.has_restarted;
     }
 
     return has_restarted;
@@ -344,15 +275,16 @@ static void share_record(void *context)
     write_note();
 }
 
-static bool read_record(void *context, uint32_t slot, struct raft_traffic_record *other)
+static bool read_record(void *context, uint32_t slot, struct raft_traffic_record *record)
 {
-    struct raft_json *json =
-        slot != adapter.slot ? adapter_read_note(RAFT_SHM_NOTE_CHECKED, slot) : NULL;
-    bool is_found = json != NULL;
     (void)context;
-    raft_traffic_read_record(json, other);
-    raft_json_free(&json);
-    return is_found;
+    if (slot == adapter.slot || !raft_traffic_note_read(adapter.shm, slot, &other)) {
+        raft_traffic_read_record(NULL, record);
+        return false;
+    }
+
+    *record = other.record;
+    return true;
 }
 
 struct raft_traffic_witness *traffic_note_create_witness(struct raft_traffic_state *state)

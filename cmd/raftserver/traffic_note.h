@@ -1,16 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a node tells the other nodes and the commands about its traffic. It is the node's note
- * CHECKED, which outlasts its process. Beside its record (traffic/claims.h) and the reason of each
- * check that is not made, it has:
- *
- *     format   of the messages of Raft, if one was understood
- *     unread   why some bytes were not read
- *     needs_proto  the same, if a .proto file would make them readable
- *     hints    for each field or type that was not found: a message that may have it
- *     has_term whether a request with a term was seen
- *     group    the only Raft group that is shown, if messages name one
- *     mixed    a sentence, if the messages have looked like those of several groups
+ * Keeps what this node tells the others and the commands about its traffic (traffic/note.h).
  */
 #ifndef RAFTSERVER_TRAFFIC_NOTE_H
 #define RAFTSERVER_TRAFFIC_NOTE_H

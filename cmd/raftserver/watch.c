@@ -19,7 +19,6 @@
 #include "probes.h"
 #include "raft/known.h"
 #include "shm/cause.h"
-#include "shm/notes.h"
 
 /* The latest period in which all answers showed this node as the leader of one term. */
 static struct {
@@ -163,29 +162,26 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
 
 /* Adds this node's period to `note`, and compares it with the notes of the other nodes. Reports two
  * leaders at most once. */
-void watch_leaders(struct raft_json *note)
+void watch_leaders(struct raft_note_probed *note)
 {
     static bool is_reported;
     const struct raft_spec *spec = &server.parts->spec;
 
-    raft_json_add_count(note, "led", led.term);
-    raft_json_add_count(note, "from_ms", led.from_ms);
-    raft_json_add_count(note, "until_ms", led.until_ms);
-    raft_json_add_count(note, "gap_ms", led.gap_ms);
+    note->led = led.term;
+    note->from_ms = led.from_ms;
+    note->until_ms = led.until_ms;
+    note->gap_ms = led.gap_ms;
 
     for (uint32_t i = 0; i < spec->nodes_count && led.term != 0 && !is_reported; i++) {
-        struct raft_json *other = adapter_read_note(RAFT_SHM_NOTE_PROBED, spec->nodes[i].slot);
-        uint64_t from_ms = (uint64_t)raft_json_integer(other, "from_ms", 0);
-        uint64_t until_ms = (uint64_t)raft_json_integer(other, "until_ms", 0);
-        uint64_t gap_ms = (uint64_t)raft_json_integer(other, "gap_ms", 0);
+        struct raft_note_probed other;
+        (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &other);
 
-        bool is_same_term = (raft_term)raft_json_integer(other, "led", 0) == led.term;
-        bool do_overlap = MAX(from_ms, led.from_ms) < MIN(until_ms, led.until_ms);
+        bool is_same_term = other.led == led.term;
+        bool do_overlap = MAX(other.from_ms, led.from_ms) < MIN(other.until_ms, led.until_ms);
         /* Has one of the nodes come back after the earlier period began? */
-        bool may_be_restored = MAX(gap_ms, led.gap_ms) > MIN(from_ms, led.from_ms);
+        bool may_be_restored = MAX(other.gap_ms, led.gap_ms) > MIN(other.from_ms, led.from_ms);
         is_reported =
             spec->nodes[i].slot != adapter.slot && is_same_term && do_overlap && !may_be_restored;
-        raft_json_free(&other);
 
         if (is_reported) {
             struct raft_shm_event event = {

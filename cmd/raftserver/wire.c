@@ -68,20 +68,16 @@ static const char *marker_path(void)
     return path;
 }
 
-struct raft_json *wire_list_unchecked(void)
+const char *wire_explain_unchecked(enum raft_live_check check)
 {
-    static const enum raft_live_check checks[] = {RAFT_LIVE_VOTES,        RAFT_LIVE_APPEND_ONLY,
-                                                  RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
-                                                  RAFT_LIVE_PROMISES,     RAFT_LIVE_SELF};
-    struct raft_json *note = raft_json_object();
+    const uint32_t need_rules = 1U << RAFT_LIVE_VOTES | 1U << RAFT_LIVE_APPEND_ONLY |
+                                1U << RAFT_LIVE_LOG_MATCHING | 1U << RAFT_LIVE_COMPLETENESS |
+                                1U << RAFT_LIVE_PROMISES | 1U << RAFT_LIVE_SELF;
     bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(marker_path(), F_OK) == 0);
 
-    for (size_t i = 0; has_ended && i < sizeof checks / sizeof checks[0]; i++) {
-        raft_json_add_string(note, raft_live_name(checks[i]),
-                             "etcd's messages are not checked any more in this cluster");
-    }
-
-    return note;
+    return has_ended && (need_rules >> check & 1) != 0
+               ? "etcd's messages are not checked any more in this cluster"
+               : NULL;
 }
 
 /* Copies the mask of unknown fields from the node's record, if messages gave its facts. */

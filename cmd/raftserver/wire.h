@@ -16,8 +16,8 @@ const struct raft_relay_decoder *wire_open(void);
 bool wire_is_used(void);
 /* Has etcd asked a peer for messages? They are lost until the node runs, so it must start. */
 bool wire_is_awaited(void);
-/* Returns a new object. If the rules have ended, it has a reason for each check that needs them. */
-struct raft_json *wire_list_unchecked(void);
+/* Returns why a check cannot be made because the rules have ended, or NULL. */
+const char *wire_explain_unchecked(enum raft_live_check check);
 
 /* For the table of the kind. Without `wire` in the recipe they have no effect. */
 void wire_create(const struct raft_node_options *options, const struct raft_node_ports *ports);

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "common/command.h"
 #include "common/test_warnings.h"
+#include "notes/program.h"
 #include "process/process.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -404,10 +405,7 @@ static bool have_clocks(const struct call *call, char *why, size_t why_bytes)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_CLOCK, node->slot);
-        bool is_off = raft_json_bool(note, "is_off", false);
-        raft_json_free(&note);
-        if (is_off) {
+        if (raft_note_clock_read(call->shm, node->slot).is_off) {
             snprintf(why, why_bytes,
                      "Time control is unavailable: tracing was forbidden when n%u started; to try "
                      "again, run "

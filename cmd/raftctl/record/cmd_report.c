@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "common/exit_watcher.h"
 #include "common/run.h"
+#include "notes/run.h"
 #include "record/record_sim.h"
 #include "record/report.h"
 #include "recording/table.h"
@@ -105,7 +106,6 @@ static void load_results(const struct raft_archive_source *source, struct raft_v
     struct raft_archive_end *end = raft_archive_read_end(source);
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         const struct raft_archive_check *stored = &end->checks[i];
-        char why[128];
         if (results[i].state != RAFT_LIVE_BROKEN || stored->result.state > RAFT_LIVE_OK) {
             results[i] = stored->result;
         }
@@ -114,10 +114,8 @@ static void load_results(const struct raft_archive_source *source, struct raft_v
             append(results[i].text, sizeof results[i].text, "the result was not stored");
         }
 
-        if (raft_json_parse(stored->verdict, strlen(stored->verdict), &checks->verdicts[i], why,
-                            sizeof why) != RAFT_OK) {
-            checks->verdicts[i] = NULL;
-        }
+        raft_note_verdict_finish(&checks->verdicts[i]);
+        checks->verdicts[i] = raft_note_verdict_parse(stored->verdict);
     }
 
     free(end);
@@ -139,12 +137,11 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     }
 
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
-        struct raft_json *json = status_json_check(i, &results[i], checks->verdicts[i]);
+        struct raft_json *json = status_json_check(i, &results[i], &checks->verdicts[i]);
         bool has_text = results[i].state == RAFT_LIVE_OK && results[i].text[0] != 0;
         raft_json_add_string(json, "meaning", has_text ? results[i].text : raft_live_meaning(i));
         raft_json_add_string(json, "demands", raft_live_meaning(i));
-        raft_json_add_integer(json, "zero_us",
-                              raft_json_integer(checks->verdicts[i], "zero_us", 0));
+        raft_json_add_count(json, "zero_us", checks->verdicts[i].zero_us);
         raft_json_add(list, NULL, json);
     }
     return list;
@@ -219,8 +216,7 @@ static int run_report(struct call *call)
 
     /* The note of the situations is that of the present run, and not of a previous one. */
     if (call->shm != NULL && !options_given(&call->options, "previous")) {
-        report.situations =
-            raft_view_note(call->shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_SITUATIONS_NOTE);
+        report.situations = raft_note_situations_read(call->shm);
     }
 
     int code = report_save(call, &report, call->view, call->paths.name, results, call->argv[0]);

@@ -14,6 +14,7 @@
 #include "raft/vote_refusal.h"
 #include "rules/causes.h"
 #include "shm/event_text.h"
+#include "shm/notes.h"
 #include "shm/timers.h"
 #include "timeline/reasons.h"
 #include "view/fields.h"
@@ -342,40 +343,37 @@ static uint32_t count_causes(const char *causes)
     return count;
 }
 
-static void add_failure_details(struct raft_json *json, const struct raft_json *verdict,
+static void add_failure_details(struct raft_json *json, const struct raft_note_verdict *verdict,
                                 enum raft_live_check check)
 {
-    const struct raft_json *lines = raft_json_get(verdict, "messages");
-    int64_t time = raft_json_integer(verdict, "cluster_time_ms", -1);
-
-    raft_json_add_string(json, "text",
-                         raft_json_string(verdict, "text", raft_json_string(json, "text", NULL)));
-    raft_json_add_string(json, "rule", raft_json_string(verdict, "rule", raft_live_meaning(check)));
-    raft_json_add_string(json, "node", raft_json_string(verdict, "node", NULL));
-    raft_json_add_known(json, "cluster_time_ms", time >= 0, time);
-
-    struct raft_json *messages = raft_json_add_array(json, "messages");
-    for (size_t i = 0; i < raft_json_count(lines); i++) {
-        raft_json_add_string(messages, NULL, raft_json_string_at(lines, i));
+    bool has_verdict = verdict->text != NULL;
+    if (has_verdict) {
+        raft_json_add_string(json, "text", verdict->text);
     }
 
+    raft_json_add_string(json, "rule",
+                         verdict->rule != NULL ? verdict->rule : raft_live_meaning(check));
+    raft_json_add_id(json, "node", 'n', verdict->node);
+    raft_json_add_known(json, "cluster_time_ms", has_verdict && verdict->time_ms >= 0,
+                        verdict->time_ms);
+    raft_note_add_messages(json, verdict->messages);
+
     /* Lost data can break each rule. Only a change while a node is down is noticed as an edit. */
-    const char *causes = raft_json_string(verdict, "causes", NULL);
+    const char *causes = verdict->causes;
     char all[RAFT_SHM_NOTE_BYTES] = "";
     append(all, sizeof all, "%s\ndata files were deleted or changed while a node was running",
            causes != NULL ? causes : "");
     bool has_room = causes != NULL && count_causes(causes) < RAFT_RULES_CAUSES_MAX;
-    bool is_proved = raft_json_bool(verdict, "cause_is_proved", false);
-    raft_json_add_string(json, "causes", has_room && !is_proved ? all : causes);
+    raft_json_add_string(json, "causes", has_room && !verdict->is_cause_proved ? all : causes);
 
-    if (is_proved) {
+    if (verdict->is_cause_proved) {
         raft_json_add_bool(json, "cause_is_proved", true);
     }
 }
 
 struct raft_json *status_json_check(enum raft_live_check check,
                                     const struct raft_live_result *result,
-                                    const struct raft_json *verdict)
+                                    const struct raft_note_verdict *verdict)
 {
     static const char *const states[] = {[RAFT_LIVE_UNCHECKED] = "not_checked",
                                          [RAFT_LIVE_OK] = "held",
@@ -401,7 +399,7 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         raft_live_result(checks->live, i, &result);
-        raft_json_add(list, NULL, status_json_check(i, &result, checks->verdicts[i]));
+        raft_json_add(list, NULL, status_json_check(i, &result, &checks->verdicts[i]));
     }
     return list;
 }

@@ -30,7 +30,7 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks);
 /* One item of that list. The verdict may be NULL. */
 struct raft_json *status_json_check(enum raft_live_check check,
                                     const struct raft_live_result *result,
-                                    const struct raft_json *verdict);
+                                    const struct raft_note_verdict *verdict);
 
 /* Adds the qualities of a bad link that are not 0: shares in percent, times in milliseconds. */
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape);

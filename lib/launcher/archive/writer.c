@@ -179,8 +179,8 @@ static void add_end(struct raft_archive_writer *writer)
 
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         raft_live_result(checks.live, i, &results[i].result);
-        if (checks.verdicts[i] != NULL) {
-            char *verdict = raft_json_text(checks.verdicts[i]);
+        if (checks.verdicts[i].text != NULL) {
+            char *verdict = raft_note_verdict_text(&checks.verdicts[i]);
             raft_text_format(results[i].verdict, sizeof results[i].verdict, "%s", verdict);
             free(verdict);
         }

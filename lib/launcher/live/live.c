@@ -290,15 +290,6 @@ bool raft_live_is_about(const struct raft_live_result *result, raft_index index,
     return has_place && index == result->index && has_term;
 }
 
-const char *raft_live_proof(const struct raft_live_result *result, const char *note)
-{
-    /* A note is "INDEX TERM MESSAGE". With the index 0 it shows a leader of that term. */
-    char *rest;
-    raft_index index = strtoull(note, &rest, 10);
-    raft_term term = strtoull(rest, &rest, 10);
-    return raft_live_is_about(result, index, term) && *rest == ' ' ? rest + 1 : NULL;
-}
-
 /* A user's program may show an entry of term 0 only because it has left a field at 0. */
 static bool may_be_placeholder(const struct raft_live *live, raft_term term)
 {

@@ -59,11 +59,6 @@ struct raft_live_result {
  * term. */
 bool raft_live_is_about(const struct raft_live_result *result, raft_index index, raft_term term);
 
-/* An adapter (the process that runs a user's program) notes the message that first carried an
- * entry, as "INDEX TERM MESSAGE". Returns the message if the result is about that entry, else
- * NULL. */
-const char *raft_live_proof(const struct raft_live_result *result, const char *note);
-
 /* The state of one node, as it published it. */
 struct raft_live_node {
     raft_id id;

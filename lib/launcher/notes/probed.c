@@ -11,8 +11,8 @@
 static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, read_ms, "read_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, is_set_up, "set_up")},
-    {RAFT_NOTE_KEY(raft_note_probed, other_leader, "other_leader"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, cause, "cause")},
+    {RAFT_NOTE_KEY(raft_note_probed, other_leader, "other_leader")},
     {RAFT_NOTE_KEY(raft_note_probed, trouble, "trouble")},
     {RAFT_NOTE_KEY(raft_note_probed, answers_as, "answers_as")},
     {RAFT_NOTE_KEY(raft_note_probed, is_asked, "is_asked")},

@@ -21,6 +21,7 @@ static const struct raft_note_key applied_keys[] = {
     {RAFT_NOTE_KEY(raft_note_applied, node, "node")},
     {RAFT_NOTE_KEY(raft_note_applied, is_uncompared, "uncompared")},
     {RAFT_NOTE_KEY(raft_note_applied, line, "line")},
+    {RAFT_NOTE_KEY(raft_note_applied, life, "life"), .is_optional = true},
     {.name = NULL}};
 
 static const struct raft_note_key coverage_keys[] = {

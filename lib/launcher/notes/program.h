@@ -26,13 +26,15 @@ raft_term raft_note_campaign_read(const struct raft_shm *shm, uint32_t slot);
 void raft_note_progress_write(const struct raft_shm *shm, uint32_t slot, int64_t index);
 int64_t raft_note_progress_read(const struct raft_shm *shm, uint32_t slot);
 
-/* The first command that any stdio node has applied at an index. */
+/* The first command that any stdio node has applied at an index, or the first state that a
+ * socket server has shown there. */
 struct raft_note_applied {
     int64_t index;
     int64_t digest;
     raft_id node;
+    uint64_t life; /* tells the processes of a server apart */
     bool is_uncompared;
-    char line[320]; /* the message that reports it */
+    char line[320]; /* the message that reports it, or the server's digest */
 };
 void raft_note_applied_write(const struct raft_shm *shm, const struct raft_note_applied *note);
 /* Returns false if there is none. Indexes share their places, so a later one may have replaced it.

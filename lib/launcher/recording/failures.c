@@ -29,16 +29,16 @@ struct verdict {
 static struct verdict decode_verdict(const struct raft_recording_table *table,
                                      enum raft_live_check check)
 {
-    const struct raft_json *json = table->checks->verdicts[check];
-    uint64_t found_ms = (uint64_t)raft_json_integer(json, "cluster_time_ms", 0);
+    const struct raft_note_verdict *note = &table->checks->verdicts[check];
+    uint64_t found_ms = note->time_ms >= 0 ? (uint64_t)note->time_ms : 0;
 
     return (struct verdict){
         .check = check,
-        .text = raft_json_string(json, "text", ""),
-        .rule = raft_json_string(json, "rule", raft_live_meaning(check)),
+        .text = note->text,
+        .rule = note->rule != NULL ? note->rule : raft_live_meaning(check),
         .found_ms = found_ms,
-        .wrong_answer_ns = (uint64_t)raft_json_integer(json, "end_us", 0) * 1000,
-        .names_node = raft_json_string(json, "node", NULL) != NULL,
+        .wrong_answer_ns = note->end_us * 1000,
+        .names_node = note->node != 0,
         .is_left_out = found_ms < table->resumed / 1000,
     };
 }
@@ -104,7 +104,7 @@ void raft_recording_failures(struct raft_recording_table *table, struct raft_rec
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (table->checks->verdicts[check] == NULL || table->has_step[check]) {
+        if (table->checks->verdicts[check].text == NULL || table->has_step[check]) {
             continue;
         }
 

@@ -5,20 +5,16 @@
  * - its "marks": its newest votes, log entries and applied entries (shm/marks.h);
  * - the events of the cluster;
  * - "notes": texts that any process can leave for the others, found by a kind and a number.
- *
- * A "verdict" is the first failure of a check. It is stored as a note, so that all readers agree.
- * The note's number is the check, and its kind is PROVED if an adapter has found the failure, or
- * FOUND if a command has. An adapter is the process that runs a user's own program as a node.
  */
 #include "view/checks.h"
 
-#include <stdlib.h>
-
 #include "base/text.h"
-#include "shm/app_notes.h"
+#include "notes/checked.h"
+#include "notes/run.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/marks.h"
+#include "shm/node_notes.h"
 #include "view/traffic.h"
 
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
@@ -32,7 +28,7 @@ void raft_view_checks_finish(struct raft_view_checks *checks)
 {
     raft_live_destroy(&checks->live);
     for (uint32_t i = 0; i < RAFT_LIVE_COUNT; i++) {
-        raft_json_free(&checks->verdicts[i]);
+        raft_note_verdict_finish(&checks->verdicts[i]);
     }
 }
 
@@ -53,21 +49,22 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
                          const struct raft_live_result *result)
 {
     enum { SHOWN_MAX = 6 }; /* The verdict must fit into a note. */
-    for (uint32_t i = 0; i < RAFT_SHM_NOTE_SMALL_SLOTS && result->state == RAFT_LIVE_BROKEN; i++) {
-        char text[RAFT_SHM_NOTE_BYTES];
-        bool is_read = raft_shm_note_read(shm, RAFT_SHM_NOTE_ENTRY, i, text) > 0;
-        const char *line = is_read ? raft_live_proof(result, text) : NULL;
-        if (line != NULL && raft_json_count(messages) < SHOWN_MAX) {
-            raft_json_add_string(messages, NULL, line);
+    struct raft_note_evidence evidence;
+    uint32_t cursor = 0;
+    while (result->state == RAFT_LIVE_BROKEN && raft_note_evidence_next(shm, &cursor, &evidence)) {
+        if (raft_live_is_about(result, evidence.index, evidence.term) &&
+            raft_json_count(messages) < SHOWN_MAX) {
+            raft_json_add_string(messages, NULL, evidence.line);
         }
     }
 }
 
-/* Returns the check's stored verdict, PROVED before FOUND, or NULL. */
-static struct raft_json *load_verdict(const struct raft_shm *shm, enum raft_live_check check)
+/* Returns the check's stored verdict, if it has one. That of an adapter has the better proof. */
+static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum raft_live_check check)
 {
-    struct raft_json *verdict = raft_view_note(shm, RAFT_SHM_NOTE_PROVED, check);
-    return verdict != NULL ? verdict : raft_view_note(shm, RAFT_SHM_NOTE_FOUND, check);
+    struct raft_note_verdict verdict = raft_note_verdict_read(shm, RAFT_NOTE_BY_ADAPTER, check);
+    return verdict.text != NULL ? verdict
+                                : raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
 }
 
 /* Returns the mask of the checks whose verdict is older than the first edit of a node. */
@@ -75,11 +72,11 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
 {
     uint32_t failed = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        struct raft_json *verdict = load_verdict(shm, check);
-        if (verdict != NULL && !raft_json_bool(verdict, "edited", false)) {
+        struct raft_note_verdict verdict = load_verdict(shm, check);
+        if (verdict.text != NULL && !verdict.is_after_edit) {
             failed |= 1U << check;
         }
-        raft_json_free(&verdict);
+        raft_note_verdict_finish(&verdict);
     }
     return failed;
 }
@@ -90,33 +87,29 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule)
 {
-    struct raft_json *verdict = load_verdict(shm, check);
-    if (verdict == NULL && text != NULL && checks->verdicts[check] == NULL) {
+    struct raft_note_verdict *known = &checks->verdicts[check];
+    struct raft_note_verdict verdict = load_verdict(shm, check);
+    if (verdict.text == NULL && text != NULL && known->text == NULL) {
+        const struct raft_view_rule details = rule != NULL ? *rule : (struct raft_view_rule){0};
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
 
-        verdict = raft_json_object();
-        raft_json_add_string(verdict, "text", text);
-        raft_json_add_bool(verdict, "edited", raft_shm_is_edited(shm));
-        raft_json_add_count(verdict, "cluster_time_ms", raft_shm_now(shm) / 1000);
-        raft_json_add_string(verdict, "rule", rule != NULL ? rule->words : NULL);
-        raft_json_add_string(verdict, "causes", rule != NULL ? rule->causes : NULL);
-        raft_json_add_count(verdict, "zero_us", rule != NULL ? rule->zero_us : 0);
-        raft_json_add_count(verdict, "end_us", rule != NULL ? rule->end_us : 0);
-        add_messages(raft_json_add_array(verdict, "messages"), shm, &result);
-
-        char *note = raft_json_text(verdict);
-        (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, check, note); /* best effort */
-        free(note);
+        verdict = raft_note_verdict_make(text, details.words, details.causes);
+        verdict.is_after_edit = raft_shm_is_edited(shm);
+        verdict.time_ms = (int64_t)(raft_shm_now(shm) / 1000);
+        verdict.zero_us = details.zero_us;
+        verdict.end_us = details.end_us;
+        add_messages(verdict.messages, shm, &result);
+        raft_note_verdict_write(shm, RAFT_NOTE_BY_COMMAND, check, &verdict);
     }
 
-    if (verdict != NULL) {
-        raft_json_free(&checks->verdicts[check]);
-        checks->verdicts[check] = verdict;
+    if (verdict.text != NULL) {
+        raft_note_verdict_finish(known);
+        *known = verdict;
     }
 
-    if (checks->verdicts[check] != NULL) {
-        raft_live_found(checks->live, check, raft_json_string(checks->verdicts[check], "text", ""));
+    if (known->text != NULL) {
+        raft_live_found(checks->live, check, known->text);
     }
 }
 
@@ -132,9 +125,8 @@ static const char *find_causes(const struct raft_shm *shm, enum raft_live_check 
         return NULL;
     }
 
-    char text[RAFT_SHM_NOTE_BYTES];
     return raft_live_app_causes(
-        raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, RAFT_SHM_CONTRADICTED_STATE, text) > 0);
+        raft_shm_contradiction_read(shm, RAFT_SHM_CONTRADICTED_STATE).text[0] != 0);
 }
 
 static bool reads_probes(const struct raft_shm *shm)
@@ -153,19 +145,17 @@ static void limit_states(struct raft_live *live, const struct raft_shm *shm, uin
         return;
     }
 
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_COVERAGE, slot);
     if (node.digest == 0) {
         raft_live_limit_states(
             live, "the applied entries match; states without a digest are not compared");
-    } else if (!raft_json_bool(note, RAFT_SHM_HAS_DIGEST, true)) {
+    } else if (raft_shm_digest_read(shm, slot) == RAFT_SHM_DIGEST_ABSENT) {
         raft_live_limit_states(
             live, "the results of apply match; add a digest callback to compare the states");
     }
-    raft_json_free(&note);
 }
 
 /* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
- * and, under the name of a check, why it cannot be made. Then loads or stores each verdict. */
+ * and why a check cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     if (raft_shm_kind(shm) == RAFT_KIND_EMBEDDED) {
@@ -179,26 +169,32 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
                                "nodes at the same applied index have the same digest");
     }
 
-    struct raft_json *notes[RAFT_NODES_MAX];
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        notes[slot] = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, slot);
-        if (notes[slot] != NULL) {
-            raft_live_program(checks->live, raft_json_bool(notes[slot], "applied", false));
+    /* Each check gets the reason of the first node that has one. */
+    struct raft_note_checked note;
+    bool runs_own_raft = false;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        raft_live_set_unchecked(checks->live, check, NULL);
+    }
+    for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
+        if (!raft_note_checked_read(shm, slot, &note, NULL)) {
+            continue;
+        }
+
+        runs_own_raft |= slot == 0;
+        raft_live_program(checks->live, note.has_compared);
+        for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+            if (note.unchecked[check][0] != 0) {
+                raft_live_set_unchecked(checks->live, check, note.unchecked[check]);
+            }
         }
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
-        const char *why = NULL;
-        for (uint32_t slot = 0; slot < RAFT_NODES_MAX && why == NULL; slot++) {
-            why = raft_json_string(notes[slot], raft_live_name(check), NULL);
-        }
-
-        raft_live_set_unchecked(checks->live, check, why);
         raft_live_result(checks->live, check, &result);
 
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
-        struct raft_view_rule rule = {.causes = find_causes(shm, check, notes[0] != NULL)};
+        struct raft_view_rule rule = {.causes = find_causes(shm, check, runs_own_raft)};
         char causes[512];
         if (failure != NULL && check == RAFT_LIVE_ELECTION && reads_probes(shm)) {
             raft_text_format(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; %s",
@@ -207,37 +203,26 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         }
         raft_view_checks_accuse(checks, shm, check, failure, &rule);
     }
-
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        raft_json_free(&notes[slot]);
-    }
 }
 
 void raft_view_checks_keep(const struct raft_view_checks *checks, const struct raft_shm *shm)
 {
-    struct raft_json *passed = raft_json_object();
+    struct raft_note_passed passed;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
-        raft_json_add_count(passed, raft_live_name(check),
-                            result.state == RAFT_LIVE_OK ? result.judged : 0);
+        passed.counts[check] = result.state == RAFT_LIVE_OK ? result.judged : 0;
     }
-
-    char *note = raft_json_text(passed);
-    (void)raft_shm_note_write(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_PASSED_NOTE, note);
-    free(note);
-    raft_json_free(&passed);
+    raft_note_passed_write(shm, &passed);
 }
 
 /* Tells the checks how many comparisons each has passed in an earlier command. */
 static void load_passed_counts(struct raft_live *live, const struct raft_shm *shm)
 {
-    struct raft_json *passed = raft_view_note(shm, RAFT_SHM_NOTE_FOUND, RAFT_VIEW_PASSED_NOTE);
+    const struct raft_note_passed passed = raft_note_passed_read(shm);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        raft_live_chaos_passed(live, check,
-                               (uint64_t)raft_json_integer(passed, raft_live_name(check), 0));
+        raft_live_chaos_passed(live, check, passed.counts[check]);
     }
-    raft_json_free(&passed);
 }
 
 static bool reads_traffic(const struct raft_shm *shm)
@@ -302,17 +287,17 @@ static void check_events(struct raft_view_checks *checks, const struct raft_shm 
  * edit. */
 static uint32_t check_contradictions(struct raft_live *live, const struct raft_shm *shm)
 {
-    char text[RAFT_SHM_NOTE_BYTES];
+    static const enum raft_live_check checks[] = {
+        [RAFT_SHM_CONTRADICTED_COMMIT] = RAFT_LIVE_COMPLETENESS,
+        [RAFT_SHM_CONTRADICTED_TERM] = RAFT_LIVE_ELECTION,
+        [RAFT_SHM_CONTRADICTED_STATE] = RAFT_LIVE_STATE_MACHINE};
     uint32_t failed = 0;
 
-    static const enum raft_live_check checks_by_note[] = {
-        RAFT_LIVE_COMPLETENESS,
-        RAFT_LIVE_ELECTION, [RAFT_SHM_CONTRADICTED_STATE] = RAFT_LIVE_STATE_MACHINE};
-    for (uint32_t i = 0; i < sizeof checks_by_note / sizeof checks_by_note[0]; i++) {
-        enum raft_live_check check = checks_by_note[i];
-        if (raft_shm_note_read(shm, RAFT_SHM_NOTE_CONTRADICTED, i, text) > 0) {
-            raft_live_found(live, check, text);
-            failed |= 1U << check;
+    for (enum raft_shm_contradiction what = 0; what < RAFT_SHM_CONTRADICTIONS; what++) {
+        const struct raft_shm_sentence note = raft_shm_contradiction_read(shm, what);
+        if (note.text[0] != 0) {
+            raft_live_found(live, checks[what], note.text);
+            failed |= 1U << checks[what];
         }
     }
     return failed;

@@ -3,31 +3,23 @@
  * Feeds the checks of a running cluster (live/live.h) from its status table. No node or supervisor
  * has to answer, and none is delayed.
  *
- * The first failure of each check is kept as a note (shm/notes.h). So all readers give the same
+ * The first failure of each check is kept as a note (notes/verdict.h). So all readers give the same
  * verdict, until the cluster is stopped.
  */
 #ifndef RAFT_VIEW_CHECKS_H
 #define RAFT_VIEW_CHECKS_H
 
 #include "live/live.h"
+#include "notes/verdict.h"
 #include "shm/notes.h"
 #include "view/view.h"
 #include "json/json.h"
 
-/* Numbers of the notes FOUND that follow those of the verdicts. */
-enum {
-    RAFT_VIEW_PASSED_NOTE = RAFT_LIVE_COUNT, /* see raft_view_checks_keep() */
-    RAFT_VIEW_SITUATIONS_NOTE,               /* the planned situations of the last `chaos` */
-    RAFT_VIEW_OWNER_NOTE                     /* see supervisor/owner.h */
-};
-
 struct raft_view_checks {
     struct raft_live *live;
-    struct raft_shm_cursor cursor; /* of the next event */
-    bool is_reading;               /* there was a first read */
-    /* Of failed checks, else NULL: text, rule, node, cluster_time_ms, messages, causes,
-     * zero_us, end_us, edited. */
-    struct raft_json *verdicts[RAFT_LIVE_COUNT];
+    struct raft_shm_cursor cursor;                      /* of the next event */
+    bool is_reading;                                    /* there was a first read */
+    struct raft_note_verdict verdicts[RAFT_LIVE_COUNT]; /* of the checks that have failed */
 };
 
 /* Begins with the oldest events that the table still has. */

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -38,7 +37,7 @@ const struct raft_shm_note_place raft_shm_note_places[RAFT_SHM_NOTE_KINDS] = {
     [RAFT_SHM_NOTE_OWNER] = {AT(1, 11), LARGE, 1, ALL},
     [RAFT_SHM_NOTE_CHECKED] = {AT(2, 0), LARGE, NODES, STDIO | SERVERS},
     [RAFT_SHM_NOTE_GROUP] = {AT(2, 63), LARGE, 1, SERVERS},
-    [RAFT_SHM_NOTE_APPLIED] = {AT(3, 0), SMALL, MANY, STDIO},
+    [RAFT_SHM_NOTE_APPLIED] = {AT(3, 0), SMALL, MANY, STDIO | SERVERS},
     [RAFT_SHM_NOTE_PROBED] = {AT(7, 0), LARGE, NODES, SERVERS},
     [RAFT_SHM_NOTE_ENTRY] = {AT(8, 0), SMALL, MANY, STDIO},
     [RAFT_SHM_NOTE_LEADERSHIP] = {AT(8, 0), SMALL, MANY, SERVERS},
@@ -65,7 +64,7 @@ off_t raft_shm_note_offset(enum raft_shm_note_kind kind, uint64_t number)
 {
     const struct raft_shm_note_place *place = &raft_shm_note_places[kind];
     return (off_t)(sizeof(struct raft_shm_table) + place->offset +
-                   number % MAX(place->count, 64) * place->bytes);
+                   number % place->count * place->bytes);
 }
 
 /* shm->fd may be read-only, so the same file is opened again. */
@@ -74,6 +73,15 @@ static int open_for_writing(const struct raft_shm *shm)
     char path[32];
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", shm->fd);
     return shm->fd >= 0 ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+}
+
+/* The bytes of a note may hold something else for another kind of node. Before the supervisor has
+ * described the cluster, that kind is not known. */
+static bool may_write(const struct raft_shm *shm, enum raft_shm_note_kind kind)
+{
+    struct raft_shm_cluster cluster;
+    return !raft_shm_cluster_read(shm, &cluster) ||
+           (raft_shm_note_places[kind].writers >> raft_kind_of(cluster.lacks) & 1) != 0;
 }
 
 bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
@@ -85,7 +93,7 @@ bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kin
         sizeof sum + 1 + (size_t)snprintf(note + sizeof sum, sizeof note - sizeof sum, "%s", text);
     memcpy(note, &sum, sizeof sum);
 
-    int fd = bytes <= find_size(kind) ? open_for_writing(shm) : -1;
+    int fd = bytes <= find_size(kind) && may_write(shm, kind) ? open_for_writing(shm) : -1;
     bool is_written =
         fd >= 0 && pwrite(fd, note, bytes, raft_shm_note_offset(kind, number)) == (ssize_t)bytes;
     return fd >= 0 && close(fd) == 0 && is_written;

@@ -48,9 +48,7 @@ enum raft_shm_note_kind {
 
 enum {
     RAFT_SHM_NOTE_BYTES = 16384, /* of the largest notes */
-    RAFT_SHM_NOTE_SMALL_BYTES = 1024,
-    RAFT_SHM_NOTE_SMALL_SLOTS = 4096,
-    RAFT_SHM_NOTE_CHECKS = 9 /* the checks that have room for a verdict */
+    RAFT_SHM_NOTE_CHECKS = 9     /* the checks that have room for a verdict */
 };
 
 /* Two kinds may share bytes if no kind of node has both. */

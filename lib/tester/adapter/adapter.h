@@ -18,9 +18,10 @@
 #include "live/coverage.h"
 #include "live/live.h"
 #include "node/kind.h"
+#include "notes/verdict.h"
 #include "rules/facts.h"
 
-enum { RAFT_ADAPTER_INIT_ID = 1, RAFT_ADAPTER_PARSED = 256, RAFT_ADAPTER_NOTE_BYTES = 800 };
+enum { RAFT_ADAPTER_INIT_ID = 1, RAFT_ADAPTER_PARSED = 256 };
 
 /* What a program does wrong without breaking a rule of Raft. */
 enum raft_adapter_notice {
@@ -49,9 +50,10 @@ struct raft_adapter_host {
     void (*campaigns)(struct raft_adapter *adapter, raft_term term);
     /* The program has sent its first append of the term `led`, with this msg_id. */
     void (*leads)(struct raft_adapter *adapter, int64_t id);
-    /* Gets the first append in which the program sends an entry, as a note for raft_live_proof().
-     * The hash is of the entry's index, term and command. */
-    void (*entry)(struct raft_adapter *adapter, uint64_t hash, const char *note);
+    /* Gets the first append in which the program sends an entry. The hash is of the
+     * entry's index, term and command. */
+    void (*entry)(struct raft_adapter *adapter, uint64_t hash,
+                  const struct raft_note_evidence *evidence);
     /* Gets a message that the program has addressed to raftctl. */
     void (*applied)(struct raft_adapter *adapter, const struct raft_program_message *message);
     /* The program has been in this situation once more. */
@@ -156,9 +158,9 @@ const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule);
 
 /* Describes a verdict about a node: text, rule, node, causes and the messages that prove it.
  * `other` is a further message, of another process; NULL = none. */
-struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
-                                        const struct raft_program_verdict *verdict, raft_id node,
-                                        const char *text, const char *other);
+struct raft_note_verdict raft_adapter_describe(const struct raft_adapter *adapter,
+                                               const struct raft_program_verdict *verdict,
+                                               raft_id node, const char *text, const char *other);
 /* Adds the last requests of this node to a peer, with their answers, to an array. */
 void raft_adapter_add_exchange(const struct raft_adapter *adapter, raft_id peer,
                                struct raft_json *messages);

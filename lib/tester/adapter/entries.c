@@ -4,7 +4,6 @@
  * its first message. A verdict about two different logs can then show where an entry came from.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "adapter/internal.h"
@@ -31,20 +30,21 @@ static uint64_t hash_entry(const struct raft_entry *entry)
     return raft_hash_words(hash, entry->data, entry->bytes);
 }
 
-/* Writes "INDEX TERM MESSAGE", with the newest message. */
-static void write_note(const struct raft_adapter *adapter, const struct raft_entry *entry,
-                       char *note, size_t bytes)
+/* Quotes the newest message. */
+static struct raft_note_evidence quote_entry(const struct raft_adapter *adapter,
+                                             const struct raft_entry *entry)
 {
-    int used = snprintf(note, bytes, "%" PRIu64 " %" PRIu64 " ", entry->index, entry->term);
-    char *message = note + used;
-    raft_adapter_newest(adapter, message, bytes - (size_t)used);
+    struct raft_note_evidence evidence = {.index = entry->index, .term = entry->term};
+    raft_adapter_newest(adapter, evidence.line, sizeof evidence.line);
 
     /* A long message is kept without its middle, where this entry may have been. */
-    if (strlen(message) > RAFT_ADAPTER_WHOLE_BYTES) {
+    if (strlen(evidence.line) > RAFT_ADAPTER_WHOLE_BYTES) {
         char command[COMMAND_BYTES];
         raft_text_escape((struct raft_span){entry->data, entry->bytes}, command, sizeof command);
-        raft_text_append(note, bytes, " (entry %" PRIu64 ": %s)", entry->index, command);
+        raft_text_append(evidence.line, sizeof evidence.line, " (entry %" PRIu64 ": %s)",
+                         entry->index, command);
     }
+    return evidence;
 }
 
 void raft_adapter_tell_entries(struct raft_adapter *adapter,
@@ -63,9 +63,8 @@ void raft_adapter_tell_entries(struct raft_adapter *adapter,
             continue;
         }
 
-        char note[RAFT_ADAPTER_NOTE_BYTES];
-        write_note(adapter, entry, note, sizeof note);
+        const struct raft_note_evidence evidence = quote_entry(adapter, entry);
         *told = hash;
-        adapter->host->entry(adapter, hash, note);
+        adapter->host->entry(adapter, hash, &evidence);
     }
 }

@@ -440,25 +440,23 @@ static uint32_t add_messages(const struct raft_adapter *adapter, struct raft_jso
     return clues;
 }
 
-struct raft_json *raft_adapter_describe(const struct raft_adapter *adapter,
-                                        const struct raft_program_verdict *verdict, raft_id node,
-                                        const char *text, const char *other)
+struct raft_note_verdict raft_adapter_describe(const struct raft_adapter *adapter,
+                                               const struct raft_program_verdict *verdict,
+                                               raft_id node, const char *text, const char *other)
 {
-    struct raft_json *note = raft_json_object();
-    raft_json_add_string(note, "text", text);
-    raft_json_add_string(note, "rule", raft_adapter_rule(verdict->rule)->rule);
-    raft_json_add_id(note, "node", 'n', node);
-    raft_json_add_count(note, "cluster_time_ms", adapter->now / 1000);
+    struct raft_note_verdict note =
+        raft_note_verdict_make(text, raft_adapter_rule(verdict->rule)->rule, NULL);
+    note.node = node;
+    note.time_ms = (int64_t)(adapter->now / 1000);
 
-    struct raft_json *messages = raft_json_add_array(note, "messages");
     if (other != NULL) {
-        raft_json_add_string(messages, NULL, other);
+        raft_json_add_string(note.messages, NULL, other);
     }
-    uint32_t clues = add_messages(adapter, messages, verdict);
+    uint32_t clues = add_messages(adapter, note.messages, verdict);
 
     char causes[512] = "";
     raft_rules_causes(verdict->rule, clues, causes, sizeof causes);
-    raft_json_add_string(note, "causes", causes);
+    note.causes = raft_strdup(causes);
 
     return note;
 }

@@ -272,7 +272,10 @@ static void stop_with_verdict(struct raft_adapter *adapter,
 {
     struct raft_guest *guest = guest_of(adapter);
     if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
-        guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
+        struct raft_note_verdict note = raft_adapter_describe(adapter, verdict, id, text, other);
+        guest->report.verdict = raft_note_verdict_json(&note);
+        raft_note_verdict_finish(&note);
+
         raft_guest_note_rule(&guest->list[id - 1], verdict->rule);
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
                         raft_live_name(raft_adapter_rule(verdict->rule)->check), text);
@@ -322,12 +325,12 @@ static void count_situation(struct raft_adapter *adapter, enum raft_situation si
 }
 
 /* Keeps the text of an append with a new entry, so that add_proof() can quote it. */
-static void remember_append(struct raft_adapter *adapter, uint64_t hash, const char *note)
+static void remember_append(struct raft_adapter *adapter, uint64_t hash,
+                            const struct raft_note_evidence *evidence)
 {
     struct raft_guest *guest = guest_of(adapter);
-    char *place = guest->entries[guest->entry_count++ % RAFT_GUEST_ENTRIES];
     (void)hash;
-    (void)snprintf(place, sizeof guest->entries[0], "%s", note);
+    guest->entries[guest->entry_count++ % RAFT_GUEST_ENTRIES] = *evidence;
 }
 
 /* Compares what a program says it has applied with the first such report for the same index. */
@@ -430,9 +433,9 @@ static void add_proof(const struct raft_guest *guest, const struct raft_live_res
     struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
     uint64_t count = guest->entry_count;
     for (uint64_t i = count > RAFT_GUEST_ENTRIES ? count - RAFT_GUEST_ENTRIES : 0; i < count; i++) {
-        const char *line = raft_live_proof(result, guest->entries[i % RAFT_GUEST_ENTRIES]);
-        if (line != NULL) {
-            raft_json_add_string(messages, NULL, line);
+        const struct raft_note_evidence *evidence = &guest->entries[i % RAFT_GUEST_ENTRIES];
+        if (raft_live_is_about(result, evidence->index, evidence->term)) {
+            raft_json_add_string(messages, NULL, evidence->line);
         }
     }
 }

@@ -115,7 +115,7 @@ struct raft_guest {
     raft_time restarted;     /* the time of the newest restart; UINT64_MAX = none */
     raft_time restart_delay; /* how much later that node begins */
     uint64_t entry_count;
-    char entries[RAFT_GUEST_ENTRIES][RAFT_ADAPTER_NOTE_BYTES]; /* a ring of the newest notes */
+    struct raft_note_evidence entries[RAFT_GUEST_ENTRIES]; /* a ring of the newest */
     struct raft_guest_node list[RAFT_NODES_MAX];
     char errors[RAFT_GUEST_ERRORS_BYTES]; /* stderr of the present turn */
 };

@@ -28,6 +28,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "log/log.h"
+#include "shm/notes.h"
 #include "unit/files_fixture.h"
 #include "json/json.h"
 

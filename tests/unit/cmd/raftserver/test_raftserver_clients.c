@@ -3,6 +3,7 @@
  * The requests of clients for a server, the check that it is the right server, and the way of
  * etcd's messages.
  */
+#include "notes/note_keys.h"
 #include "unit/cmd/raftserver/raftserver_fixture.h"
 
 #define PUT "'put':{'http':'PUT {port}/kv/{key}','body':'{value}','ok':'done','refused':'421'}"
@@ -233,7 +234,7 @@ static void a_failed_setup_may_count_as_done(void **state)
 /* Another node shows the value for `cluster` that n2 has seen last. */
 static void agree(raft_id id, bool has_pinned, bool has_former_self)
 {
-    struct raft_json *own = adapter_read_note(RAFT_SHM_NOTE_PROBED, slots[2]);
+    struct raft_json *own = raft_note_load(adapter.shm, RAFT_SHM_NOTE_PROBED, slots[2]);
     long long value = raft_json_integer(own, "cluster_shown", 0);
     char note[200];
     raft_text_format(note, sizeof note,

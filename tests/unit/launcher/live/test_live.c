@@ -331,14 +331,14 @@ static void test_a_proof_is_a_message_with_one_of_the_two_entries(void **state)
     assert_string_equal(
         result.text,
         "n1 has committed entry 5 of term 2 and n2 that of term 3, according to the messages");
-    assert_string_equal(raft_live_proof(&result, "5 2 one"), "one");
-    assert_string_equal(raft_live_proof(&result, "5 3 other"), "other");
-    assert_null(raft_live_proof(&result, "5 4 x"));
-    assert_null(raft_live_proof(&result, "6 2 x"));
+    assert_true(raft_live_is_about(&result, 5, 2));
+    assert_true(raft_live_is_about(&result, 5, 3));
+    assert_false(raft_live_is_about(&result, 5, 4));
+    assert_false(raft_live_is_about(&result, 6, 2));
     raft_live_found(live, RAFT_LIVE_STATE_MACHINE, "own");
     raft_live_result(live, RAFT_LIVE_STATE_MACHINE, &result);
     assert_string_equal(result.text, "own");
-    assert_null(raft_live_proof(&result, "5 2 one"));
+    assert_false(raft_live_is_about(&result, 5, 2));
 }
 
 static void test_what_is_no_failure_of_a_program(void **state)

@@ -442,13 +442,10 @@ static void each_failed_check_is_one_step_at_its_place(void **state)
         [RAFT_LIVE_VOTES] = "{\"text\":\"found\",\"cluster_time_ms\":300}",
         [RAFT_LIVE_APPEND_ONLY] = "{\"text\":\"answers\",\"end_us\":100000}"};
     struct raft_view_checks checks = {.live = NULL};
-    char why[80];
     (void)state;
     start_led();
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(
-            raft_json_parse(verdicts[i], strlen(verdicts[i]), &checks.verdicts[i], why, sizeof why),
-            RAFT_OK);
+        checks.verdicts[i] = raft_note_verdict_parse(verdicts[i]);
     }
     table.checks = &checks;
     for (now = 100 * MS - 1; now < 500 * MS; now += 100 * MS - 1) {

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "notes/note_keys.h"
 #include "shm/cause.h"
 #include "shm/marks.h"
 #include "shm/notes.h"
@@ -264,25 +265,6 @@ static void a_node_that_stops_itself_without_a_supervisor_fails(void **state)
                  "n1 has stopped itself: raftctl logs n1 says why");
 }
 
-static void the_last_notes_of_all_kinds_do_not_overlap(void **state)
-{
-    static const uint64_t lasts[][2] = {
-        {RAFT_SHM_NOTE_PROVED, 63},  {RAFT_SHM_NOTE_FOUND, 63},
-        {RAFT_SHM_NOTE_CHECKED, 63}, {RAFT_SHM_NOTE_APPLIED, RAFT_SHM_NOTE_SMALL_SLOTS - 1},
-        {RAFT_SHM_NOTE_PROBED, 63},  {RAFT_SHM_NOTE_ENTRY, RAFT_SHM_NOTE_SMALL_SLOTS - 1},
-        {RAFT_SHM_NOTE_MISSED, 63}};
-    char text[RAFT_SHM_NOTE_BYTES];
-    (void)state;
-    for (size_t i = 0; i < sizeof lasts / sizeof lasts[0]; i++) {
-        enum raft_shm_note_kind kind = (enum raft_shm_note_kind)lasts[i][0];
-        for (uint64_t number = 0; number <= lasts[i][1]; number++) {
-            assert_int_equal(raft_shm_note_read(reader, kind, number, text), 0);
-        }
-        assert_true(raft_shm_note_write(writer, kind, lasts[i][1], "last"));
-        assert_int_equal(raft_shm_note_read(reader, kind, 2 * lasts[i][1] + 1, text), 4);
-    }
-}
-
 static void tell_leader(raft_id id, raft_term term)
 {
     const struct raft_shm_event event = {
@@ -381,13 +363,13 @@ static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
     raft_view_checks_read(&checks, reader);
     raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "text", &rule);
     raft_view_checks_finish(&checks);
-    struct raft_json *note = raft_view_note(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_LOG_MATCHING);
+    struct raft_json *note = raft_note_load(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_LOG_MATCHING);
     assert_int_equal(raft_json_count(raft_json_get(note, "messages")), 6);
     assert_string_equal(raft_json_string_at(raft_json_get(note, "messages"), 0), "yes");
     assert_non_null(strstr(raft_json_string(note, "causes", ""), "prev_log_index"));
     assert_non_null(strstr(raft_live_causes(RAFT_LIVE_COMPLETENESS), "not stored"));
     raft_json_free(&note);
-    note = raft_view_note(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_VOTES);
+    note = raft_note_load(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_VOTES);
     assert_string_equal(raft_json_string(note, "rule", ""), "words");
     assert_string_equal(raft_json_string(note, "causes", ""), "causes");
     assert_int_equal(raft_json_integer(note, "zero_us", 0), 11);
@@ -408,7 +390,6 @@ int main(void)
         TEST(overwritten_events_are_a_gap_only_after_the_first_read),
         TEST(events_and_exits_reach_their_checks),
         TEST(a_node_that_stops_itself_without_a_supervisor_fails),
-        TEST(the_last_notes_of_all_kinds_do_not_overlap),
         TEST(watched_nodes_may_be_restored_without_notice),
         TEST(only_a_written_record_of_the_present_process_counts),
         TEST(only_a_verdict_from_before_an_edit_stays),

@@ -36,28 +36,107 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Writes or compares the longest note that fits, in the first and the last place of each kind. */
-static void walk_notes(bool is_write)
+static void use_kind(enum raft_kind kind)
 {
-    static const enum raft_shm_note_kind kinds[] = {
-        RAFT_SHM_NOTE_PROVED, RAFT_SHM_NOTE_FOUND, RAFT_SHM_NOTE_CHECKED, RAFT_SHM_NOTE_APPLIED,
-        RAFT_SHM_NOTE_PROBED, RAFT_SHM_NOTE_ENTRY, RAFT_SHM_NOTE_MISSED,  RAFT_SHM_NOTE_CLOCK};
-    static char wanted[RAFT_SHM_NOTE_BYTES];
-    for (size_t i = 0; i < 2 * (sizeof kinds / sizeof kinds[0]); i++) {
-        enum raft_shm_note_kind kind = kinds[i / 2];
-        bool is_small = kind == RAFT_SHM_NOTE_APPLIED || kind == RAFT_SHM_NOTE_ENTRY;
-        size_t length = (is_small ? RAFT_SHM_NOTE_SMALL_BYTES : RAFT_SHM_NOTE_BYTES) - 9U;
-        uint64_t number = i % 2 * (is_small ? RAFT_SHM_NOTE_SMALL_SLOTS - 1 : 63);
-        memset(wanted, 0, sizeof wanted);
-        memset(wanted, 'a' + (int)i, length);
-        if (is_write) {
-            assert_true(raft_shm_note_write(shm, kind, number, wanted));
-            wanted[length] = 'x';
-            assert_false(raft_shm_note_write(shm, kind, number, wanted));
-        } else {
-            assert_int_equal(raft_shm_note_read(shm, kind, number, text), length);
-            assert_string_equal(text, wanted);
+    raft_shm_cluster_write(shm, &(struct raft_shm_cluster){.lacks = raft_kinds[kind].lacks});
+    assert_int_equal(raft_shm_kind(shm), kind);
+}
+
+static bool has_note(enum raft_kind node, enum raft_shm_note_kind kind)
+{
+    return (raft_shm_note_places[kind].writers >> node & 1) != 0;
+}
+
+static bool do_overlap(const struct raft_shm_note_place *a, const struct raft_shm_note_place *b)
+{
+    return a->offset < b->offset + b->count * b->bytes &&
+           b->offset < a->offset + a->count * a->bytes;
+}
+
+static void no_two_places_overlap_for_any_kind_of_node(void **state)
+{
+    (void)state;
+    for (enum raft_shm_note_kind i = 0; i < RAFT_SHM_NOTE_KINDS; i++) {
+        const struct raft_shm_note_place *a = &raft_shm_note_places[i];
+        assert_true(a->count > 0 && a->bytes <= RAFT_SHM_NOTE_BYTES);
+
+        for (enum raft_shm_note_kind k = 0; k < i; k++) {
+            const struct raft_shm_note_place *b = &raft_shm_note_places[k];
+            bool is_of_clients = a->writers == 0 || b->writers == 0;
+            /* Any cluster can have clients, but a slot has either a client or a node. */
+            bool have_same_slots = a->offset == b->offset && a->bytes == b->bytes &&
+                                   a->count == RAFT_NODES_MAX && b->count == RAFT_NODES_MAX &&
+                                   a->writers != b->writers;
+            bool may_meet = is_of_clients ? !have_same_slots : (a->writers & b->writers) != 0;
+            if (may_meet && do_overlap(a, b)) {
+                fail_msg("the notes of the kinds %d and %d overlap", k, i);
+            }
         }
+    }
+}
+
+/* Running nodes of version 0.10 write their notes at these offsets, in KiB after the table. */
+static void the_places_are_those_of_former_versions(void **state)
+{
+    static const uint32_t offsets[][2] = {
+        {RAFT_SHM_NOTE_PROVED, 0},         {RAFT_SHM_NOTE_FOUND, 1024},
+        {RAFT_SHM_NOTE_PASSED, 1168},      {RAFT_SHM_NOTE_SITUATIONS, 1184},
+        {RAFT_SHM_NOTE_OWNER, 1200},       {RAFT_SHM_NOTE_CHECKED, 2048},
+        {RAFT_SHM_NOTE_GROUP, 3056},       {RAFT_SHM_NOTE_APPLIED, 3072},
+        {RAFT_SHM_NOTE_PROBED, 7168},      {RAFT_SHM_NOTE_ENTRY, 8192},
+        {RAFT_SHM_NOTE_LEADERSHIP, 8192},  {RAFT_SHM_NOTE_MISSED, 12288},
+        {RAFT_SHM_NOTE_CONTACTS, 12288},   {RAFT_SHM_NOTE_IDLE_FAULTS, 13296},
+        {RAFT_SHM_NOTE_CLOCK, 13312},      {RAFT_SHM_NOTE_CONTRADICTED, 14336},
+        {RAFT_SHM_NOTE_PROGRESS, 15360},   {RAFT_SHM_NOTE_ADVICE, 16384},
+        {RAFT_SHM_NOTE_COVERAGE, 17408},   {RAFT_SHM_NOTE_DIGEST, 17408},
+        {RAFT_SHM_NOTE_SPACE, 18432},      {RAFT_SHM_NOTE_CAMPAIGN, 19456},
+        {RAFT_SHM_NOTE_PORT_CLAIMS, 16384}};
+    (void)state;
+    for (size_t i = 0; i < sizeof offsets / sizeof offsets[0]; i++) {
+        assert_int_equal(raft_shm_note_places[offsets[i][0]].offset, offsets[i][1] * 1024);
+    }
+}
+
+/* Writes or compares the longest text that fits, in the first and the last place of each note that
+ * this kind of node has. */
+static void walk_notes(enum raft_kind node, bool is_write)
+{
+    static char wanted[RAFT_SHM_NOTE_BYTES];
+    for (enum raft_shm_note_kind kind = 0; kind < RAFT_SHM_NOTE_KINDS; kind++) {
+        const struct raft_shm_note_place *place = &raft_shm_note_places[kind];
+        if (!has_note(node, kind)) {
+            assert_false(raft_shm_note_write(shm, kind, 0, "x"));
+            continue;
+        }
+        if (kind == RAFT_SHM_NOTE_PORT_CLAIMS) {
+            continue;
+        }
+
+        for (uint32_t is_last = 0; is_last < 2; is_last++) {
+            size_t length = place->bytes - 9;
+            uint32_t number = is_last != 0 ? place->count - 1 : 0;
+            memset(wanted, 0, sizeof wanted);
+            memset(wanted, (number == 0 ? 'a' : 'A') + (int)kind, length);
+            if (is_write) {
+                assert_true(raft_shm_note_write(shm, kind, number, wanted));
+                wanted[length] = 'x';
+                assert_false(raft_shm_note_write(shm, kind, number, wanted));
+            } else {
+                assert_int_equal(raft_shm_note_read(shm, kind, number + place->count, text),
+                                 length);
+                assert_string_equal(text, wanted);
+            }
+        }
+    }
+}
+
+static void no_note_overwrites_another(void **state)
+{
+    (void)state;
+    for (enum raft_kind node = 0; node < sizeof raft_kinds / sizeof raft_kinds[0]; node++) {
+        use_kind(node);
+        walk_notes(node, true);
+        walk_notes(node, false);
     }
 }
 
@@ -77,7 +156,8 @@ static uint32_t slot_of(uint32_t i)
 static void no_note_or_claim_overwrites_another(void **state)
 {
     (void)state;
-    walk_notes(true);
+    use_kind(RAFT_KIND_SERVER);
+    walk_notes(RAFT_KIND_SERVER, true);
     for (uint32_t i = 0; i < 8 * RAFT_SHM_PROTOCOLS; i++) {
         const struct raft_shm_port port = port_of(i);
         const struct raft_shm_claim claim = {.made = i, .node = 1 + i, .pid = 100};
@@ -89,7 +169,7 @@ static void no_note_or_claim_overwrites_another(void **state)
         assert_int_equal(raft_shm_claim_read(shm, slot_of(i), &port).node, 1 + i);
         assert_int_equal(raft_shm_claim_read(shm, 1, &port).pid, 0);
     }
-    walk_notes(false);
+    walk_notes(RAFT_KIND_SERVER, false);
 }
 
 static void an_address_keeps_its_place_when_its_claim_ends(void **state)
@@ -124,15 +204,18 @@ static void a_private_table_has_neither(void **state)
 static void a_note_that_is_written_once_keeps_its_first_text(void **state)
 {
     (void)state;
-    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_CHECKED, 0, "first"));
-    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_CHECKED, 0, "second"));
-    assert_int_equal(raft_shm_note_read(shm, RAFT_SHM_NOTE_CHECKED, 0, text), strlen("first"));
+    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_FOUND, 0, "first"));
+    assert_true(raft_shm_note_write_once(shm, RAFT_SHM_NOTE_FOUND, 0, "second"));
+    assert_int_equal(raft_shm_note_read(shm, RAFT_SHM_NOTE_FOUND, 0, text), strlen("first"));
     assert_string_equal(text, "first");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_two_places_overlap_for_any_kind_of_node),
+        cmocka_unit_test(the_places_are_those_of_former_versions),
+        cmocka_unit_test_setup_teardown(no_note_overwrites_another, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_note_or_claim_overwrites_another, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_address_keeps_its_place_when_its_claim_ends, set_up,
                                         tear_down),

@@ -86,9 +86,13 @@ static void note_leader(struct raft_adapter *from, int64_t id)
     raft_text_append(host.told, sizeof host.told, "leads:%d,%d ", (int)from->led, (int)id);
 }
 
-static void note_entry(struct raft_adapter *from, uint64_t hash, const char *note)
+static void note_entry(struct raft_adapter *from, uint64_t hash,
+                       const struct raft_note_evidence *evidence)
 {
-    const char *command = strstr(note, " (entry ");
+    char note[64];
+    raft_text_format(note, sizeof note, "%d %d %.9s", (int)evidence->index, (int)evidence->term,
+                     evidence->line);
+    const char *command = strstr(evidence->line, " (entry ");
     (void)from, (void)hash;
     raft_text_append(host.told, sizeof host.told, "entry:%.5s%.20s ", note,
                      command != NULL ? command : "");
@@ -126,19 +130,19 @@ static inline void expect_told(const char *wanted)
 
 static void note_broken(void *from, const struct raft_program_verdict *verdict, const char *text)
 {
-    struct raft_json *note = raft_adapter_describe(from, verdict, 1, text, NULL);
-    const struct raft_json *messages = raft_json_get(note, "messages");
-    assert_string_equal(raft_json_string(note, "text", ""), text);
-    assert_string_equal(raft_json_string(note, "rule", ""), raft_adapter_rule(verdict->rule)->rule);
-    assert_string_not_equal(raft_json_string(note, "causes", ""), "");
-    assert_int_equal(raft_json_integer(note, "cluster_time_ms", -1), adapter.now / 1000);
+    struct raft_note_verdict note = raft_adapter_describe(from, verdict, 1, text, NULL);
+    const struct raft_json *messages = note.messages;
+    assert_string_equal(note.text, text);
+    assert_string_equal(note.rule, raft_adapter_rule(verdict->rule)->rule);
+    assert_string_not_equal(note.causes, "");
+    assert_int_equal(note.time_ms, adapter.now / 1000);
     host.verdict = *verdict;
     host.proofs[0] = 0;
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         raft_text_append(host.proofs, sizeof host.proofs, "%s\n", raft_json_string_at(messages, i));
     }
     raft_text_append(host.verdicts, sizeof host.verdicts, "%s\n", text);
-    raft_json_free(&note);
+    raft_note_verdict_finish(&note);
 }
 
 /* from and to are names, such as "n1" and "c1". */

@@ -390,9 +390,9 @@ static void a_verdict_quotes_a_request_its_answers_and_the_newest_message(void *
 
 static bool names_cause(const struct raft_program_verdict *verdict, const char *cause)
 {
-    struct raft_json *note = raft_adapter_describe(&adapter, verdict, 1, "", NULL);
-    bool is_named = strstr(raft_json_string(note, "causes", ""), cause) != NULL;
-    raft_json_free(&note);
+    struct raft_note_verdict note = raft_adapter_describe(&adapter, verdict, 1, "", NULL);
+    bool is_named = strstr(note.causes, cause) != NULL;
+    raft_note_verdict_finish(&note);
     return is_named;
 }
 

@@ -381,8 +381,8 @@ static void a_lost_key_fails_the_last_test(void **state)
     assert_int_equal(run_part(chaos_demand_work), EXIT_VIOLATED);
     assert_int_equal(raft_json_integer(chaos.wrong, "key", 0), 1);
     assert_string_equal(world.saved, "chaos-7.json");
-    const struct raft_json *verdict = chaos.checks.verdicts[RAFT_LIVE_STATE_MACHINE];
-    assert_non_null(strstr(raft_json_string(verdict, "causes", ""), "\nanother client has"));
+    const struct raft_note_verdict *verdict = &chaos.checks.verdicts[RAFT_LIVE_STATE_MACHINE];
+    assert_non_null(strstr(verdict->causes, "\nanother client has"));
 }
 
 /* -- the healed cluster -------------------------------------------------------------------------*/
