@@ -29,6 +29,8 @@ selects prints  own   ask get
 selects prints  bank  load --for 0.1
 selects prints  bank  bench --for 0.1
 selects prints  bank  snapshot n1
+selects prints  bank  backup bank.backup
+selects prints  bank  restore bank.backup --yes
 selects prints  bank  member ls
 selects prints  bank  status
 selects refused kv    top
