@@ -415,6 +415,7 @@ int up_start(struct up *up, uint64_t *seq)
     struct call *call = up->call;
     bool wants_frozen = options_given(&call->options, "frozen");
     uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
+    uint64_t start_date = raft_clock_read(CLOCK_REALTIME);
 
     if (up->runs && supervisor_serves(call)) {
         if (wants_frozen && !call->view->frozen) {
@@ -434,6 +435,10 @@ int up_start(struct up *up, uint64_t *seq)
     }
 
     int code = wait_for_leader(call, start_seq);
+    if (!up->runs) {
+        up_warn_of_shared_files(call, start_date);
+    }
+
     if (code == EXIT_TIMEOUT) {
         say(call, "cluster %s is still running; stop it with: raftctl -c %s down", call->paths.name,
             call->paths.name);

@@ -200,7 +200,7 @@ static bool may_help(const struct sim_search *search)
     return worst->verdict != SIM_FAILED;
 }
 
-void sim_print_draft(const struct sim_search *search)
+void sim_offer_recipe(const struct sim_search *search)
 {
     const struct call *call = search->call;
     const struct raft_guest_abilities *abilities = sim_abilities(search);

@@ -9,6 +9,6 @@
 
 /* Saves a server's command line as a recipe, and prints the command that continues with it. For a
  * server that has a recipe, prints the steps to add. Call it last, whatever the search was. */
-void sim_print_draft(const struct sim_search *search);
+void sim_offer_recipe(const struct sim_search *search);
 
 #endif

@@ -176,6 +176,24 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
     return is_written && !raft_guest_is_interrupted;
 }
 
+static void write_story(const struct sim_search *search, bool has_names,
+                        struct sim_finding *finding)
+{
+    append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
+           search->words);
+    FILE *out = has_names ? fopen(finding->path, "wxe") : NULL;
+    if (out != NULL) {
+        sim_print_lines(out, "# ", search->worst.text, 1);
+        (void)fprintf(out, "# %.400s\n%s", finding->again, finding->story);
+    }
+
+    if (out == NULL || fclose(out) != 0) {
+        (void)complain(search->call, EXIT_FALSE, "cannot write %s: %s", finding->path,
+                       strerror(has_names ? errno : EEXIST));
+        finding->path[0] = '\0';
+    }
+}
+
 /* Writes the page before the story file, because a program may look into this folder as it runs. */
 static void save(const struct sim_search *search, double play_seconds, struct sim_finding *finding)
 {
@@ -193,19 +211,7 @@ static void save(const struct sim_search *search, double play_seconds, struct si
         finding->page[0] = '\0';
     }
 
-    append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
-           search->words);
-    FILE *out = has_names ? fopen(finding->path, "wxe") : NULL;
-    if (out != NULL) {
-        sim_print_lines(out, "# ", search->worst.text, 1);
-        (void)fprintf(out, "# %.400s\n%s", finding->again, finding->story);
-    }
-
-    if (out == NULL || fclose(out) != 0) {
-        (void)complain(search->call, EXIT_FALSE, "cannot write %s: %s", finding->path,
-                       strerror(has_names ? errno : EEXIST));
-        finding->path[0] = '\0';
-    }
+    write_story(search, has_names, finding);
 }
 
 /* story: NULL = that of the seed. A finding that does not repeat becomes SIM_REFUSED. */
@@ -246,6 +252,19 @@ static void shrink_and_save(struct sim_search *search, const char *story,
     }
 
     free(seed_story);
+}
+
+/* A limit is no finding, but a bug such as a forwarding loop often causes it. Its story lets the
+ * user trace that. story: NULL = that of the seed. */
+static void save_unshrunk(struct sim_search *search, const char *story, struct sim_finding *finding)
+{
+    finding->story =
+        story != NULL ? raft_strdup(story) : sim_write_seed(search, search->worst.seed);
+    write_story(search, choose_names(search, finding), finding);
+
+    finding->page[0] = '\0';
+    free(finding->story);
+    finding->story = NULL;
 }
 
 static bool can_shrink(const struct sim_search *search)
@@ -291,6 +310,8 @@ void sim_settle(struct sim_search *search, const char *story, struct sim_finding
     struct sim_run *worst = &search->worst;
     if (can_shrink(search)) {
         shrink_and_save(search, story, finding);
+    } else if (worst->has_hit_limit && !search->is_interrupted) {
+        save_unshrunk(search, story, finding);
     } else if (worst->verdict == SIM_CUT && have_most_held(search)) {
         *worst = (struct sim_run){.seed = worst->seed, .verdict = SIM_HELD};
     }

@@ -13,6 +13,7 @@
 #include "check/audit.h"
 #include "cluster/lab.h"
 #include "sim/fault_list.h"
+#include "simulate/sim_draft.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
@@ -413,17 +414,21 @@ static int conclude_groups(struct sim_search *search)
     return sim_print_findings(search, findings, place);
 }
 
-int sim_conclude(struct sim_search *search, const char *story)
+static int conclude_worst(struct sim_search *search, const char *story)
 {
-    if (story == NULL && search->groups_count > 0) {
-        return conclude_groups(search);
-    }
-
     struct sim_finding finding;
     sim_settle(search, story, &finding);
 
     int code = sim_print_result(search, &finding);
     free(finding.story);
+    return code;
+}
+
+int sim_conclude(struct sim_search *search, const char *story)
+{
+    bool has_groups = story == NULL && search->groups_count > 0;
+    int code = has_groups ? conclude_groups(search) : conclude_worst(search, story);
+    sim_offer_recipe(search);
     return code;
 }
 

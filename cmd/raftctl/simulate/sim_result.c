@@ -314,10 +314,14 @@ void sim_print_unstarted(const struct sim_search *search)
 }
 
 /* Says why there is no verdict, and how to play that run again. */
-static void print_no_verdict(const struct sim_search *search)
+static void print_no_verdict(const struct sim_search *search, const struct sim_finding *finding)
 {
     const struct sim_run *worst = &search->worst;
     (void)sim_refuse(search, worst->verdict, worst->text);
+
+    if (finding->path[0] != '\0') {
+        say(search->call, "add --trace to see what led to it: %s", finding->again);
+    }
 
     /* Neither the run without faults nor a lack of elections belongs to one seed. */
     if (search->failed_without_faults || worst->verdict == SIM_UNSEEN) {
@@ -340,7 +344,7 @@ int sim_print_result(const struct sim_search *search, const struct sim_finding *
     }
 
     if (verdict != SIM_HELD && !sim_is_finding(verdict)) {
-        print_no_verdict(search);
+        print_no_verdict(search, finding);
     } else if (!search->call->json && !search->failed_without_faults) {
         sim_print_summary(search);
     } else if (!search->call->json) {
@@ -354,7 +358,7 @@ struct raft_json *sim_report_finding(const struct sim_search *search,
                                      const struct sim_finding *finding)
 {
     if (!sim_is_finding(search->worst.verdict)) {
-        print_no_verdict(search);
+        print_no_verdict(search, finding);
     } else if (!search->call->json) {
         char command[2 * PATH_MAX];
         sim_write_command(search, search->worst.seed, command, sizeof command);

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "simulate/sim_draft.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
@@ -420,13 +419,6 @@ void sim_print_subject(const struct sim_search *search)
     printf("\n");
 }
 
-static void print_next_step(const struct sim_search *search)
-{
-    if (lacks_requests(search)) {
-        sim_print_draft(search);
-    }
-}
-
 void sim_print_summary(const struct sim_search *search)
 {
     uint64_t runs = search->counts.runs;
@@ -439,7 +431,6 @@ void sim_print_summary(const struct sim_search *search)
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, runs);
         print_totals(search);
         sim_print_subject(search);
-        print_next_step(search);
         return;
     }
 
@@ -461,5 +452,4 @@ void sim_print_summary(const struct sim_search *search)
         printf("No HTML report was written, because the search found no bug.\n");
     }
     sim_print_advice(search);
-    print_next_step(search);
 }

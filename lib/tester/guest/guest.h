@@ -74,6 +74,7 @@ struct raft_guest_report {
     uint32_t cuts;
     uint32_t transfers; /* transfer steps of a recipe that have succeeded */
     uint32_t situations[RAFT_SITUATION_COUNT];
+    bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */
     raft_id bad_restart;       /* the node whose last restart has lost its state; 0 = none */
     uint32_t idle_messages;    /* the most that have arrived in a second without progress */

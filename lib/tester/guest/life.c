@@ -75,6 +75,7 @@ void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtu
     }
 
     enum raft_guest_stop stop = find_stop(end);
+    guest->report.has_hit_limit = end->cause == RAFT_VIRTUAL_LIMIT;
     guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
 
     char explanation[200];

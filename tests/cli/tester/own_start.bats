@@ -226,3 +226,14 @@ print(one.role, one.current_term)' "$own"
   for pid in $(< pids); do assert [ ! -e "/proc/$pid" ]; done
   wait $! || true # It fails, because the cluster was stopped.
 }
+
+@test "own nodes: up warns of a file that the nodes share in their directory" {
+  mkdir project && cp "$own/raft.py" project && cd project
+  run -0 raftctl up 3 -d --folder . -- python3 -m raft
+  refute_output --partial 'share'
+  raftctl down
+
+  sed -i '$a # An edit before the start is not a write of a node.' raft.py
+  run -0 raftctl up 3 -d -c other --folder . -- sh -c 'echo 1 > state.json; exec python3 -m raft'
+  assert_output --regexp 'share state.json, which'
+}

@@ -28,6 +28,10 @@ search() {
   assert_equal "$(cat my-recipe.yaml)" mine
   grep -q '^# reads: linearizable$' my-recipe-2.yaml
 
+  search 0 --each '127.0.0.1:{port}' --json
+  jq -e '.verdict == "held"' <<< "$output"
+  [[ $stderr == *my-recipe-2.yaml && ! -e my-recipe-3.yaml ]]
+
   run -0 raftctl sim -f my-recipe-2.yaml --seeds 1..1 --for 600
   assert_line --regexp '^To test the log, .*my-recipe-2.yaml'
 }
@@ -46,6 +50,16 @@ search() {
     count=$((count + 1))
   done < <(sed -nE 's/^# ((put|get|reads): )/\1/p' my-recipe.yaml)
   assert_equal "$count" 11
+}
+
+@test "sim: a server whose leader was not seen gets the outline of a probe" {
+  cat > my.py << 'END'
+import socket, sys
+listener = socket.create_server(("127.0.0.1", int(sys.argv[1].split(":")[1])))
+listener.accept()
+END
+  search 11
+  grep -q '^# probe: ' my-recipe.yaml
 }
 
 # bats test_tags=needs:go

@@ -254,7 +254,7 @@ fails_until_fixed() {
   run -10 eval "$command --story s.story"
 }
 
-@test "sim: a forwarding loop is shown with its request and its stack" {
+@test "sim: a forwarding loop is shown with its request, its stack and its story" {
   cp "$CHECKOUT/clusters/own/socket_raft.py" .
   cat > loop.py << 'END'
 import socket, sys, threading, socket_raft
@@ -275,4 +275,7 @@ END
   run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 -f loop.yaml
   assert_line --regexp 'connections.*"(PUT|GET) '
   assert_line --regexp 'forward loop.py:[0-9]+'
+
+  run -11 raftctl sim --story loop.story -f loop.yaml
+  assert_output --partial 'open files'
 }
