@@ -194,7 +194,9 @@ static void the_checks_begin_anew_if_the_cluster_may_be_another(void **state)
                 {3, 3, true, "its term went back" ANEW}};
     (void)state;
     begin(WATCHED, PROBE());
-    expect_note(RAFT_SHM_NOTE_CHECKED, slots[2], "{'monotone':'a remote node");
+    expect_note(RAFT_SHM_NOTE_CHECKED, slots[2],
+                "{'state_machine_safety':'a probe does not show which entries a node has applied',"
+                "'monotone':'a remote node");
     publish_all(5, 5);
     for (size_t i = 0; i < COUNT(rows); i++) {
         publish(9, rows[i].has_majority ? 5 : 0, 5);
