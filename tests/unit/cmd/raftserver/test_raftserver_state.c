@@ -327,7 +327,8 @@ static void a_raftnode_lists_its_members(void **state)
         expect_members("2vo 5o 7lj 8l");
     }
     assert_true(read_status().core.config_index == 7 && !read_status().core.config_committed);
-    expect_probed("'has_one_port':true,'http':{'n2':'db:1','n5':null,");
+    expect_probed("'has_one_port':true");
+    expect_probed("'http':{'n2':'db:1'}");
     for (int is_silent = 0; is_silent < 2; is_silent++) {
         publish(7, is_silent ? 0 : 3, 5);
         write_note(RAFT_SHM_NOTE_PROBED, 5, "{'http':{'n2':'127.0.0.1:7002'}}");
