@@ -3,6 +3,7 @@
  * timeline: one strip per node with its role and term over time, the failovers and the outages.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/command.h"
 #include "common/print.h"
@@ -80,7 +81,8 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     print_object(json);
 }
 
-static void read_run(struct call *call, struct raft_timeline *timeline, uint64_t last_ns)
+static void read_run(struct call *call, struct raft_timeline *timeline,
+                     struct timeline_freezes *freezes, uint64_t last_ns)
 {
     const struct raft_archive_source source = run_open(call);
     struct raft_archive *archive = raft_archive_open(&source);
@@ -90,6 +92,7 @@ static void read_run(struct call *call, struct raft_timeline *timeline, uint64_t
 
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
+        timeline_freezes_add(freezes, &item);
 
         /* With --last, a gap before the shown time needs no warning. */
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.end + last_ns >= now) {
@@ -103,12 +106,13 @@ static void read_run(struct call *call, struct raft_timeline *timeline, uint64_t
 static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
+    struct timeline_freezes freezes = {.count = 0};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
     if (options_given(&call->options, "last") && last_ns == 0) {
         fatal(call, EXIT_USAGE, "--last must be greater than 0, such as 10s or 5m");
     }
 
-    read_run(call, &timeline, last_ns);
+    read_run(call, &timeline, &freezes, last_ns);
 
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
@@ -134,10 +138,11 @@ static int run_timeline(struct call *call)
     if (call->json) {
         print_json(call, &timeline);
     } else if (timeline.nodes_count > 0) {
-        timeline_print_strips(call, &timeline);
+        timeline_print_strips(call, &timeline, &freezes);
         incident_table_print(call, &timeline);
     }
 
+    free(freezes.list);
     raft_timeline_free(&timeline);
     return EXIT_DONE;
 }

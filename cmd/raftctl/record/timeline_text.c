@@ -10,8 +10,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/duration.h"
 #include "common/print.h"
+#include "shm/event_fields.h"
 #include "top/words.h"
 
 /* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.
@@ -133,6 +135,63 @@ static uint32_t print_strip(const struct raft_timeline *timeline,
     return states;
 }
 
+static void set_frozen(struct timeline_freezes *freezes, bool is_frozen, uint64_t real)
+{
+    bool was_frozen = freezes->count > 0 && freezes->list[freezes->count - 1].end == UINT64_MAX;
+    if (is_frozen && !was_frozen) {
+        freezes->list = raft_array_reserve(freezes->list, &freezes->room, freezes->count + 1,
+                                           sizeof *freezes->list);
+        freezes->list[freezes->count++] = (struct timeline_freeze){real, UINT64_MAX};
+    } else if (!is_frozen && was_frozen) {
+        freezes->list[freezes->count - 1].end = real;
+    }
+}
+
+void timeline_freezes_add(struct timeline_freezes *freezes, const struct raft_archive_item *item)
+{
+    const struct raft_shm_event *event = &item->event;
+    if (item->is_in_gap) {
+        return;
+    }
+
+    if (item->kind == RAFT_ARCHIVE_GAP) { /* The thaw may be among the missing events. */
+        set_frozen(freezes, false, item->gap.begin);
+    } else if (item->kind != RAFT_ARCHIVE_EVENT) {
+        if (item->is_after_gap) {
+            set_frozen(freezes, item->state->view.frozen, item->real);
+        }
+    } else if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
+        set_frozen(freezes, event->freeze.state != RAFT_SHM_THAWED, event->real);
+    } else if (raft_shm_is_freezing_hit(event)) {
+        set_frozen(freezes, true, event->real);
+    }
+}
+
+/* Marks each column that overlaps a freeze. Prints nothing and returns false if none does. */
+static bool print_freezes(const struct raft_timeline *timeline,
+                          const struct timeline_freezes *freezes, int name_columns)
+{
+    char text[STRIP_COLUMNS];
+    int length = 0;
+    memset(text, ' ', sizeof text);
+
+    for (uint32_t column = 0; column < STRIP_COLUMNS; column++) {
+        uint64_t to = column + 1 < STRIP_COLUMNS ? column_time(timeline, column + 1) : UINT64_MAX;
+        for (size_t i = 0; i < freezes->count; i++) {
+            if (freezes->list[i].begin < to &&
+                freezes->list[i].end > column_time(timeline, column)) {
+                text[column] = '*';
+                length = (int)column + 1;
+            }
+        }
+    }
+
+    if (length > 0) {
+        printf("%-*s%.*s\n", name_columns, "time", length, text);
+    }
+    return length > 0;
+}
+
 static void print_legend(uint32_t states)
 {
     enum { ITEM_COLUMNS = 18 }; /* the longest item, or the note about terms */
@@ -161,7 +220,8 @@ static void print_clocks(const struct raft_timeline *timeline, int name_columns)
     printf("%*s%s%*s%s%*s%s\n", name_columns, "", clock[0], room, "", clock[1], room, "", clock[2]);
 }
 
-void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline)
+void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline,
+                           const struct timeline_freezes *freezes)
 {
     int name_columns = NAME_COLUMNS;
     uint32_t states = 0;
@@ -177,12 +237,16 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
         states |= print_strip(timeline, &timeline->nodes[i], call->colour);
     }
 
+    bool has_freeze = print_freezes(timeline, freezes, name_columns);
     if (call->quiet) {
         return;
     }
 
     /* On stderr, the legend could overtake a chart that goes through a pipe. */
     print_legend(states);
+    if (has_freeze) {
+        printf("** time was frozen\n");
+    }
     if (is_crowded(timeline)) {
         printf("Each column covers %s and shows the main role. Use --last T to zoom in.\n",
                raft_duration_show((timeline->end - timeline->begin) / STRIP_COLUMNS / 1000,

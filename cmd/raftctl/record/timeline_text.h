@@ -8,7 +8,21 @@
 #include "common/command.h"
 #include "timeline/timeline.h"
 
-/* Prints a line of roles for each node. */
-void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline);
+/* The periods in which the whole cluster was frozen. It is all 0 at first; free `list`. */
+struct timeline_freezes {
+    size_t count;
+    size_t room;
+    struct timeline_freeze {
+        uint64_t begin;
+        uint64_t end; /* UINT64_MAX = it lasts */
+    } * list;
+};
+
+/* Adds an item of the record, at its real time. */
+void timeline_freezes_add(struct timeline_freezes *freezes, const struct raft_archive_item *item);
+
+/* Prints a line of roles for each node, and a line for the time if it was frozen. */
+void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline,
+                           const struct timeline_freezes *freezes);
 
 #endif

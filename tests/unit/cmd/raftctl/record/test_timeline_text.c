@@ -48,11 +48,13 @@ static int set_up(void **state)
     return 0;
 }
 
+static struct timeline_freezes freezes;
+
 static void print(bool is_verbose)
 {
     const struct call call = {.view = &view, .verbose = is_verbose};
     output_begin();
-    timeline_print_strips(&call, &timeline);
+    timeline_print_strips(&call, &timeline, &freezes);
     incident_table_print(&call, &timeline);
     output_end();
 }
@@ -72,6 +74,31 @@ static void a_long_run_shows_who_led_and_its_last_failovers(void **state)
     expect_part("the last 20", false);
 }
 
+static void add_freeze(uint32_t state, uint64_t real)
+{
+    struct raft_archive_item item = {.kind = RAFT_ARCHIVE_EVENT};
+    item.event =
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .real = real, .freeze.state = state};
+    timeline_freezes_add(&freezes, &item);
+}
+
+static void frozen_time_has_its_own_line(void **state)
+{
+    uint64_t column = (timeline.end - timeline.begin) / 74;
+    (void)state;
+    print(false);
+    expect_part("frozen", false);
+
+    add_freeze(RAFT_SHM_FROZEN, timeline.begin + 2 * column);
+    add_freeze(RAFT_SHM_THAWED, timeline.begin + 5 * column);
+    print(false);
+    expect_output("\ntime   ***\n");
+    expect_output("frozen");
+
+    free(freezes.list);
+    freezes = (struct timeline_freezes){.count = 0};
+}
+
 static void a_part_of_it_has_all_details_and_its_own_figures(void **state)
 {
     (void)state;
@@ -87,6 +114,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_long_run_shows_who_led_and_its_last_failovers, set_up),
+        cmocka_unit_test_setup(frozen_time_has_its_own_line, set_up),
         cmocka_unit_test_setup(a_part_of_it_has_all_details_and_its_own_figures, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
