@@ -175,6 +175,54 @@ static void explain_node(const struct call *call, const struct raft_view_node *n
     }
 }
 
+/* Returns a mask of the positions of the nodes that have applied the same entries as this one, and
+ * have the same data or other data. */
+static uint64_t find_peers(const struct raft_view *view, const struct raft_view_node *node,
+                           bool has_same_data)
+{
+    uint64_t peers = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_shm_node *other = &view->nodes[i].node;
+        bool is_comparable = raft_view_is_current(&view->nodes[i]) && other->digest != 0 &&
+                             other->applied == node->node.applied;
+        if (is_comparable && (other->digest == node->node.digest) == has_same_data) {
+            peers |= UINT64_C(1) << i;
+        }
+    }
+    return peers;
+}
+
+/* Names the nodes that differ from the largest group with equal data. */
+static void explain_divergence(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    raft_id ids[RAFT_NODES_MAX];
+    uint64_t agreeing = 0;
+    uint64_t differing = 0;
+
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        uint64_t same = find_peers(view, &view->nodes[i], true);
+        uint64_t other = find_peers(view, &view->nodes[i], false);
+        ids[i] = view->nodes[i].id;
+        if (other != 0 && __builtin_popcountll(same) > __builtin_popcountll(agreeing)) {
+            agreeing = same;
+            differing = other;
+        }
+    }
+
+    char who[2 * sizeof(struct raft_nodes_text) + 64] = "nodes have different data";
+    if (differing != 0) {
+        raft_text_format(
+            who, sizeof who, "the data of %s differs from that of %s",
+            raft_text_nodes(ids, view->nodes_count, differing, RAFT_NODES_SENTENCE).text,
+            raft_text_nodes(ids, view->nodes_count, agreeing, RAFT_NODES_SENTENCE).text);
+    }
+    say(call,
+        "%s after applying the same entries; compare them with raftctl status -o "
+        "id,applied,digest. See A NODE HAS DIVERGED in raftctl help troubleshooting",
+        who);
+}
+
 void explain_status(const struct call *call, const struct raft_target *only)
 {
     (void)fflush(stdout); /* The table comes first. A write error is reported at exit. */
@@ -193,9 +241,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
     }
 
     if (call->view->health == RAFT_HEALTH_DIVERGED) {
-        say(call, "nodes have different data after applying the same entries; compare them with "
-                  "raftctl status -o id,applied,digest. "
-                  "See A NODE HAS DIVERGED in raftctl help troubleshooting");
+        explain_divergence(call);
     }
 
     explain_unlisted(call);

@@ -106,6 +106,7 @@ static const struct world_field world_node_fields[] = {
     OF_NODE("first", node.first),
     OF_NODE("last", node.last),
     OF_NODE("commit", node.commit),
+    OF_NODE("digest", node.digest),
     OF_NODE("unknown", node.unknown),
     OF_NODE("held_in", node.held_in),
     OF_NODE("held_out", node.held_out),
