@@ -5,7 +5,10 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "app/apps.h"
+#include "base/text.h"
 #include "gate/gate.h"
 #include "gate/wording.h"
 #include "sim/internal.h"
@@ -70,6 +73,24 @@ bool raft_sim_flight_delay(struct raft_sim *sim, uint64_t number, raft_time at)
     return place != SIZE_MAX;
 }
 
+/* The clients of a seed write binary values, of which only the size tells a reader anything. */
+static void abridge_binary_value(struct raft_span command, struct raft_sim_flight *flight)
+{
+    struct raft_app_words words;
+    if (!raft_app_describe(command, &words) || words.count != 2) {
+        return;
+    }
+
+    struct raft_span value = words.arguments[1];
+    if (value.bytes > 0 && memchr(value.data, 0, value.bytes) != NULL) {
+        char key[RAFT_GATE_TEXT / 4];
+        raft_text_escape(words.arguments[0], key, sizeof key);
+        flight->text[flight->content_at] = '\0';
+        raft_text_append(flight->text, sizeof flight->text, "%s %s (%zu bytes)", words.verb, key,
+                         value.bytes);
+    }
+}
+
 static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
                         struct raft_sim_flight *flight)
 {
@@ -85,6 +106,9 @@ static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
             flight->raft = packet.kind == RAFT_PACKET_LINE ? packet.line.meaning : packet.message;
         }
         flight->content_at = raft_gate_describe(&packet, true, flight->text, sizeof flight->text);
+        if (packet.kind == RAFT_PACKET_REQUEST) {
+            abridge_binary_value(packet.request.command, flight);
+        }
     } else {
         (void)snprintf(flight->text, sizeof flight->text, "a damaged packet");
     }

@@ -36,6 +36,22 @@ static void a_packet_takes_the_time_of_its_link(void **state)
     assert_int_equal(flights[0].at, 20 * MS);
 }
 
+static void the_binary_value_of_a_client_is_shown_by_its_size(void **state)
+{
+    bool has_size = false;
+    (void)state;
+    elect();
+    raft_sim_start_workload(sim, &(struct raft_sim_workload){.clients = 3});
+    for (int ms = 0; ms < 300; ms++) {
+        run_for(MS);
+        for (uint32_t i = list_flights(); i > 0; i--) {
+            assert_null(strstr(flights[i - 1].text, "\\x00"));
+            has_size |= strstr(flights[i - 1].text, " bytes)") != NULL;
+        }
+    }
+    assert_true(has_size);
+}
+
 static void size_and_rate_limit_a_link(void **state)
 {
     (void)state;
@@ -383,6 +399,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_packet_takes_the_time_of_its_link),
+        TEST(the_binary_value_of_a_client_is_shown_by_its_size),
         TEST(size_and_rate_limit_a_link),
         TEST(each_share_of_the_options_reaches_the_links),
         TEST(packets_wait_for_a_paused_process_until_it_crashes),
