@@ -48,6 +48,9 @@ const struct command command_campaign = {
     .details = "Makes the election timer of NODE expire immediately. Because of pre-vote, this\n"
                "does not depose a working leader; use `transfer` or `kill` for that.\n"
                "\n"
+               "While time is frozen, NODE can select several nodes, such as `followers`. They\n"
+               "then campaign at the same instant, which can split the vote.\n"
+               "\n"
                "The exit code is 1 if NODE is a learner, is already the leader, or has a full\n"
                "disk.",
     .options = options,
@@ -159,14 +162,8 @@ static int run_transfer(struct call *call)
     return EXIT_DONE;
 }
 
-static int run_campaign(struct call *call)
+static void start_campaign(struct call *call, raft_id id)
 {
-    raft_id id = 0;
-    must(call_open_node(call, &id));
-    if (id == call->view->leader) {
-        return complain(call, EXIT_FALSE, "n%u is already the leader", id);
-    }
-
     struct raft_json *answer =
         must_send_to_node(call, id, request_new(call, "campaign"), call_timeout(call, TIMEOUT_MS));
 
@@ -177,6 +174,33 @@ static int run_campaign(struct call *call)
         struct raft_target target = {.count = 1, .ids = {id}};
         bool leads = raft_json_bool(answer, "already", false);
         print_change(call, answer, &target, leads ? "n%u leads already" : "n%u campaigns", id);
+    }
+}
+
+static int run_campaign(struct call *call)
+{
+    struct raft_target target;
+    must(call_open(call, false));
+    must(call_target(call, call->argv[0], &target));
+
+    for (uint32_t i = 0; i < target.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, target.ids[i]);
+
+        /* While time runs, the first election would be over before the second one begins. */
+        if (target.count > 1 && (node == NULL || !node->frozen)) {
+            return complain(call, EXIT_USAGE,
+                            "\"%s\" selects %u nodes, which can campaign together only while time "
+                            "is frozen; first run: raftctl freeze",
+                            call->argv[0], target.count);
+        }
+
+        if (target.ids[i] == call->view->leader) {
+            return complain(call, EXIT_FALSE, "n%u is already the leader", target.ids[i]);
+        }
+    }
+
+    for (uint32_t i = 0; i < target.count; i++) {
+        start_campaign(call, target.ids[i]);
     }
     return EXIT_DONE;
 }
