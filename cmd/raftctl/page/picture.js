@@ -128,7 +128,7 @@ function listRoleParts(world, node, i) {
   const isDown = node.role === "down";
   const outside = node.source === "probes" ? "no vote" : "no member"; // A server lists only its voters.
   if (isDown && !isMember(world, i)) return [outside];
-  const role = isVoter || isDown && node.term !== 0 ? (node.isPre ? "pre-candidate" : node.role) : node.role === "leader" ? ["leader", "no voter"] : isMember(world, i) ? "learner" : outside;
+  const role = isVoter || isDown && node.term !== 0 ? (node.isPre ? "pre-vote" : node.role) : node.role === "leader" ? ["leader", "no voter"] : isMember(world, i) ? "learner" : outside;
   const side = world.nodes.some((one) => one.side > 1) ? `side ${node.side + 1}` : node.side > 0 && "cut off";
   return [role ?? "-", side, !world.frozen && !isDown && world.still.includes(i + 1) && "frozen"].flat().filter(Boolean);
 }

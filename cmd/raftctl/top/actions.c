@@ -31,6 +31,7 @@ struct top_actions {
     size_t next_step;          /* index in `words` */
     struct raft_process child; /* the step that runs; pidfd -1 = none. `ready` has its output */
     int result_fd;             /* a step writes its struct raft_spawn_result there */
+    const char *used;          /* the cluster that this step chooses; NULL = it is no `use` */
     bool cancelled;
     int exit_code;
     size_t output_length;
@@ -187,6 +188,22 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
     return true;
 }
 
+/* Returns NAME if the words are "use NAME", with options other than the help; else NULL. */
+static const char *find_used_cluster(char *const *words)
+{
+    const char *operands[2] = {NULL, NULL};
+    size_t count = 0;
+    for (; *words != NULL; words++) {
+        if (strcmp(*words, "-h") == 0 || raft_text_starts_with(*words, "--h")) {
+            return NULL;
+        }
+        if ((*words)[0] != '-' && count++ < 2) {
+            operands[count - 1] = *words;
+        }
+    }
+    return count == 2 && strcmp(operands[0], "use") == 0 ? operands[1] : NULL;
+}
+
 static void start_step(struct top_actions *actions)
 {
     char *argv[WORDS_MAX + FIXED_WORDS] = {"raftctl", "-c", actions->cluster};
@@ -198,6 +215,7 @@ static void start_step(struct top_actions *actions)
         actions->next_step++;
     }
 
+    actions->used = find_used_cluster(&actions->words[actions->next_step]);
     while (actions->words[actions->next_step]) {
         argv[count++] = actions->words[actions->next_step++];
     }
@@ -253,6 +271,11 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
         return false;
     }
 
+    /* The following steps and lines are meant for the chosen cluster. */
+    if (actions->used != NULL && actions->exit_code == 0) {
+        snprintf(actions->cluster, sizeof actions->cluster, "%s", actions->used);
+    }
+
     bool can_go_on = actions->exit_code == 0 && actions->words[actions->next_step];
     if (can_go_on && !actions->cancelled) {
         (void)raft_spawn_result_take(actions->result_fd); /* Only that of the last step counts. */
@@ -291,6 +314,11 @@ size_t top_actions_fds(const struct top_actions *actions, struct pollfd fds[TOP_
         fds[count++] = (struct pollfd){.fd = actions->child.pidfd, .events = POLLIN};
     }
     return count;
+}
+
+const char *top_actions_cluster(const struct top_actions *actions)
+{
+    return actions->cluster;
 }
 
 bool top_actions_runs(const struct top_actions *actions)

@@ -30,6 +30,9 @@ size_t top_actions_fds(const struct top_actions *actions, struct pollfd fds[TOP_
 /* Reads output and starts the next step or line. True: a line started or ended; call it again. */
 bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome);
 
+/* Returns the cluster of the next command. A successful `use NAME` changes it. */
+const char *top_actions_cluster(const struct top_actions *actions);
+
 /* Returns whether a line is running. */
 bool top_actions_runs(const struct top_actions *actions);
 

@@ -152,6 +152,7 @@ static struct top_event *find_back(const struct top_eventlog *log, enum top_even
 static void free_event(struct top_event *event)
 {
     free(event->text);
+    free(event->original);
     free(event->repeats);
 }
 
@@ -169,14 +170,21 @@ void top_eventlog_finish(struct top_eventlog *log)
     memset(log, 0, sizeof *log);
 }
 
-static void match_event(const struct top_eventlog *log, struct top_event *event)
+static bool matches(const struct top_eventlog *log, const struct top_event *event, const char *text)
 {
     char line[sizeof event->who + TOP_EVENT_TEXT];
-    event->is_match = true;
-    if (log->filter.text[0] != '\0') {
-        snprintf(line, sizeof line, "%s%s%s", event->who, event->who[0] != '\0' ? " " : "",
-                 event->text);
-        event->is_match = top_filter_matches(&log->filter, line);
+    snprintf(line, sizeof line, "%s%s%s", event->who, event->who[0] != '\0' ? " " : "", text);
+    return top_filter_matches(&log->filter, line);
+}
+
+/* A pattern is found in the words of the dashboard, and in those of `raftctl events`. */
+static void match_event(const struct top_eventlog *log, struct top_event *event)
+{
+    event->is_match = log->filter.text[0] == '\0' || matches(log, event, event->text);
+
+    bool is_found = event->is_match != log->filter.is_inverted;
+    if (!is_found && event->original != NULL) {
+        event->is_match = matches(log, event, event->original);
     }
 }
 
@@ -197,6 +205,7 @@ static struct top_event *keep(struct top_eventlog *log, enum top_event_kind kind
     *kept = *event;
     kept->order = ++log->order;
     kept->text = raft_strdup(text);
+    kept->original = event->original != NULL ? raft_strdup(event->original) : NULL;
     match_event(log, kept);
     return kept;
 }
@@ -307,6 +316,10 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
     struct top_event line = {.real = event->real, .style = choose_style(event)};
     char text[TOP_EVENT_TEXT];
     write_text(event, true, text);
+
+    char original[TOP_EVENT_TEXT];
+    raft_shm_event_text(event, original, sizeof original);
+    line.original = strcmp(original, text) != 0 ? original : NULL;
 
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         snprintf(line.who, sizeof line.who, "you");

@@ -31,6 +31,7 @@ struct top_event {
     uint64_t order;              /* of arrival */
     uint64_t real;               /* raft_shm_wall() */
     char *text;                  /* owned */
+    char *original;              /* owned: the text in `raftctl events`; NULL = it is the same */
     struct top_repeats *repeats; /* owned; NULL = events of this kind are not collapsed */
     uint8_t style;               /* of the text (frame.h) */
     bool is_match;               /* of the present filter */

@@ -189,6 +189,28 @@ static void open_page(struct top_model *model, enum top_act act)
     model->text.scroll = 0;
 }
 
+/* Each press takes a pane to the next of its states: normal, enlarged, hidden. */
+static void cycle_pane(struct top_model *model, enum top_pane pane)
+{
+    if (model->is_hidden[pane]) {
+        model->is_hidden[pane] = false;
+        model->enlarged = TOP_PANE_NODES;
+    } else if (model->enlarged == pane) {
+        model->is_hidden[pane] = top_layout_can_hide(model);
+        model->enlarged = TOP_PANE_NODES;
+    } else {
+        model->enlarged = pane;
+    }
+
+    /* A chosen election or message would keep its own pane on the screen. */
+    if (model->enlarged != TOP_PANE_VOTES) {
+        model->shown_term = 0;
+    }
+    if (model->enlarged != TOP_PANE_MESSAGES) {
+        model->mode = TOP_MODE_NODES;
+    }
+}
+
 /* Returns the term of the nearest election after or before a term; 0 = there is none. */
 static raft_term find_election(const struct raft_elections *elections, raft_term from,
                                bool is_later)
@@ -206,7 +228,15 @@ static raft_term find_election(const struct raft_elections *elections, raft_term
     return found;
 }
 
-/* The first press shows the newest election in full. A simulation travels to the election. */
+/* Restores any other enlarged pane, which would cover this one. */
+static void keep_only_enlarged(struct top_model *model, enum top_pane pane)
+{
+    if (model->enlarged != pane) {
+        model->enlarged = TOP_PANE_NODES;
+    }
+}
+
+/* The first press shows the newest election. A simulation travels to the election. */
 static void choose_election(struct top_model *model, bool is_later, struct top_request *request)
 {
     if (model->simulated && !model->readonly) {
@@ -221,6 +251,7 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
     if (term != 0) {
         model->shown_term = term;
         model->mode = TOP_MODE_NODES;
+        keep_only_enlarged(model, TOP_PANE_VOTES);
     } else if (model->shown_term == 0) {
         notice = "no votes are recorded for this cluster";
     } else if (is_later) {
@@ -265,11 +296,17 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_MORE:
         open_page(model, key->act);
         return;
+    case TOP_ACT_PANE:
+        cycle_pane(model, top_pane_of_key(key->key));
+        return;
     case TOP_ACT_ELECTION:
         choose_election(model, key->key == 'e', request);
         return;
     case TOP_ACT_FILTER:
         open_edit(model, TOP_MODE_FILTER, model->filter);
+        keep_only_enlarged(model, TOP_PANE_EVENTS);
+        model->is_hidden[TOP_PANE_EVENTS] = false;
+        model->shown_term = 0;
         return;
     case TOP_ACT_PROMPT:
         open_edit(model, TOP_MODE_PROMPT, "");
@@ -314,10 +351,16 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     }
 }
 
-/* Cancels a command that runs or waits. Else clears the tags, the filter and the last result,
- * and shows the newest events and election. */
+/* Restores an enlarged pane, or else cancels a command that runs or waits. Else clears the tags,
+ * the filter and the last result, and shows the newest events and election. */
 static void press_escape(struct top_model *model, struct top_request *request)
 {
+    if (model->enlarged != TOP_PANE_NODES) {
+        model->enlarged = TOP_PANE_NODES;
+        model->shown_term = 0;
+        return;
+    }
+
     if (model->prompt.state == TOP_RUN_RUNNING || model->waiting[0] != '\0') {
         request->want = TOP_WANT_CANCEL;
         return;

@@ -41,6 +41,7 @@ enum top_act {
     TOP_ACT_TAG,
     TOP_ACT_INSPECT,
     TOP_ACT_MORE,
+    TOP_ACT_PANE,     /* enlarge, hide or show it */
     TOP_ACT_ELECTION, /* the next or the previous one */
     TOP_ACT_LOGS,
     TOP_ACT_FILTER,

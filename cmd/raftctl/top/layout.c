@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Chooses which panes the dashboard shows, and where. Sizes are in characters.
+ * Gives each pane its place, and then applies what the user has asked for. Sizes are in characters.
+ * A tier is a row of panes across the whole screen.
  */
 #include "top/layout.h"
 
@@ -9,31 +10,14 @@
 #include "top/panes.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
-enum { LIST_ROWS_MIN = 3, LIST_ROWS_GOOD = 8 }; /* of the events or messages, with the border */
-enum { GRAPH_ROWS_MIN = 4, GRAPH_ROWS_GOOD = 7, EVENT_ROWS_MIN = 7 }; /* with the border */
-enum { SIDE_WIDTH_MAX = 72 }; /* of the votes and the failovers beside another pane */
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
-enum { CHOSEN_NODES_ROWS_MIN = 5 }; /* of the nodes above a chosen election, with the border */
 
-static int at_most(int value, int max)
-{
-    return value < max ? value : max;
-}
+/* These heights include the border. */
+enum { LIST_ROWS_MIN = 3, LIST_ROWS_GOOD = 8, EVENT_ROWS_MIN = 6 }; /* of events or messages */
+enum { VOTES_ROWS_MIN = 8, VOTES_ROWS_GOOD = 10 }; /* beside the commits and the failovers */
+enum { GRAPH_ROWS_MIN = 5, GRAPH_ROWS_GOOD = 7 };  /* of those two side by side */
 
-static bool is_stepped(const struct top_model *model)
-{
-    return top_model_is_frozen(model) || model->simulated;
-}
-
-/* A simulation that plays would show and hide the pane with every heartbeat. */
-static bool shows_messages(const struct top_model *model)
-{
-    if (model->simulated || model->mode == TOP_MODE_HELD) {
-        return true;
-    }
-    return top_model_is_frozen(model) &&
-           (model->details.held_count > 0 || model->real < model->held_until);
-}
+/* -- fixed places ------------------------------------------------------------------------------ */
 
 /* Adds a pane below the others, as wide as the screen. */
 static void add_pane(struct top_layout *layout, enum top_pane pane, int width, int rows)
@@ -48,19 +32,18 @@ static void split_pane(struct top_layout *layout, enum top_pane left, enum top_p
 {
     struct top_box *box = &layout->boxes[left];
     box->width -= width;
-    layout->boxes[right] = (struct top_box){box->x + box->width, box->y, width, box->rows};
+    layout->boxes[right] =
+        (struct top_box){.x = box->x + box->width, .y = box->y, .width = width, .rows = box->rows};
 }
 
-/* Adds a pane for the rest of the rows, or gives them to the pane above if they are too few. */
-static void add_rest(struct top_layout *layout, enum top_pane pane, enum top_pane above, int bottom)
+/* Gives the last rows of the pane `upper` to the pane `lower`. */
+static void stack_pane(struct top_layout *layout, enum top_pane upper, enum top_pane lower,
+                       int rows)
 {
-    int rows = bottom - layout->end;
-    if (rows >= LIST_ROWS_MIN) {
-        add_pane(layout, pane, layout->boxes[above].width, rows);
-    } else {
-        layout->boxes[above].rows += rows;
-        layout->end = bottom;
-    }
+    struct top_box *box = &layout->boxes[upper];
+    box->rows -= rows;
+    layout->boxes[lower] =
+        (struct top_box){.x = box->x, .y = box->y + box->rows, .width = box->width, .rows = rows};
 }
 
 static int count_node_rows(const struct top_model *model)
@@ -68,237 +51,265 @@ static int count_node_rows(const struct top_model *model)
     return (int)model->view.nodes_count + TOP_BORDER_ROWS;
 }
 
-static int count_client_rows(const struct top_model *model)
+/* All tiers are divided at the same column, so the roles and the commits share their time axis. */
+static int measure_right(int width)
 {
-    return model->view.clients.slots != 0 ? 1 : 0;
-}
-
-static int measure_side(int width)
-{
-    return at_most(width * 2 / 5, SIDE_WIDTH_MAX);
+    return width / 2 + 1;
 }
 
 static int measure_links(const struct top_model *model)
 {
     int titles =
-        (int)sizeof "Links to " + (int)model->view.nodes_count * top_pane_name_width(model);
+        (int)sizeof "I Links to " + (int)model->view.nodes_count * top_pane_name_width(model);
     return MAX(LINKS_WIDTH_MIN, titles + 2 * TOP_PANE_MARGIN);
-}
-
-/* The logs of some servers are never known. */
-static bool has_logs(const struct top_model *model)
-{
-    for (uint32_t i = 0; i < model->view.nodes_count; i++) {
-        if (model->details.logs[model->view.nodes[i].slot].state != TOP_LOG_UNKNOWN) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Adds the roles, with the logs beside them. */
-static void add_shared_tier(const struct top_model *model, int width, struct top_layout *layout)
-{
-    add_pane(layout, TOP_PANE_ROLES, width, count_node_rows(model));
-    if (has_logs(model)) {
-        split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
-    }
-}
-
-static bool shows_links(const struct raft_view *view)
-{
-    return view->faults.used != 0 && view->nodes_count <= LINKS_NODES_MAX;
-}
-
-/* Adds the logs in a tier of their own. The links join them while one of them has a fault. */
-static void add_logs_tier(const struct top_model *model, int width, struct top_layout *layout)
-{
-    const struct raft_view *view = &model->view;
-    if (!has_logs(model)) {
-        return;
-    }
-
-    add_pane(layout, TOP_PANE_LOGS, width, count_node_rows(model));
-    if (width >= WIDE && shows_links(view)) {
-        split_pane(layout, TOP_PANE_LOGS, TOP_PANE_LINKS, measure_links(model));
-    }
-}
-
-/* Fills a column with the votes, and below these the failovers, of which it lists at most so many.
- */
-static void add_elections(const struct top_model *model, struct top_box column, int listed_max,
-                          struct top_layout *layout)
-{
-    if (model->elections.count > 0) {
-        int listed = (int)MIN(model->timeline.failovers.count, (size_t)listed_max);
-        int failover_rows = listed > 0 ? listed + TOP_BORDER_ROWS : 0;
-        layout->boxes[TOP_PANE_VOTES] = column;
-        layout->boxes[TOP_PANE_VOTES].rows -= failover_rows;
-        column.y += column.rows - failover_rows;
-        column.rows = failover_rows;
-    }
-    layout->boxes[TOP_PANE_FAILOVERS] = column;
-}
-
-/* Adds the roles and the commits, which share their time axis, and the elections beside them. */
-static void add_history(const struct top_model *model, int width, int graph_rows,
-                        struct top_layout *layout)
-{
-    int side = measure_side(width);
-    struct top_box column = {width - side, layout->end, side, count_node_rows(model) + graph_rows};
-    add_pane(layout, TOP_PANE_ROLES, width - side, count_node_rows(model));
-    add_pane(layout, TOP_PANE_COMMITS, width - side, graph_rows);
-    add_elections(model, column, graph_rows - LIST_ROWS_MIN, layout);
-}
-
-/* Adds the logs above the roles. In a wide screen, the elections are beside both. */
-static void add_logs_and_roles(const struct top_model *model, int width, struct top_layout *layout)
-{
-    int rows = count_node_rows(model);
-    if (width < WIDE || model->elections.count == 0) {
-        add_logs_tier(model, width, layout);
-        add_pane(layout, TOP_PANE_ROLES, width, rows);
-        return;
-    }
-
-    int side = measure_side(width);
-    struct top_box column = {.x = width - side, .y = layout->end, .width = side};
-    add_pane(layout, TOP_PANE_LOGS, width - side, has_logs(model) ? rows : 0);
-    add_pane(layout, TOP_PANE_ROLES, width - side, rows);
-    if (shows_links(&model->view) && 2 * measure_links(model) <= width - side) {
-        split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LINKS, measure_links(model));
-    }
-
-    column.rows = layout->end - column.y;
-    add_elections(model, column, column.rows / LIST_ROWS_GOOD, layout);
-}
-
-/* Adds the roles above the commits, and the logs above the failovers. Until there is a failover,
- * the votes have its place. */
-static void add_quarters(const struct top_model *model, int width, int graph_rows,
-                         struct top_layout *layout)
-{
-    bool shows_votes = model->timeline.failovers.count == 0 && model->elections.count > 0;
-    add_pane(layout, TOP_PANE_ROLES, width, count_node_rows(model));
-    add_pane(layout, TOP_PANE_COMMITS, width, graph_rows);
-    split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, width / 2 + 1);
-    split_pane(layout, TOP_PANE_COMMITS, shows_votes ? TOP_PANE_VOTES : TOP_PANE_FAILOVERS,
-               width / 2 + 1);
-}
-
-/* Is there a load to draw, or a failover to list? Neither is forgotten, so the panes stay. */
-static bool has_history(const struct top_model *model)
-{
-    return model->has_load || top_rates_peak(&model->rates) >= TOP_LOAD_RATE_MIN ||
-           model->timeline.failovers.count > 0;
 }
 
 /* There is no row for another tier, so the roles or the logs go beside the nodes. */
 static void add_beside_nodes(const struct top_model *model, int width, struct top_layout *layout)
 {
-    int narrow = at_most(width / 3, width - TOP_NODES_WIDTH);
     if (width >= WIDE) {
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 4);
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 4);
-    } else if (width >= NORMAL_WIDTH && is_stepped(model)) {
+    } else if (width >= NORMAL_WIDTH && model->simulated) {
         split_pane(layout, TOP_PANE_NODES, TOP_PANE_LOGS, width / 2 + 6);
     } else if (width >= NORMAL_WIDTH) {
-        bool has_conflict = top_details_has_conflict(&model->details, &model->view);
-        split_pane(layout, TOP_PANE_NODES, has_conflict ? TOP_PANE_LOGS : TOP_PANE_ROLES, narrow);
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, MIN(width / 3, width - TOP_NODES_WIDTH));
     }
 }
 
-/* Adds the panes that have a line for each node, in three, two or one tier, as the height allows.
- * Rows for the lists below stay free. */
-static void add_nodes(const struct top_model *model, int width, int free_rows,
-                      struct top_layout *layout)
+/* Adds the commits above the failovers, and the votes beside both. */
+static void add_votes_tier(int width, int rows, struct top_layout *layout)
+{
+    add_pane(layout, TOP_PANE_COMMITS, width, rows);
+    split_pane(layout, TOP_PANE_COMMITS, TOP_PANE_VOTES, measure_right(width));
+    stack_pane(layout, TOP_PANE_COMMITS, TOP_PANE_FAILOVERS, rows / 2);
+}
+
+/* In a large screen the logs have their own tier, and the votes reach up beside the roles. */
+static void add_large_middle(const struct top_model *model, int width, int spare,
+                             struct top_layout *layout)
 {
     int rows = count_node_rows(model);
-    int client_rows = count_client_rows(model);
-    add_pane(layout, TOP_PANE_NODES, width, at_most(rows + client_rows, free_rows - LIST_ROWS_MIN));
-    free_rows -= client_rows;
+    add_pane(layout, TOP_PANE_LOGS, width, rows);
+    if (model->view.nodes_count <= LINKS_NODES_MAX) {
+        split_pane(layout, TOP_PANE_LOGS, TOP_PANE_LINKS, measure_links(model));
+    }
 
-    bool has_graph = !is_stepped(model) && width >= NORMAL_WIDTH;
-    int spare_of_two = at_most(free_rows - 2 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
-    int spare_of_three = at_most(free_rows - 3 * rows - EVENT_ROWS_MIN, GRAPH_ROWS_GOOD);
+    add_pane(layout, TOP_PANE_ROLES, width - measure_right(width), rows);
+    add_votes_tier(width, MIN(spare, VOTES_ROWS_GOOD), layout);
+    layout->boxes[TOP_PANE_VOTES].y -= rows;
+    layout->boxes[TOP_PANE_VOTES].rows += rows;
+}
 
-    /* The first arrangement that fits is used. The later ones need fewer rows. */
-    if (has_graph && width >= WIDE && spare_of_three >= GRAPH_ROWS_MIN) {
-        add_logs_tier(model, width, layout);
-        add_history(model, width, spare_of_three, layout);
-    } else if (has_graph && spare_of_two >= GRAPH_ROWS_MIN && has_history(model)) {
-        add_quarters(model, width, spare_of_two, layout);
-    } else if (3 * rows + LIST_ROWS_GOOD <= free_rows) {
-        add_logs_and_roles(model, width, layout);
-    } else if (2 * rows + LIST_ROWS_MIN <= free_rows) {
-        add_shared_tier(model, width, layout);
-    } else {
+/* Adds the tiers between the nodes and the events, as many as the height allows. */
+static void add_middle(const struct top_model *model, int width, int bottom,
+                       struct top_layout *layout)
+{
+    int rows = count_node_rows(model);
+    int spare = bottom - layout->end - EVENT_ROWS_MIN;
+    if (width >= WIDE && spare - 2 * rows >= VOTES_ROWS_MIN) {
+        add_large_middle(model, width, spare - 2 * rows, layout);
+        return;
+    }
+
+    if (bottom - layout->end < rows + LIST_ROWS_MIN) {
         add_beside_nodes(model, width, layout);
+        return;
+    }
+
+    add_pane(layout, TOP_PANE_ROLES, width, rows);
+    split_pane(layout, TOP_PANE_ROLES, TOP_PANE_LOGS, measure_right(width));
+    spare -= rows;
+
+    if (width >= WIDE && spare >= VOTES_ROWS_MIN) {
+        add_votes_tier(width, MIN(spare, VOTES_ROWS_GOOD), layout);
+    } else if (width >= NORMAL_WIDTH && width < WIDE && spare >= GRAPH_ROWS_MIN) {
+        add_pane(layout, TOP_PANE_COMMITS, width, MIN(spare, GRAPH_ROWS_GOOD));
+        split_pane(layout, TOP_PANE_COMMITS, TOP_PANE_FAILOVERS, measure_right(width));
     }
 }
 
-/* Fills the free rows with the events, and with held messages, logs or votes that have no pane. */
-static void add_lists(const struct top_model *model, int width, int free_rows,
-                      struct top_layout *layout)
+/* Fills the remaining rows with the events, and with the logs or the votes if they have no place.
+ */
+static void add_events(int width, int bottom, struct top_layout *layout)
 {
-    if (!shows_messages(model)) {
-        bool logs_fit = width >= NORMAL_WIDTH && free_rows >= layout->boxes[TOP_PANE_NODES].rows;
-        bool votes_fit = width >= WIDE && free_rows >= EVENT_ROWS_MIN;
-        add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
-        if (logs_fit && layout->boxes[TOP_PANE_LOGS].rows == 0 && has_logs(model)) {
-            split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
-        } else if (votes_fit && layout->boxes[TOP_PANE_VOTES].rows == 0 &&
-                   model->elections.count > 0) {
-            split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_side(width));
+    int rows = bottom - layout->end;
+    bool logs_fit = width >= NORMAL_WIDTH && rows >= layout->boxes[TOP_PANE_NODES].rows;
+    bool votes_fit = width >= WIDE && rows >= EVENT_ROWS_MIN;
+
+    add_pane(layout, TOP_PANE_EVENTS, width, rows);
+    if (logs_fit && layout->boxes[TOP_PANE_LOGS].rows == 0) {
+        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
+    } else if (votes_fit && layout->boxes[TOP_PANE_VOTES].rows == 0) {
+        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_right(width));
+    }
+}
+
+static int count_rows_with_clients(const struct top_model *model)
+{
+    return count_node_rows(model) + (model->view.clients.slots != 0 ? 1 : 0);
+}
+
+static void add_fixed_places(const struct top_model *model, int width, int bottom,
+                             struct top_layout *layout)
+{
+    add_pane(layout, TOP_PANE_NODES, width,
+             MIN(count_rows_with_clients(model), bottom - layout->end - LIST_ROWS_MIN));
+    add_middle(model, width, bottom, layout);
+    add_events(width, bottom, layout);
+}
+
+/* -- what the user has asked for --------------------------------------------------------------- */
+
+static bool shows_messages(const struct top_model *model)
+{
+    if (model->mode == TOP_MODE_HELD) {
+        return true;
+    }
+    return (top_model_is_frozen(model) || model->simulated) && !model->is_hidden[TOP_PANE_MESSAGES];
+}
+
+/* The messages cover the commits and the failovers, which stand still together with time. In a
+ * smaller screen they cover the votes, or else the events. */
+static void place_messages(const struct top_model *model, struct top_layout *layout)
+{
+    struct top_box *boxes = layout->boxes;
+    struct top_box *messages = &boxes[TOP_PANE_MESSAGES];
+    const struct top_box failovers = boxes[TOP_PANE_FAILOVERS];
+    bool is_filtering = model->mode == TOP_MODE_FILTER || model->filter[0] != '\0';
+
+    if (failovers.rows > 0) {
+        *messages = boxes[TOP_PANE_COMMITS];
+        messages->width = failovers.x + failovers.width - messages->x;
+        messages->rows = failovers.y + failovers.rows - messages->y;
+        boxes[TOP_PANE_COMMITS].rows = 0;
+        boxes[TOP_PANE_FAILOVERS].rows = 0;
+    } else if (boxes[TOP_PANE_VOTES].rows > 0) {
+        *messages = boxes[TOP_PANE_VOTES];
+        boxes[TOP_PANE_VOTES].rows = 0;
+    } else if (model->simulated && boxes[TOP_PANE_EVENTS].rows >= LIST_ROWS_GOOD) {
+        *messages = boxes[TOP_PANE_EVENTS]; /* A simulation always shows both. */
+        stack_pane(layout, TOP_PANE_MESSAGES, TOP_PANE_EVENTS, messages->rows / 2);
+    } else if (!is_filtering || model->mode == TOP_MODE_HELD) {
+        *messages = boxes[TOP_PANE_EVENTS];
+        boxes[TOP_PANE_EVENTS].rows = 0;
+    }
+}
+
+/* Swaps the axes, so that what holds for left and right holds for above and below too. */
+static void transpose(struct top_layout *layout)
+{
+    for (struct top_box *box = layout->boxes; box < layout->boxes + TOP_PANE_COUNT; box++) {
+        if (box->rows > 0) {
+            *box =
+                (struct top_box){.x = box->y, .y = box->x, .width = box->rows, .rows = box->width};
         }
-    } else if (width >= WIDE) {
-        add_pane(layout, TOP_PANE_EVENTS, width, free_rows);
-        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_MESSAGES, width / 2);
-    } else {
-        int event_rows = free_rows >= LIST_ROWS_GOOD ? free_rows / 2 : 0;
-        add_pane(layout, TOP_PANE_MESSAGES, width, free_rows - event_rows);
-        add_pane(layout, TOP_PANE_EVENTS, width, event_rows);
     }
 }
 
-/* An election that the user has chosen gets the rows that it needs, right below the nodes. If too
- * few rows would remain for the nodes, it takes their place. */
-static void add_chosen_election(const struct top_model *model, int width, int bottom,
-                                struct top_layout *layout)
+/* Does the box lie along the left or the right edge of the gap, without reaching beyond it? */
+static bool is_beside(const struct top_box *box, const struct top_box *gap, bool is_left)
 {
-    int rows = count_node_rows(model);
-    int free_rows = bottom - layout->end;
-    int wanted = MAX(top_pane_votes_rows(model, width), LIST_ROWS_MIN);
-    int spare_rows = free_rows - wanted;
-    int all_rows = rows + count_client_rows(model);
-    int node_rows =
-        spare_rows >= at_most(all_rows, CHOSEN_NODES_ROWS_MIN) ? at_most(all_rows, spare_rows) : 0;
+    bool touches = is_left ? box->x + box->width == gap->x : box->x == gap->x + gap->width;
+    return touches && box->rows > 0 && box->y >= gap->y && box->y + box->rows <= gap->y + gap->rows;
+}
 
-    add_pane(layout, TOP_PANE_NODES, width, node_rows);
-    add_pane(layout, TOP_PANE_VOTES, width, at_most(wanted, free_rows - node_rows));
-    if (width >= NORMAL_WIDTH && bottom - layout->end >= rows + LIST_ROWS_MIN) {
-        add_shared_tier(model, width, layout);
+/* Removes a pane and widens its neighbours on one side, if they fill its whole edge. */
+static void close_gap(struct top_layout *layout, enum top_pane pane, bool is_left)
+{
+    const struct top_box gap = layout->boxes[pane];
+    int rows = 0;
+    for (const struct top_box *box = layout->boxes; box < layout->boxes + TOP_PANE_COUNT; box++) {
+        if (is_beside(box, &gap, is_left)) {
+            rows += box->rows;
+        }
     }
-    add_rest(layout, shows_messages(model) ? TOP_PANE_MESSAGES : TOP_PANE_EVENTS, TOP_PANE_VOTES,
-             bottom);
+    if (rows != gap.rows) {
+        return;
+    }
+
+    layout->boxes[pane].rows = 0;
+    for (struct top_box *box = layout->boxes; box < layout->boxes + TOP_PANE_COUNT; box++) {
+        if (is_beside(box, &gap, is_left)) {
+            box->x = MIN(box->x, gap.x);
+            box->width += gap.width;
+        }
+    }
+}
+
+/* Gives the room of a pane to its neighbours: at the left, at the right, below, or else above. */
+static void hide_pane(struct top_layout *layout, enum top_pane pane)
+{
+    close_gap(layout, pane, true);
+    close_gap(layout, pane, false);
+
+    transpose(layout);
+    close_gap(layout, pane, false);
+    close_gap(layout, pane, true);
+    transpose(layout);
+
+    layout->boxes[pane].rows = 0;
+}
+
+/* Returns the pane that replaces the others; TOP_PANE_NODES = none. */
+static enum top_pane find_enlarged(const struct top_model *model, const struct top_layout *layout)
+{
+    /* The keys act on a message, so that pane must be visible. */
+    if (model->mode == TOP_MODE_HELD) {
+        return model->enlarged == TOP_PANE_MESSAGES ? TOP_PANE_MESSAGES : TOP_PANE_NODES;
+    }
+
+    if (model->enlarged != TOP_PANE_NODES || model->shown_term == 0) {
+        return model->enlarged;
+    }
+
+    /* An election that the user has chosen stays in its place if its grid fits there. */
+    const struct top_box *votes = &layout->boxes[TOP_PANE_VOTES];
+    bool fits = votes->rows > 0 && votes->rows >= top_pane_votes_rows(model, votes->width, false);
+    return fits ? TOP_PANE_NODES : TOP_PANE_VOTES;
+}
+
+/* Adds a pane below the nodes, or in their place too if it needs their rows. */
+static void add_enlarged(const struct top_model *model, enum top_pane pane, int width, int bottom,
+                         struct top_layout *layout)
+{
+    int wanted = count_node_rows(model);
+    if (pane == TOP_PANE_VOTES) {
+        wanted = top_pane_votes_rows(model, width, false);
+    }
+
+    int node_rows = count_rows_with_clients(model);
+    if (layout->end + node_rows + wanted <= bottom) {
+        add_pane(layout, TOP_PANE_NODES, width, node_rows);
+    }
+    add_pane(layout, pane, width, bottom - layout->end);
 }
 
 static void add_main(const struct top_model *model, int width, int bottom,
                      struct top_layout *layout)
 {
     const struct top_layout empty = *layout;
-    add_nodes(model, width, bottom - layout->end, layout);
-    add_lists(model, width, bottom - layout->end, layout);
-    if (model->shown_term == 0 || model->mode == TOP_MODE_HELD) {
-        return;
+    add_fixed_places(model, width, bottom, layout);
+    if (shows_messages(model)) {
+        place_messages(model, layout);
     }
 
-    const struct top_box *votes = &layout->boxes[TOP_PANE_VOTES];
-    if (votes->rows == 0 || votes->rows < top_pane_votes_rows(model, votes->width)) {
+    for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
+        if (model->is_hidden[pane] && pane != TOP_PANE_MESSAGES && layout->boxes[pane].rows > 0) {
+            hide_pane(layout, pane);
+        }
+    }
+
+    enum top_pane enlarged = find_enlarged(model, layout);
+    if (enlarged != TOP_PANE_NODES) {
+        bool has_place = layout->boxes[enlarged].rows > 0;
         *layout = empty;
-        add_chosen_election(model, width, bottom, layout);
+        layout->enlarged_has_place = has_place;
+        add_enlarged(model, enlarged, width, bottom, layout);
     }
 }
+
+/* -- the whole screen -------------------------------------------------------------------------- */
 
 /* Adds the panes of the page TOP_MODE_MORE. */
 static void add_more(const struct top_model *model, int width, int height,
@@ -307,11 +318,12 @@ static void add_more(const struct top_model *model, int width, int height,
     int rows = count_node_rows(model);
     int beside = width - measure_links(model);
     if (width >= NORMAL_WIDTH && beside >= width / 2) {
-        add_pane(layout, TOP_PANE_LINKS, width, MAX(rows, top_pane_votes_rows(model, beside)));
+        add_pane(layout, TOP_PANE_LINKS, width,
+                 MAX(rows, top_pane_votes_rows(model, beside, true)));
         split_pane(layout, TOP_PANE_LINKS, TOP_PANE_VOTES, beside);
     } else {
         add_pane(layout, TOP_PANE_LINKS, width, rows);
-        add_pane(layout, TOP_PANE_VOTES, width, top_pane_votes_rows(model, width));
+        add_pane(layout, TOP_PANE_VOTES, width, top_pane_votes_rows(model, width, true));
     }
 
     add_pane(layout, TOP_PANE_CHECKS, width,
@@ -330,19 +342,31 @@ void top_layout_make(const struct top_model *model, int width, int height,
         layout->end = 1; /* the title */
         add_more(model, width, height, layout);
     } else if (!layout->is_tiny) {
-        /* The last rows are for the caption if there is one, the prompt and the keys. */
-        int bottom = height - (model->caption[0] != '\0' ? 3 : 2);
+        /* The last rows are for the caption of a simulation, the prompt and the keys. */
+        int bottom = height - (model->simulated ? 3 : 2);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
         layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
         add_main(model, width, bottom, layout);
     } else if (model->mode == TOP_MODE_HELD) {
         add_pane(layout, TOP_PANE_MESSAGES, width, height);
     }
+
+    /* The keys of the panes do not work on a page. */
+    for (enum top_pane pane = 0; pane < TOP_PANE_COUNT && model->mode != TOP_MODE_MORE; pane++) {
+        layout->boxes[pane].key = top_pane_table[pane].key;
+    }
+}
+
+bool top_layout_can_hide(const struct top_model *model)
+{
+    struct top_layout layout;
+    top_layout_make(model, model->screen_width, model->screen_height, &layout);
+    return layout.enlarged_has_place;
 }
 
 uint32_t top_layout_first(const struct top_box *box, uint32_t count, uint32_t selected)
 {
     int rows = box->rows - TOP_BORDER_ROWS;
-    int first = at_most((int)selected - rows / 2, (int)count - rows);
+    int first = MIN((int)selected - rows / 2, (int)count - rows);
     return first > 0 ? (uint32_t)first : 0;
 }

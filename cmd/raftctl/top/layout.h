@@ -1,38 +1,25 @@
 /* SPDX-License-Identifier: MIT
  *
- * Chooses the panes and their places for a screen size and the state of the cluster.
+ * Chooses the panes and their places.
  *
- * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The nodes
- * and one list are always there. Roles and logs are below the nodes if there is room, else beside
- * them. More room goes to commits and failovers while time runs, and to the logs while it stands
- * still. The other panes yield their room while they have nothing to show. A tiny
- * screen has one line for each node and no panes.
+ * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The places
+ * depend on the size of the screen and on the number of rows in the list of nodes, never on what
+ * the cluster does. Only the user changes them: by hiding or enlarging a pane, by choosing an
+ * election, or by freezing time, which puts the messages over other panes. A tiny screen has one
+ * line for each node and no panes.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H
 
 #include "top/model.h"
 
-enum top_pane {
-    TOP_PANE_NODES,
-    TOP_PANE_ROLES,
-    TOP_PANE_LOGS,
-    TOP_PANE_EVENTS,
-    TOP_PANE_MESSAGES,
-    TOP_PANE_LINKS,
-    TOP_PANE_VOTES,
-    TOP_PANE_CHECKS,
-    TOP_PANE_COMMITS,
-    TOP_PANE_FAILOVERS,
-    TOP_PANE_COUNT
-};
-
 /* The place of a pane, with its border. */
 struct top_box {
     int x;
     int y;
     int width;
-    int rows; /* 0 = not shown */
+    int rows;     /* 0 = not shown */
+    uint32_t key; /* that enlarges and hides it; 0 = none */
 };
 
 enum { TOP_BORDER_ROWS = 2 };
@@ -41,14 +28,19 @@ enum { TOP_USAGE_WIDTH = 150 }; /* of the nodes with all columns, up to uptime, 
 
 struct top_layout {
     bool is_tiny;
-    int why_rows; /* of the explanation, below the summary */
-    int end;      /* the first row below the panes */
+    int why_rows;            /* of the explanation, below the summary */
+    int end;                 /* the first row below the panes */
+    bool enlarged_has_place; /* the enlarged pane is also visible at its normal size */
     struct top_box boxes[TOP_PANE_COUNT];
 };
 
 /* In TOP_MODE_MORE it lays out that page, which may be higher than the screen. */
 void top_layout_make(const struct top_model *model, int width, int height,
                      struct top_layout *layout);
+
+/* Is there anything to hide? Not if the screen has no room for the enlarged pane at its normal
+ * size. */
+bool top_layout_can_hide(const struct top_model *model);
 
 /* Returns the first item that a pane shows of a list, so that the selected one is visible. */
 uint32_t top_layout_first(const struct top_box *box, uint32_t count, uint32_t selected);

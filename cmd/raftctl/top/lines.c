@@ -355,6 +355,41 @@ bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int
     return pen.x > 0;
 }
 
+void top_line_hidden(const struct top_model *model, struct top_frame *frame, int y)
+{
+    struct top_pen pen = top_pen_at(frame, 1, y);
+    const struct top_pane_row *enlarged = &top_pane_table[model->enlarged];
+    if (model->enlarged != TOP_PANE_NODES) {
+        top_pen_format(&pen, TOP_DIM, "%s is enlarged. Press Esc to go back", enlarged->name);
+        top_pen_format(&pen, TOP_DIM, top_layout_can_hide(model) ? ", or %c to hide it." : ".",
+                       (char)enlarged->key);
+        return;
+    }
+
+    for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
+        if (model->is_hidden[pane]) {
+            top_pen_text(&pen, TOP_DIM, pen.x == 1 ? "hidden:" : "");
+            top_pen_format(&pen, TOP_CYAN | TOP_BOLD, "  %c", (char)top_pane_table[pane].key);
+            top_pen_format(&pen, TOP_DIM, " %s", top_pane_table[pane].name);
+        }
+    }
+}
+
+void top_line_paper(const struct top_model *model, struct top_frame *frame, int y)
+{
+    char text[TOP_TITLE_BYTES];
+    top_paper_text(&model->paper, model->real, text, sizeof text);
+
+    /* The whole border is drawn again, so that no half of another note remains. */
+    if (text[0] != '\0') {
+        struct top_pen pen = top_pen_at(frame, 1, y);
+        pen.end--;
+        pen.marks = true;
+        top_pen_format(&pen, TOP_YELLOW | TOP_BOLD, " %s ", text);
+        top_pen_repeat(&pen, TOP_DIM, frame->utf8 ? U'─' : '-', pen.end - pen.x);
+    }
+}
+
 /* A key in the bottom line. Each list has the most useful keys first, and ends with key 0. */
 struct hint {
     uint32_t key;

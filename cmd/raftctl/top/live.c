@@ -23,6 +23,7 @@
 enum { GAP_MS = 250 }; /* between two reads of a busy cluster */
 
 struct top_live {
+    struct raft_paths paths;
     struct top_table table;
     /* Three queues of commands, which run at the same time. */
     struct top_actions *actions; /* all other commands */
@@ -53,6 +54,28 @@ static void begin_run(struct top_live *live, struct top_model *model)
     top_actions_destroy(&live->load);
     top_actions_cancel(live->clients);
     top_model_begin_run(model);
+}
+
+/* Follows the command `use` to another cluster, which may be stopped. */
+static void follow_use(struct top_live *live, struct top_model *model)
+{
+    const char *name = top_actions_cluster(live->actions);
+    struct raft_paths paths;
+    char message[256];
+    if (strcmp(name, live->paths.name) == 0 ||
+        raft_paths_for(name, &paths, message, sizeof message) != RAFT_OK) {
+        return;
+    }
+
+    top_table_close(&live->table);
+    live->paths = paths;
+    begin_run(live, model);
+
+    top_actions_destroy(&live->clients);
+    live->clients = top_actions_create(name);
+    live->is_frozen = false;
+    model->waiting[0] = '\0';
+    top_model_switch(model, name);
 }
 
 static void read_checks(struct top_live *live, struct top_model *model)
@@ -93,6 +116,7 @@ static struct top_actions *find_shown_queue(const struct top_live *live)
 static void read_cluster(void *context, const struct top_needs *needs, struct top_model *model)
 {
     struct top_live *live = context;
+    follow_use(live, model);
     top_table_check(&live->table);
 
     /* A table that was not read yet belongs to a new run of the cluster. */
@@ -272,6 +296,7 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
 {
     struct top_live *opened = raft_calloc(1, sizeof *opened);
     *live = opened;
+    opened->paths = *paths;
 
     *source = (struct top_source){.name = paths->name,
                                   .context = opened,
@@ -286,8 +311,13 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
 
     opened->actions = top_actions_create(paths->name);
     opened->clients = top_actions_create(paths->name);
-    opened->fetcher = top_fetcher_create(paths);
-    return top_table_open(&opened->table, paths, message, message_bytes);
+    opened->fetcher = top_fetcher_create(&opened->paths);
+    return top_table_open(&opened->table, &opened->paths, message, message_bytes);
+}
+
+const struct raft_paths *top_live_paths(const struct top_live *live)
+{
+    return &live->paths;
 }
 
 uint64_t top_live_time(const struct top_live *live)

@@ -15,6 +15,9 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
                               struct top_source *source, char *message,
                               size_t message_bytes) RAFT_MUST_USE;
 
+/* Returns the paths of the cluster that is shown. The command `use` changes them. */
+const struct raft_paths *top_live_paths(const struct top_live *live);
+
 /* Returns the present time of the events (raft_shm_wall). */
 uint64_t top_live_time(const struct top_live *live);
 

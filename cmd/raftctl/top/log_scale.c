@@ -163,6 +163,12 @@ void top_log_scale_make(const struct top_model *model, int columns, int label_wi
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         add_cuts(model, &model->view.nodes[i], end, scale);
     }
+
+    /* Entries of unknown terms are drawn too, or a long log could look like a single entry. */
+    if (scale->count > 0) {
+        add_cut(scale, 1, false);
+    }
+
     for (uint32_t i = 0; i < scale->count; i++) {
         raft_index last = i + 1 < scale->count ? scale->segments[i + 1].first - 1 : end;
         scale->segments[i].length = last - scale->segments[i].first + 1;

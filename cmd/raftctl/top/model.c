@@ -82,6 +82,11 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     raft_timeline_event(&model->timeline, event, time);
     raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
 
+    /* Only a real cluster of built-in nodes can be switched to the paper's Raft. */
+    if (!model->simulated && raft_view_kind(&model->view) == RAFT_KIND_BUILT_IN) {
+        top_paper_event(&model->paper, &model->elections, event);
+    }
+
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
     if (node != NULL && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
         track_stop(model, node->slot, event);
@@ -146,20 +151,6 @@ static void track_progress(struct top_model *model)
     }
 }
 
-/* The list of messages is often empty between two steps. It keeps its pane for a moment, so that
- * the layout stands still while the user steps on. */
-static void track_held(struct top_model *model, uint64_t real)
-{
-    const uint64_t linger_ns = 2000000000;
-    if (!top_model_is_frozen(model)) {
-        model->held_until = 0;
-    } else if (model->details.held_count > 0) {
-        model->held_until = UINT64_MAX;
-    } else {
-        model->held_until = MIN(model->held_until, real + linger_ns);
-    }
-}
-
 void top_model_update(struct top_model *model, uint64_t real)
 {
     if (model->gone) { /* No event ends the freeze of a cluster that goes down. */
@@ -172,7 +163,6 @@ void top_model_update(struct top_model *model, uint64_t real)
     }
 
     select_held(model);
-    track_held(model, real);
     top_eventlog_filter(&model->log, model->filter);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
 
@@ -233,7 +223,7 @@ void top_model_begin_run(struct top_model *model)
     memset(model->tagged, 0, sizeof model->tagged);
     model->selected = 0;
     model->shown_term = 0;
-    model->held_until = 0;
+    top_paper_dismiss(&model->paper);
 
     if (model->prompt.state != TOP_RUN_RUNNING) {
         model->prompt.state = TOP_RUN_NONE;
@@ -246,9 +236,18 @@ void top_model_begin_run(struct top_model *model)
     }
 }
 
+void top_model_switch(struct top_model *model, const char *name)
+{
+    top_model_begin_run(model);
+    memset(&model->view, 0, sizeof model->view);
+    memset(model->checks, 0, sizeof model->checks);
+    snprintf(model->name, sizeof model->name, "%s", name);
+}
+
 void top_model_tick(struct top_model *model, uint64_t real)
 {
     model->real = real;
+    top_paper_tick(&model->paper, real);
     model->timeline.end = raft_timeline_order(&model->timeline, unfrozen_time(model, real));
 
     bool ended = model->prompt.state == TOP_RUN_DONE || model->prompt.state == TOP_RUN_FAILED;

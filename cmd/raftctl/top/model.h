@@ -17,6 +17,8 @@
 #include "timeline/timeline.h"
 #include "top/details.h"
 #include "top/eventlog.h"
+#include "top/pane_table.h"
+#include "top/paper.h"
 #include "top/rates.h"
 #include "top/usage.h"
 #include "view/view.h"
@@ -101,7 +103,6 @@ struct top_model {
     uint64_t healed_seq;     /* of that event */
     struct raft_sides sides; /* of the present partition */
     bool has_load;           /* the key W has started `raftctl load` */
-    uint64_t held_until;     /* `real` until which the messages keep their pane */
     bool has_checks;         /* the source fills `checks` */
     struct raft_live_result checks[RAFT_LIVE_COUNT];
     char caption[TOP_CAPTION_BYTES]; /* a comment on the present state; "" = none */
@@ -114,6 +115,11 @@ struct top_model {
     bool simulated;          /* the cluster is simulated, so its time can go back */
     uint64_t simulated_rate; /* its speed while it plays, in parts per million */
     enum top_mode mode;
+    int screen_width; /* of the last frame */
+    int screen_height;
+    enum top_pane enlarged; /* TOP_PANE_NODES = none */
+    bool is_hidden[TOP_PANE_COUNT];
+    struct top_paper paper;
     raft_id selected;
     raft_id typed_number;           /* the digits that were just pressed; 0 = none */
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */
@@ -160,6 +166,9 @@ void top_model_forget(struct top_model *model);
 /* The cluster has a new status table. Forgets all that belongs to the former run, also the user's
  * choice of nodes and an open question. */
 void top_model_begin_run(struct top_model *model);
+
+/* The dashboard turns to another cluster. Forgets all about the former one. */
+void top_model_switch(struct top_model *model, const char *name);
 
 /* Returns the time for `rates` in ms. Its columns begin with those of shm/history.h. */
 uint64_t top_model_rates_ms(const struct top_model *model, uint64_t real);

@@ -54,10 +54,55 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
     }
 }
 
+static void add_text(struct top_pen *pen, uint8_t style, const char *text)
+{
+    struct top_pen row = *pen;
+    top_pen_text(&row, style, text);
+    pen->y++;
+}
+
+/* These lines end the help, and fit into one screen of 80x24. */
+static void add_scenes(struct top_pen *pen)
+{
+    enum { NAME_WIDTH = 18 };
+    static const char *const scenes[][2] = {
+        {"split vote", "Press f and K. Type :campaign followers; step --all"},
+        {"", "Then press e."},
+        {"stale candidate", "Select a follower. Press i, w, f, i and v. Type :step --all"},
+        {"", "Then press e."},
+        {"two leaders", "Select the leader and press p. Wait for a new leader."},
+        {"", "Press f and p. With --paper, just press i on the leader."},
+        {"diverged log", "Select the leader. Press f, i, w and f, and watch the logs."},
+        {"lagging follower", "Select a follower. Press i, and W to start writing."},
+        {"snapshot", "Select a follower. Press X and w."},
+        {"", "Type :snapshot leader --keep 0   Then press s."},
+    };
+
+    pen->y++;
+    add_text(pen, TOP_BOLD, "Scenes from the Raft paper");
+    for (size_t i = 0; i < sizeof scenes / sizeof scenes[0]; i++) {
+        struct top_pen row = *pen;
+        top_pen_field(&row, TOP_CYAN | TOP_BOLD, scenes[i][0], NAME_WIDTH);
+        top_pen_text(&row, TOP_PLAIN, scenes[i][1]);
+        pen->y++;
+    }
+    add_text(pen, TOP_PLAIN,
+             "After a scene, press Esc, f if time is frozen, H and s to repair the cluster.");
+
+    pen->y++;
+    add_text(pen, TOP_BOLD, "The paper's Raft");
+    add_text(pen, TOP_PLAIN,
+             "By default, nodes use two extensions. With pre-vote, a node begins a term only");
+    add_text(pen, TOP_PLAIN,
+             "if it could win. With check-quorum, a leader without a majority resigns.");
+    add_text(pen, TOP_PLAIN, "To turn both off and keep the data, type :down; up -d --paper");
+    add_text(pen, TOP_PLAIN, "To turn them on again, type :down; up -d --no-paper");
+}
+
 int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
 {
     static const char *const words[][2] = {
-        {"pre-vote", "a pre-candidate asks who would vote for it; no new term begins yet"},
+        {"pre-vote", "a node asks who would vote for it (PreVote); no new term begins yet"},
         {"stale", "a stale leader believes that it leads, but no majority follows it"},
         {"commit", "the highest index that the node knows to be committed"},
         {"match", "the highest index that the leader knows to be replicated on the node"},
@@ -69,6 +114,16 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
     };
 
     struct top_pen pen = top_pen_at(frame, 1, y);
+    bool has_scenes =
+        !model->simulated && !model->readonly && raft_view_kind(&model->view) == RAFT_KIND_BUILT_IN;
+    if (!model->simulated) {
+        add_text(&pen, TOP_PLAIN,
+                 "For a browser or a projector, run raftctl web in another terminal.");
+    }
+    if (has_scenes) {
+        add_text(&pen, TOP_PLAIN, "Press G for six scenes from the Raft paper, and for --paper.");
+    }
+
     size_t count = 0;
     const struct top_key *keys = top_keys(&count);
     add_keys(model, keys, count, &pen);
@@ -88,6 +143,10 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         add_line(&pen, label, "%s", "");
         before = states;
         states = top_pane_roles_legend(states, &legend);
+    }
+
+    if (has_scenes) {
+        add_scenes(&pen);
     }
     return pen.y;
 }
@@ -185,7 +244,10 @@ void top_page_dialog(const struct top_model *model, struct top_frame *frame)
 {
     enum { WIDTH = 64, ROWS = 7 };
     const struct top_dialog *dialog = &model->dialog;
-    struct top_box box = {(frame->width - WIDTH) / 2, (frame->height - ROWS) / 2, WIDTH, ROWS};
+    struct top_box box = {.x = (frame->width - WIDTH) / 2,
+                          .y = (frame->height - ROWS) / 2,
+                          .width = WIDTH,
+                          .rows = ROWS};
     if (box.x < 0 || box.y < 1) { /* The box does not fit: asks in the last row. */
         struct top_pen pen = top_pen_at(frame, 0, frame->height - 1);
         top_frame_blank(frame, pen.y);

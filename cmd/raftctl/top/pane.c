@@ -29,6 +29,9 @@ void top_pane_border(struct top_frame *frame, const struct top_box *box, const c
 
     struct top_pen pen = top_pane_row(frame, box, UPPER_BORDER);
     pen.x--; /* for the blank before the title */
+    if (box->key != 0) {
+        top_pen_format(&pen, TOP_CYAN | TOP_BOLD, " %c", (char)box->key);
+    }
     top_pen_format(&pen, has_focus ? style : TOP_BOLD, " %s ", title);
 }
 

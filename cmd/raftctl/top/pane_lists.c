@@ -21,7 +21,12 @@ static void draw_events_border(const struct top_model *model, struct top_frame *
     bool has_filter = model->filter[0] != '\0';
     snprintf(text, sizeof text, "Events%s%s", has_filter ? " /" : "", model->filter);
     top_pane_border(frame, box, text, false);
-    top_pane_note(frame, box, false, has_filter ? "Esc clears the filter" : "/ filter");
+
+    /* One frame explains the keys in the titles of all. */
+    const char *keys = model->enlarged == TOP_PANE_NODES ? "T enlarge or hide  / filter" : "";
+    if (has_filter || !top_pane_note(frame, box, false, keys)) {
+        top_pane_note(frame, box, false, has_filter ? "Esc clears the filter" : "/ filter");
+    }
     top_pane_note(frame, box, true, model->log.shown_until != 0 ? "older events; Esc: newest" : "");
 
     if (model->log.filter.is_invalid) {
@@ -234,6 +239,12 @@ void top_pane_messages(const struct top_model *model, struct top_frame *frame,
     draw_messages_border(model, frame, box);
 
     const struct top_details *details = &model->details;
+    if (details->held_count == 0 && top_model_is_frozen(model) && model->mode == TOP_MODE_NODES) {
+        struct top_pen pen = top_pane_row(frame, box, 0);
+        top_pen_text(&pen, TOP_DIM, model->readonly ? "" : "Press . to take a step. ");
+        top_pen_text(&pen, TOP_DIM, "T enlarges the events.");
+    }
+
     uint32_t place = top_pane_messages_first(model, box);
     for (int row = 0; row < box->rows - TOP_BORDER_ROWS && place < details->held_count; row++) {
         struct top_pen pen = top_pane_row(frame, box, row);

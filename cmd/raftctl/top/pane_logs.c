@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "top/log_scale.h"
 #include "top/panes.h"
+#include "top/term_colours.h"
 
 enum { LABEL_WIDTH = 6 }; /* before the entries: a node's name, or "index" */
 
@@ -41,6 +42,7 @@ static const struct {
 struct log_column {
     enum mark mark;
     raft_term term; /* 0 = unknown */
+    uint8_t colour; /* of the term */
 };
 
 /* One row of the pane. */
@@ -48,13 +50,8 @@ struct log_row {
     const struct raft_view_node *node;
     const struct raft_runs *runs;
     struct raft_conflict conflict;
+    const struct top_term_colours *colours;
 };
-
-static uint8_t colour_of(raft_term term)
-{
-    static const uint8_t colours[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA};
-    return colours[term % sizeof colours];
-}
 
 /* Returns the width of the widest label of a term, such as "t12". */
 static int measure_label(const struct raft_view *view)
@@ -82,17 +79,15 @@ static struct log_column describe_column(const struct log_row *row, raft_index f
                                          raft_index last)
 {
     raft_term term = raft_runs_term(row->runs, first);
+    struct log_column column = {MARK_UNKNOWN, term, top_term_colour(row->colours, term)};
     if (is_in_conflict(row, first)) {
-        return (struct log_column){MARK_CONFLICT, term};
+        column.mark = MARK_CONFLICT;
+    } else if (is_in_snapshot(row->node, last)) {
+        column.mark = MARK_SNAPSHOT;
+    } else if (term != 0) {
+        column.mark = is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED;
     }
-    if (is_in_snapshot(row->node, last)) {
-        return (struct log_column){MARK_SNAPSHOT, term};
-    }
-    if (term == 0) {
-        return (struct log_column){MARK_UNKNOWN, 0};
-    }
-    return (struct log_column){is_committed(row->node, last) ? MARK_COMMITTED : MARK_UNCOMMITTED,
-                               term};
+    return column;
 }
 
 static const char *choose_sign(const struct top_frame *frame, enum mark mark)
@@ -103,7 +98,7 @@ static const char *choose_sign(const struct top_frame *frame, enum mark mark)
 /* Returns the bit of the mark, for the legend. */
 static uint32_t draw_column(const struct log_column *column, struct top_pen *pen)
 {
-    uint8_t style = column->term != 0 ? colour_of(column->term) : TOP_DIM;
+    uint8_t style = column->colour;
     if (column->mark == MARK_CONFLICT) {
         style = TOP_YELLOW | TOP_BOLD;
     }
@@ -158,7 +153,7 @@ static uint32_t draw_entries(const struct raft_view *view, const struct log_row 
             snprintf(label, sizeof label, "t%" PRIu64, entry.term);
         }
 
-        top_pen_field(pen, colour_of(entry.term), label, -width);
+        top_pen_field(pen, entry.colour, label, -width);
         drawn |= draw_column(&entry, pen);
         pen->x++;
     }
@@ -221,7 +216,7 @@ static int list_columns(const struct top_log_scale *scale, const struct log_row 
             }
 
             columns[count++] = segment->is_left_out
-                                   ? (struct log_column){MARK_LEFT_OUT, 0}
+                                   ? (struct log_column){MARK_LEFT_OUT, 0, TOP_DIM}
                                    : describe_column(row, first, MIN(last, row->runs->last));
         }
     }
@@ -241,7 +236,7 @@ static uint32_t draw_bar(const struct log_column *columns, int count, struct top
         char label[24];
         int length = snprintf(label, sizeof label, "t%" PRIu64, columns[x].term);
         if (columns[x].term != 0 && length < end - x) {
-            top_pen_text(pen, colour_of(columns[x].term) | TOP_BOLD, label);
+            top_pen_text(pen, columns[x].colour | TOP_BOLD, label);
             x += length;
         }
         for (; x < end; x++) {
@@ -337,6 +332,7 @@ struct plan {
     int left;               /* the column at which the logs begin */
     int right;              /* the column after the longest log */
     struct top_log_scale scale;
+    struct top_term_colours colours;
 };
 
 static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
@@ -344,7 +340,8 @@ static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
 {
     const struct top_log *log = &model->details.logs[node->slot];
     const struct log_row row = {node, &log->runs,
-                                top_details_conflict(&model->details, &model->view, node)};
+                                top_details_conflict(&model->details, &model->view, node),
+                                &plan->colours};
     top_pane_name(model, node->id, pen);
     pen->x = plan->left;
 
@@ -412,6 +409,8 @@ void top_pane_logs(const struct top_model *model, struct top_frame *frame,
     top_pane_border(frame, box, is_inferred ? "Logs (inferred)" : "Logs", false);
 
     struct plan plan;
+    top_term_colours_choose(model, &plan.colours);
+
     struct top_pen border = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
     int room = border.end - border.x;
     bool has_conflict = top_details_has_conflict(&model->details, view);

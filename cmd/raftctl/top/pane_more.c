@@ -27,6 +27,7 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
     enum { TITLE_WIDTH = 6, ID_WIDTH = 3 }; /* "Links to " is as wide as "from n" and an id. */
+    int key_width = box->key != 0 ? 2 : 0;
     const struct raft_view *view = &model->view;
     int width = top_pane_name_width(model);
 
@@ -34,13 +35,13 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     top_pane_note(frame, box, true, view->faults.used != 0 ? "X = cut, ~ = slow or lossy" : "");
 
     struct top_pen titles = top_pane_row(frame, box, -1); /* in the upper border */
-    titles.x += TITLE_WIDTH;
+    titles.x += key_width + TITLE_WIDTH;
     top_pen_text(&titles, TOP_DIM, "to ");
 
     for (uint32_t from = 0; from < view->nodes_count; from++) {
         struct top_pen pen = top_pane_row(frame, box, (int)from);
         top_pen_format(&titles, TOP_DIM, "n%-*u", width - 1, view->nodes[from].id);
-        top_pen_format(&pen, TOP_PLAIN, "from n%-*u", ID_WIDTH, view->nodes[from].id);
+        top_pen_format(&pen, TOP_PLAIN, "from n%-*u", key_width + ID_WIDTH, view->nodes[from].id);
         for (uint32_t to = 0; to < view->nodes_count; to++) {
             draw_link(view, view->nodes[from].id, view->nodes[to].id, width, &pen);
         }

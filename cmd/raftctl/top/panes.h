@@ -2,8 +2,8 @@
  *
  * The parts of the screen: panes, the lines above and below them, and the pages that replace them.
  *
- * A pane has a border, which carries its title and its legend. The pane that gets the keys has a
- * coloured border. Red is for trouble, yellow for a temporary state such as an election. No
+ * A pane has a border, which carries its key, its title and its legend. The pane that gets the keys
+ * has a coloured border. Red is for trouble, yellow for a temporary state such as an election. No
  * information is shown by colour alone.
  */
 #ifndef RAFTCTL_TOP_PANES_H
@@ -65,8 +65,9 @@ uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box 
 enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
                                           uint64_t length);
 
-/* Returns the rows that the whole explanation of the election needs, with the border. */
-int top_pane_votes_rows(const struct top_model *model, int width);
+/* Returns the rows that the election needs, with the border. Its background is why each candidate
+ * ran, and how that ended. */
+int top_pane_votes_rows(const struct top_model *model, int width, bool has_background);
 
 /* Returns how many events the pane shows. A long one takes several rows. */
 int top_pane_events_count(const struct top_model *model, const struct top_box *box);
@@ -83,6 +84,10 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame);
 void top_line_why(const struct top_model *model, struct top_frame *frame, int y, int rows);
 /* Draws the input line or the last command. False: there is none. */
 bool top_line_prompt(const struct top_model *model, struct top_frame *frame, int y);
+/* Says which panes are enlarged or hidden, and which keys undo that. */
+void top_line_hidden(const struct top_model *model, struct top_frame *frame, int y);
+/* Writes the hint of paper.h, if there is one, over the border in this row. */
+void top_line_paper(const struct top_model *model, struct top_frame *frame, int y);
 void top_line_keys(const struct top_model *model, struct top_frame *frame, int y);
 
 /* -- pages.c ----------------------------------------------------------------------------------- */

@@ -41,16 +41,23 @@ static void read_details(const struct top_source *source, struct top_model *mode
 {
     struct pollfd fds[TOP_SOURCE_FDS];
     struct top_outcome outcome;
-    uint64_t end = raft_clock_ms() + DETAILS_MS;
-    size_t count = 0;
 
-    read_source(source, model, width, height); /* The details that are needed depend on this. */
-    do {
-        read_source(source, model, width, height);
-        count = source->fds ? source->fds(source->context, fds) : 0;
-        (void)poll(fds, count, count > 0 ? DETAILS_MS : 0);
+    /* The details that are needed depend on the first read. In a long run that read takes a while,
+     * so the wait begins after it. */
+    read_source(source, model, width, height);
+    read_source(source, model, width, height);
+    uint64_t end = raft_clock_ms() + DETAILS_MS;
+
+    while (source->fds != NULL && raft_clock_ms() < end) {
+        size_t count = source->fds(source->context, fds);
+        if (count == 0) {
+            return;
+        }
+
+        (void)poll(fds, count, raft_clock_left_ms(end));
         (void)source->work(source->context, &outcome); /* Receives the details. */
-    } while (count > 0 && raft_clock_ms() < end);
+        read_source(source, model, width, height);
+    }
 }
 
 int top_plain_run(const struct top_source *source, struct top_model *model, struct top_frame *frame,

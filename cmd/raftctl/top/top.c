@@ -176,7 +176,7 @@ static void show_log(struct top *top)
 {
     const struct raft_view_node *node = top_model_selected(&top->model);
     if (node && top->live) {
-        top_tail_show(top->options->paths, node->id, &top->model);
+        top_tail_show(top_live_paths(top->live), node->id, &top->model);
     } else if (node) {
         char line[32];
         snprintf(line, sizeof line, "logs n%u", node->id);
@@ -377,10 +377,12 @@ static void draw(struct top *top, uint64_t now_ms)
 
     /* At the end of the page the log is read again, so that new lines appear. */
     if (shows_log && text->scroll >= top->frame.scroll_max) { /* It stays while one scrolls. */
-        top_tail_show(top->options->paths, text->log_of, &top->model);
+        top_tail_show(top_live_paths(top->live), text->log_of, &top->model);
     }
 
     top_screen_size(&width, &height);
+    top->model.screen_width = width;
+    top->model.screen_height = height;
     top_view_draw(&top->model, &top->frame, width, height);
     if (top->model.text.scroll > top->frame.scroll_max) {
         top->model.text.scroll = top->frame.scroll_max;

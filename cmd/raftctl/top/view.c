@@ -67,6 +67,9 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
         bool has_prompt = top_line_prompt(model, frame, frame->height - 2);
         struct top_flow caption = top_flow_at(top_pen_at(frame, 1, layout.end), has_prompt ? 1 : 2);
         top_flow_text(&caption, TOP_BOLD, model->caption);
+        if (!has_prompt && caption.pen.y == layout.end) {
+            top_line_hidden(model, frame, frame->height - 2);
+        }
         top_line_summary(model, frame);
         top_line_why(model, frame, 1, layout.why_rows);
         top_line_keys(model, frame, frame->height - 1);
@@ -77,6 +80,10 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
     if (top_model_is_frozen(model) && layout.boxes[TOP_PANE_MESSAGES].rows == 0 &&
         layout.boxes[TOP_PANE_EVENTS].rows > 0) {
         top_pane_waiting_line(model, frame, &layout.boxes[TOP_PANE_EVENTS]);
+    }
+
+    if (!layout.is_tiny) {
+        top_line_paper(model, frame, layout.end - 1);
     }
 
     if (model->mode == TOP_MODE_DIALOG) {

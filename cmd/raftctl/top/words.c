@@ -44,7 +44,7 @@ const char *top_words_role(const struct raft_view_node *node)
         return raft_view_is_polled(node) ? "no vote" : "no member";
     }
 
-    return state == RAFT_TIMELINE_PRE_VOTE ? "pre-candidate" : top_roles[state].name;
+    return top_roles[state].name;
 }
 
 const char *top_words_substate(const struct top_model *model, const struct raft_view_node *node)

@@ -368,6 +368,18 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
 
 /* -- events -------------------------------------------------------------------------------------*/
 
+static void list_absent(const struct raft_reading *reading, struct raft_candidacy *candidacy)
+{
+    candidacy->absent_count = 0;
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &reading->nodes[i];
+        if (!raft_reading_runs(&node->state)) {
+            candidacy->absent[candidacy->absent_count++] = (struct raft_absent){
+                .id = node->id, .is_paused = node->state.process == RAFT_SHM_PROCESS_PAUSED};
+        }
+    }
+}
+
 static void take_request(struct raft_elections *elections, const struct raft_shm_event *event,
                          uint64_t time)
 {
@@ -383,6 +395,7 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
 
     own->has_requested_votes |= !is_pre;
     store_answer(own, &self);
+    list_absent(&elections->reading, own);
 }
 
 static void take_timeout(struct raft_elections *elections, const struct raft_shm_event *event,

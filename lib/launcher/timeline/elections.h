@@ -101,6 +101,11 @@ struct raft_candidacy {
                          vote does not count if it removes itself from the members */
     uint32_t answers_count;
     struct raft_answered answers[RAFT_ELECTIONS_ANSWERS];
+    uint32_t absent_count;
+    struct raft_absent {
+        raft_id id;
+        bool is_paused;       /* else it was down */
+    } absent[RAFT_NODES_MAX]; /* the nodes that did not run when it last asked */
 };
 
 struct raft_elections {

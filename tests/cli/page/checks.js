@@ -109,7 +109,7 @@
     check("nodes that are down come last", chooseRows(dead, { fact: {}, changes: [] })[0], 3);
     check("the leader has a row", $("stage").textContent.includes("leader"), true);
     check("a node that is cut off", $("stage").textContent.includes("follower, cut off"), true);
-    check("a pre-candidate", $("state").textContent.includes("n3pre-candidate"), true);
+    check("a node in its pre-vote", $("state").textContent.includes("n3pre-vote"), true);
     check("a paused node", $("stage").textContent.includes("paused"), true);
     check("a snapshot", $("state").textContent.includes("after entry 40: 2 3"), true);
     check("a learner and a removed node", /learner.*no member/.test($("state").textContent), true);

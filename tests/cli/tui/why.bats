@@ -71,7 +71,7 @@ END
   start_diverged
   screen_open 80 24 "$quoted top"
   screen_until 'q detach'
-  screen_until 'n1 +pre-candidate'
+  screen_until 'n1 +pre-vote '
   "$raftctl" heal
   "$raftctl" wait --after 0 'event stopped campaigning' converged --timeout 60
 
@@ -82,7 +82,7 @@ END
   "$raftctl" campaign follower
   screen_until "refuses n[1-3].s pre-vote for term $((term + 1)): it "
   screen_keys e
-  screen_until 'no: it is a leader itself'
+  screen_until '^. n[1-3] .* is leader '
   screen_keys Escape
   screen_until 'Logs'
   [[ $("$raftctl" events | grep ' n1 ' | grep -m 1 -E 'stepped down|stopped campaigning') == *campaigning* ]]

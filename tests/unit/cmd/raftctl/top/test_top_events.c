@@ -378,10 +378,34 @@ static void test_long_event_is_wrapped_and_its_step_is_not_listed_twice(void **s
     assert_int_equal(top_eventlog_list(&tf_model.log, events, 2), 1);
 }
 
+static void test_filter_knows_the_words_of_the_events_command(void **state)
+{
+    (void)state;
+    const struct top_event *events[2];
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_TRACE,
+        .node = 4,
+        .trace = {.code = RAFT_TRACE_VOTE_REFUSED, .peer = 1, .refusal = RAFT_VOTE_REASON_TERM}};
+    raft_shm_set_vote_facts(&event, &(struct raft_vote_facts){.term = 3});
+    tf_begin(5);
+    top_eventlog_add(&tf_model.log, &event);
+
+    static const struct {
+        const char *filter;
+        uint32_t count;
+    } cases[] = {{"refused", 1}, {"refuses", 1},  {"!refused", 0},
+                 {"granted", 0}, {"!refuses", 0}, {"!granted", 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        top_eventlog_filter(&tf_model.log, cases[i].filter);
+        assert_int_equal(top_eventlog_list(&tf_model.log, events, 2), cases[i].count);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_filter),
+        cmocka_unit_test(test_filter_knows_the_words_of_the_events_command),
         cmocka_unit_test(test_flood),
         cmocka_unit_test(test_repeated_timeouts),
         cmocka_unit_test(test_step_down),

@@ -365,6 +365,53 @@ static void plain_frames_tell_that_the_cluster_is_gone(void **state)
     create_table();
 }
 
+/* A source whose first read takes long, as in a long run. It then awaits one answer. */
+static struct {
+    uint32_t reads;
+    bool has_answer;
+} slow;
+
+static void read_slowly(void *context, const struct top_needs *needs, struct top_model *read)
+{
+    (void)context, (void)needs;
+    if (slow.reads++ == 0) {
+        standing += 10;
+    }
+    snprintf(read->notice, sizeof read->notice, "%s", slow.has_answer ? "answered" : "waiting");
+}
+
+static size_t list_awaited(void *context, struct pollfd fds[TOP_SOURCE_FDS])
+{
+    (void)context;
+    fds[0] = (struct pollfd){.fd = STDOUT_FILENO, .events = POLLOUT};
+    return slow.has_answer ? 0 : 1;
+}
+
+static bool take_answer(void *context, struct top_outcome *outcome)
+{
+    (void)context, (void)outcome;
+    slow.has_answer = true;
+    return false;
+}
+
+static void a_plain_frame_has_its_details_after_a_slow_first_read(void **state)
+{
+    const struct top_source late = {.read = read_slowly, .fds = list_awaited, .work = take_answer};
+    struct top_frame frame = {.width = 0};
+    (void)state;
+    top_model_init(&model, "test", false);
+
+    standing = 1000;
+    output_begin();
+    int code = top_plain_run(&late, &model, &frame, 1, 0);
+    output_end();
+    standing = 0;
+
+    assert_int_equal(code, EXIT_DONE);
+    expect_output("answered");
+    top_frame_finish(&frame);
+}
+
 /* Ends a process that the view shows as alive, after the watcher has seen it or before. The wait
  * has no time limit: only the watcher ends it. */
 static void expect_ring(struct exit_watcher *watcher, uint32_t *pid, uint64_t *ticks, bool is_seen)
@@ -438,6 +485,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_of_a_run_stays_when_its_table_is_replaced, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_page_of_a_log_has_its_end, set_up, tear_down),
+        cmocka_unit_test(a_plain_frame_has_its_details_after_a_slow_first_read),
         cmocka_unit_test_setup_teardown(plain_frames_tell_that_the_cluster_is_gone, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_end_of_a_process_or_of_the_reader_wakes_a_command,

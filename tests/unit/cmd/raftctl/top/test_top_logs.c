@@ -33,7 +33,8 @@ static void diverge(uint32_t count, raft_index end)
 static const char *draw_row(int width, raft_id id)
 {
     static char text[TOP_FRAME_WIDTH_MAX + 1];
-    const struct top_box box = {0, 0, width, (int)tf_model.view.nodes_count + TOP_BORDER_ROWS};
+    const struct top_box box = {.width = width,
+                                .rows = (int)tf_model.view.nodes_count + TOP_BORDER_ROWS};
     top_frame_reset(&tf_frame, box.width, box.rows);
     top_pane_logs(&tf_model, &tf_frame, &box);
 
@@ -54,6 +55,7 @@ static void a_conflict_is_marked_and_counted_while_time_runs(void **state)
     tf_compare("top_80x24_conflict", tf_draw(80, 24));
 
     diverge(15, 1000000);
+    tf_type("L");
     tf_expect(80, 24, "t2#***", true);
 }
 
@@ -70,6 +72,45 @@ static void an_entry_has_one_colour_on_all_nodes(void **state)
     }
     assert_int_not_equal(top_frame_at(&tf_frame, 8, 1)->style,
                          top_frame_at(&tf_frame, first_star - 1, 1)->style);
+}
+
+/* Returns the style of a term's label in the row of a node. */
+static uint8_t find_term_style(raft_id id, const char *label)
+{
+    const char *row = draw_row(80, id);
+    assert_non_null(strstr(row, label));
+    return top_frame_at(&tf_frame, (int)(strstr(row, label) - row), (int)id)->style;
+}
+
+/* Terms without a leader have no entries, so any two terms can be neighbours. */
+static void neighbouring_terms_never_share_a_colour(void **state)
+{
+    (void)state;
+    for (raft_term later = 4; later <= 9; later++) {
+        char label[8];
+        snprintf(label, sizeof label, "t%u", (unsigned)later);
+        tf_begin(3);
+        set_log(1, (struct raft_run[]){{1, 1}, {2, 2}, {3, 3}, {0}}, 3);
+        set_log(2, (struct raft_run[]){{1, 1}, {2, later}, {0}}, 2);
+        set_log(3, (struct raft_run[]){{1, 1}, {2, later}, {0}}, 2);
+        tf_update();
+        assert_int_not_equal(find_term_style(2, "t1"), find_term_style(2, label));
+        assert_int_not_equal(find_term_style(1, "t3"), find_term_style(2, label));
+        assert_int_not_equal(find_term_style(1, "t1"), find_term_style(1, "t2"));
+        assert_int_equal(find_term_style(3, label), find_term_style(2, label));
+    }
+}
+
+/* Until a node has answered, only the term of its last entry is known. */
+static void entries_of_unknown_terms_keep_their_room(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    for (raft_id id = 1; id <= 3; id++) {
+        set_log(id, (struct raft_run[]){{24, 7}, {0}}, 24);
+    }
+    tf_update();
+    assert_non_null(strstr(draw_row(41, 1), "n1 ----------"));
 }
 
 static void nothing_is_claimed_without_both_logs(void **state)
@@ -193,6 +234,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_conflict_is_marked_and_counted_while_time_runs),
         cmocka_unit_test(an_entry_has_one_colour_on_all_nodes),
+        cmocka_unit_test(neighbouring_terms_never_share_a_colour),
+        cmocka_unit_test(entries_of_unknown_terms_keep_their_room),
         cmocka_unit_test(nothing_is_claimed_without_both_logs),
         cmocka_unit_test(a_frozen_cluster_shows_single_entries_if_its_differences_fit),
         cmocka_unit_test(entries_in_a_snapshot_have_their_own_mark),

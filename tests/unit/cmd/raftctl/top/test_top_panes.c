@@ -331,7 +331,7 @@ static void simulated_time_has_short_columns_and_no_rate(void **state)
     tf_model.real = 1250 * TF_MS;
     check_shown(180, "commits/s", false);
     expect_shown(" 1.250 s\n");
-    expect_shown(" Roles, last 860 ms ");
+    expect_shown(" Roles, last 405 ms ");
     expect_shown("\n . step  , back  n next part  ");
 }
 

@@ -151,6 +151,7 @@ static void test_caption(void **state)
 {
     (void)state;
     tf_begin(3);
+    tf_model.simulated = true;
     tf_update();
     snprintf(tf_model.caption, sizeof tf_model.caption, "one two");
     expect_shown(80, 24, "\n one two\n");
@@ -402,8 +403,8 @@ static void test_split_vote(void **state)
         tf_trace(id, RAFT_TRACE_VOTE_DENIED, 4 - id, 8);
     }
     tf_update();
-    expect_shown(140, 40, "n1 n2  yes");
-    expect_shown(140, 40, "n3 n4  yes");
+    expect_shown(140, 40, "no: voted n3");
+    expect_shown(140, 40, "no: voted n1");
     expect_shown(140, 40, "Split vote");
 }
 

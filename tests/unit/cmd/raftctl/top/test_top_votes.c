@@ -24,31 +24,62 @@ static void a_lost_election_is_explained_at_most_one_key_away(void **state)
 {
     (void)state;
     lose_election(5);
-    tf_expect(160, 48, "n2 n3 n4  no: n1's log is less up-to-date", true);
+    tf_expect(160, 48, "n2 refused n1: n1's log is less up-to-date", true);
     tf_expect(80, 24, "e votes", true);
     expect_nothing('e');
     tf_compare("top_80x24_election", tf_draw(80, 24));
 
     lose_election(15);
     expect_nothing('e');
-    tf_expect(80, 24, "End of its candidacy", true);
+    tf_expect(80, 24, "lost 1/15", true);
 }
 
-static void a_long_election_takes_the_place_of_the_nodes(void **state)
+/* Each of five nodes has voted for itself. */
+static void a_split_vote_of_five_fits_into_ten_lines(void **state)
 {
     (void)state;
-    lose_election(5);
-    for (raft_id id = 2; id <= 3; id++) {
-        tf_trace(id, RAFT_TRACE_TIMEOUT, 0, 612);
+    tf_begin(5);
+    for (raft_id id = 1; id <= 5; id++) {
         tf_trace(id, RAFT_TRACE_ELECTION_STARTED, 0, 8);
-        tf_trace(4, RAFT_TRACE_VOTE_REFUSED, id, RAFT_VOTE_REASON_LOG);
+    }
+    for (raft_id id = 1; id <= 5; id++) {
+        for (raft_id voter = id % 5 + 1; voter != id; voter = voter % 5 + 1) {
+            tf_trace(voter, RAFT_TRACE_VOTE_REFUSED, id, RAFT_VOTE_REASON_VOTED);
+            tf_trace(id, RAFT_TRACE_VOTE_DENIED, voter, 8);
+        }
     }
     tf_update();
 
+    assert_in_range(top_pane_votes_rows(&tf_model, 61, false), 9, 10);
+    tf_golden("top_120x36_split5", 120, 36);
     expect_nothing('e');
-    tf_expect(80, 24, "for more", false);
-    tf_expect(80, 24, "Nodes", false);
-    tf_expect(80, 40, "Nodes", true);
+    tf_expect(80, 24, "Split vote.", true);
+    tf_expect(80, 24, "Nodes", true);
+    tf_expect(80, 18, "Nodes", false);
+}
+
+static void a_voter_that_was_down_stays_so_in_its_election(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    tf_history();
+    tf_kill(2);
+    tf_trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS,
+                                     .node = 2,
+                                     .process.state = RAFT_SHM_PROCESS_UP},
+             1, "up");
+    tf_follow(2, 3, 7, 48213);
+    tf_update();
+    tf_expect(120, 36, "n1   yes   down   no reply ", true);
+}
+
+static void many_voters_get_signs_and_a_legend(void **state)
+{
+    (void)state;
+    lose_election(15);
+    tf_expect(120, 60, "n1 Y n n n ", true);
+    tf_expect(120, 60, "Y yes, ", true);
 }
 
 static void keys_step_through_the_elections_of_the_run(void **state)
@@ -69,20 +100,13 @@ static void keys_step_through_the_elections_of_the_run(void **state)
     tf_expect(80, 24, "Votes in", false);
 }
 
-static void panes_without_content_yield_their_room(void **state)
+static void there_may_be_no_election_to_choose(void **state)
 {
     (void)state;
     tf_begin(5);
     tf_update();
-    tf_expect(160, 48, "Votes", false);
-    tf_expect(160, 48, "Logs", false);
     expect_nothing('e');
     assert_non_null(strstr(tf_model.notice, "no votes"));
-
-    tf_logs(160, 48);
-    tf_expect(160, 48, "Links", false);
-    tf_cut(1, 2, 1);
-    tf_expect(160, 48, "Links", true);
 }
 
 static void a_timer_is_a_bar_that_drains(void **state)
@@ -177,23 +201,6 @@ static void each_round_of_pre_votes_has_its_own_trigger(void **state)
     tf_expect(160, 48, "1444", true);
 }
 
-static void empty_messages_yield_their_room_but_not_between_quick_steps(void **state)
-{
-    (void)state;
-    tf_begin(5);
-    tf_freeze();
-    tf_update();
-    tf_expect(80, 24, "4 messages wait", true);
-
-    tf_model.details.held_count = 0;
-    tf_update();
-    tf_expect(80, 24, "0 messages wait", true);
-
-    top_model_tick(&tf_model, TF_NOW + 3 * TF_SECOND);
-    tf_expect(80, 24, "Events", true);
-    tf_expect(120, 36, "messages wait", false);
-}
-
 static void a_long_note_does_not_hide_the_timer(void **state)
 {
     (void)state;
@@ -209,15 +216,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lost_election_is_explained_at_most_one_key_away),
-        cmocka_unit_test(a_long_election_takes_the_place_of_the_nodes),
+        cmocka_unit_test(a_split_vote_of_five_fits_into_ten_lines),
+        cmocka_unit_test(a_voter_that_was_down_stays_so_in_its_election),
+        cmocka_unit_test(many_voters_get_signs_and_a_legend),
         cmocka_unit_test(keys_step_through_the_elections_of_the_run),
-        cmocka_unit_test(panes_without_content_yield_their_room),
+        cmocka_unit_test(there_may_be_no_election_to_choose),
         cmocka_unit_test(a_timer_is_a_bar_that_drains),
         cmocka_unit_test(slow_motion_makes_room_for_the_timers_of_many_nodes),
         cmocka_unit_test(each_press_changes_the_speed_even_before_the_view_shows_it),
         cmocka_unit_test(the_keys_in_the_footer_can_be_clicked),
         cmocka_unit_test(each_round_of_pre_votes_has_its_own_trigger),
-        cmocka_unit_test(empty_messages_yield_their_room_but_not_between_quick_steps),
         cmocka_unit_test(a_long_note_does_not_hide_the_timer),
     };
     return cmocka_run_group_tests(tests, NULL, finish);

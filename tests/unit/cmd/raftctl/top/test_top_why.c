@@ -300,7 +300,8 @@ static void test_pre_votes_are_not_votes(void **state)
     tf_update();
     screen = tf_draw(200, 60);
     assert_non_null(strstr(screen, "Votes in term 8"));
-    assert_true(strstr(screen, "| n3 asks,") < strstr(screen, "| n1 asks,"));
+    assert_non_null(strstr(screen, "has 2/5"));
+    assert_true(strstr(screen, "has 2/5") < strstr(screen, "pre-vote 2/5"));
     free(screen);
 }
 
@@ -320,7 +321,7 @@ static void test_candidacies_that_have_ended(void **state)
     begin_leaderless(5);
     ask(1, true, 2, 2);
     tf_model.elections.list[tf_model.elections.count - 1].end = 1;
-    expect_on_screen("n1 asked, and got 2 of 5 pre-votes");
+    expect_on_screen("got 2/5");
 
     /* n3 has voted for another node, but was not seen to refuse. */
     begin_leaderless(5);
@@ -329,8 +330,8 @@ static void test_candidacies_that_have_ended(void **state)
     lost->end = 1;
     lost->answers[lost->answers_count - 1].answer = RAFT_ANSWER_NONE;
     vote(3, 2);
-    expect_on_screen("n1 lost with");
-    expect_on_screen("n3  voted for n2");
+    expect_on_screen("lost ");
+    expect_on_screen("no: voted n2");
 }
 
 /* n1 has entries of term 6 that n3, the leader of term 7, will overwrite. */

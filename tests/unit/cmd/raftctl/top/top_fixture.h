@@ -393,6 +393,8 @@ static inline char *tf_draw(int width, int height)
     size_t bytes = 0;
     FILE *file = open_memstream(&text, &bytes);
     assert_non_null(file);
+    tf_model.screen_width = width;
+    tf_model.screen_height = height;
     top_view_draw(&tf_model, &tf_frame, width, height);
     top_frame_print(&tf_frame, file);
     fclose(file);

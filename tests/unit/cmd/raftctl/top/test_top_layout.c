@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The places of the panes, and the keys that enlarge and hide them. cli/tui/scenes.bats checks the
+ * places in a real terminal.
+ */
+#include "unit/cmd/raftctl/top/top_fixture.h"
+
+static const struct {
+    int width;
+    int height;
+} sizes[] = {{60, 14}, {80, 24}, {100, 30}, {120, 24}, {120, 36}, {160, 48}};
+
+enum { SIZES = sizeof sizes / sizeof sizes[0] };
+
+static void make_layouts(struct top_layout layouts[SIZES])
+{
+    tf_update();
+    for (size_t i = 0; i < SIZES; i++) {
+        top_layout_make(&tf_model, sizes[i].width, sizes[i].height, &layouts[i]);
+    }
+}
+
+/* The messages of a frozen cluster may cover other panes. */
+static void expect_places(const struct top_layout before[SIZES])
+{
+    struct top_layout now[SIZES];
+    make_layouts(now);
+    for (size_t i = 0; i < SIZES; i++) {
+        for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
+            const struct top_box *box = &now[i].boxes[pane];
+            if (!tf_model.view.frozen || (pane != TOP_PANE_MESSAGES && box->rows > 0)) {
+                assert_memory_equal(box, &before[i].boxes[pane], sizeof *box);
+            }
+        }
+    }
+}
+
+static void nothing_that_the_cluster_does_moves_a_pane(void **state)
+{
+    (void)state;
+    for (uint32_t nodes = 5; nodes <= 15; nodes += 2) {
+        struct top_layout first[SIZES];
+        tf_begin(nodes);
+        make_layouts(first);
+
+        tf_logs(80, 24);
+        expect_places(first);
+        tf_history();
+        tf_model.has_load = true;
+        expect_places(first);
+        tf_trouble();
+        tf_model.details.logs[0].runs.list[1].term = 6; /* a conflict */
+        expect_places(first);
+        tf_freeze();
+        expect_places(first);
+    }
+}
+
+static void one_key_enlarges_hides_and_shows_a_pane(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    char *normal = tf_draw(80, 24);
+    tf_expect(80, 24, "+ L Logs ", true);
+
+    tf_type("L");
+    tf_expect(80, 24, "\n+ L Logs ", true);
+    tf_expect(80, 24, "Events", false);
+    tf_expect(80, 24, "L to hide it", true);
+
+    tf_type("L");
+    tf_expect(80, 24, "+ L Logs ", false);
+    tf_expect(80, 24, "hidden:  L Logs", true);
+
+    tf_type("LT\033"); /* Esc restores the enlarged events. */
+    char *restored = tf_draw(80, 24);
+    assert_string_equal(restored, normal);
+    free(restored);
+    free(normal);
+}
+
+static void a_pane_without_a_place_is_only_enlarged(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    for (int i = 0; i < 2; i++) {
+        tf_type("I");
+        tf_expect(80, 24, "from n5", true);
+        tf_type("I");
+        tf_expect(80, 24, "Links", false);
+    }
+}
+
+static void expect_each_cell_in_one_pane(int width, int height)
+{
+    struct top_layout layout;
+    top_layout_make(&tf_model, width, height, &layout);
+
+    for (int cell = (1 + layout.why_rows) * width; cell < (height - 2) * width; cell += 7) {
+        int x = cell % width;
+        int y = cell / width;
+        int panes = 0;
+        for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
+            const struct top_box *box = &layout.boxes[pane];
+            panes +=
+                x >= box->x && x < box->x + box->width && y >= box->y && y < box->y + box->rows;
+            assert_true(!tf_model.is_hidden[pane] || box->rows == 0);
+        }
+        assert_int_equal(panes, 1);
+    }
+}
+
+static void the_other_panes_fill_the_room_of_hidden_ones(void **state)
+{
+    (void)state;
+    for (uint32_t nodes = 3; nodes <= 15; nodes += 4) {
+        tf_begin(nodes);
+        for (uint32_t mask = 0; mask < 1U << TOP_PANE_COUNT; mask++) {
+            tf_model.view.frozen = (mask & 1) != 0; /* The nodes cannot be hidden. */
+            for (enum top_pane pane = TOP_PANE_ROLES; pane < TOP_PANE_COUNT; pane++) {
+                tf_model.is_hidden[pane] = (mask >> pane & 1) != 0;
+            }
+
+            for (size_t i = 0; i < SIZES && !tf_model.is_hidden[TOP_PANE_CHECKS]; i++) {
+                expect_each_cell_in_one_pane(sizes[i].width, sizes[i].height);
+            }
+        }
+    }
+}
+
+static void the_key_of_each_pane_is_in_the_table_of_keys(void **state)
+{
+    (void)state;
+    for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
+        uint32_t key = top_pane_table[pane].key;
+        assert_true(key == 0 || top_key_find(key)->act == TOP_ACT_PANE);
+    }
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    top_model_forget(&tf_model);
+    top_frame_finish(&tf_frame);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(nothing_that_the_cluster_does_moves_a_pane),
+        cmocka_unit_test(one_key_enlarges_hides_and_shows_a_pane),
+        cmocka_unit_test(a_pane_without_a_place_is_only_enlarged),
+        cmocka_unit_test(the_other_panes_fill_the_room_of_hidden_ones),
+        cmocka_unit_test(the_key_of_each_pane_is_in_the_table_of_keys),
+    };
+    return cmocka_run_group_tests(tests, NULL, finish);
+}

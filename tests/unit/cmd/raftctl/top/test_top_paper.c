@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * When the dashboard points out that pre-vote or check-quorum departs from the Raft paper.
+ */
+#include "unit/cmd/raftctl/top/top_fixture.h"
+
+static uint64_t seconds; /* after TF_NOW */
+
+static void add_trace(struct raft_shm_event event)
+{
+    event.type = RAFT_SHM_EVENT_TRACE;
+    event.seq = ++tf_seq;
+    event.real = TF_NOW + seconds * TF_SECOND;
+    top_model_event(&tf_model, &event);
+}
+
+static void ask_for_pre_votes(raft_id id)
+{
+    add_trace((struct raft_shm_event){.node = id,
+                                      .trace = {.code = RAFT_TRACE_PRE_VOTE_STARTED, .term = 8}});
+}
+
+static void refuse_pre_vote(raft_id voter, raft_id candidate)
+{
+    add_trace((struct raft_shm_event){.node = voter,
+                                      .trace = {.code = RAFT_TRACE_VOTE_REFUSED,
+                                                .peer = candidate,
+                                                .refusal = RAFT_VOTE_REASON_LEADER,
+                                                .is_pre = 1}});
+}
+
+static void step_down(raft_id id, enum raft_step_down_reason reason)
+{
+    add_trace((struct raft_shm_event){
+        .node = id, .trace = {.code = RAFT_TRACE_STEPPED_DOWN, .step_down = reason}});
+}
+
+/* NULL = no hint. */
+static void expect_hint(const char *words)
+{
+    top_model_tick(&tf_model, TF_NOW + seconds * TF_SECOND);
+    tf_expect(80, 24, "--paper", words != NULL);
+    tf_expect(80, 24, words != NULL ? words : "", true);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    seconds = 0;
+    tf_begin(5);
+    tf_history();
+    tf_update();
+    return 0;
+}
+
+static void a_pre_vote_that_cannot_win_is_pointed_out_once(void **state)
+{
+    (void)state;
+    ask_for_pre_votes(1);
+    refuse_pre_vote(2, 1);
+    refuse_pre_vote(3, 1);
+    expect_hint(NULL);
+    refuse_pre_vote(4, 1);
+    expect_hint("Pre-vote held n1");
+
+    seconds += TOP_PAPER_SECONDS;
+    ask_for_pre_votes(2);
+    ask_for_pre_votes(2);
+    expect_hint(NULL);
+}
+
+static void a_resignation_is_pointed_out_once(void **state)
+{
+    (void)state;
+    step_down(3, RAFT_STEP_DOWN_TERM);
+    expect_hint(NULL);
+
+    step_down(3, RAFT_STEP_DOWN_QUORUM);
+    seconds++;
+    ask_for_pre_votes(3);
+    ask_for_pre_votes(3);
+    expect_hint("Check-quorum made n3");
+
+    seconds += TOP_PAPER_SECONDS;
+    step_down(2, RAFT_STEP_DOWN_QUORUM);
+    expect_hint(NULL);
+}
+
+static void an_event_before_the_dashboard_opened_does_not_use_up_the_hint(void **state)
+{
+    (void)state;
+    step_down(3, RAFT_STEP_DOWN_QUORUM);
+    seconds += 100;
+    expect_hint(NULL);
+    step_down(2, RAFT_STEP_DOWN_QUORUM);
+    expect_hint("Check-quorum made n2");
+}
+
+static void a_simulation_gets_no_hint(void **state)
+{
+    (void)state;
+    tf_model.simulated = true;
+    step_down(3, RAFT_STEP_DOWN_QUORUM);
+    expect_hint(NULL);
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    top_model_forget(&tf_model);
+    top_frame_finish(&tf_frame);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_pre_vote_that_cannot_win_is_pointed_out_once, set_up),
+        cmocka_unit_test_setup(a_resignation_is_pointed_out_once, set_up),
+        cmocka_unit_test_setup(an_event_before_the_dashboard_opened_does_not_use_up_the_hint,
+                               set_up),
+        cmocka_unit_test_setup(a_simulation_gets_no_hint, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, finish);
+}
