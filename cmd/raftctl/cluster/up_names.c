@@ -12,7 +12,6 @@
 #include "probe/check.h"
 #include "spec/program.h"
 #include "traffic/proto.h"
-#include "view/traffic.h"
 
 /* Parses the file here, so that an error in it is reported before a node starts. "" = no file. */
 static void check_proto(const struct call *call, const char *path)
@@ -95,13 +94,13 @@ const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
     char why[256];
     bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
     bool has_grpc = is_read && raft_grpc_is_used(recipe);
+    bool is_decoded = is_read && raft_spec_kind(spec) == RAFT_KIND_SERVER && recipe->taps_traffic;
     const char *refusal = is_read ? refuse_steps(up, spec, recipe) : NULL;
     free(recipe);
 
-    if (up->proto[0] != 0 && !has_grpc && !raft_view_is_of_traffic(raft_recipe_lacks(spec))) {
-        return "--proto requires a grpc step, or a socket server that uses {port} and has no "
-               "probe, so that "
-               "raftctl decodes its traffic";
+    if (up->proto[0] != 0 && !has_grpc && !is_decoded) {
+        return "--proto requires a grpc step, or a socket server that uses {port} and whose "
+               "traffic raftctl decodes (wire: auto)";
     }
     return refusal;
 }

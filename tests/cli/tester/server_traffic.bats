@@ -141,7 +141,7 @@ END
   run -2 raftctl up --proto README.md -- env '{port}'
   assert_output --partial 'README.md has no service with an rpc'
   run -2 raftctl up --proto tests/fuzz/corpus/proto/raft.proto
-  assert_output --partial 'a socket server that uses {port} and has no probe'
+  assert_output --partial 'a socket server that uses {port} and whose traffic'
   run -2 raftctl up -f - <<< $'run: env\nproto: no.proto'
   assert_output --partial ':2: proto: expected an existing .proto file'
   run -0 raftctl ls -q
