@@ -20,6 +20,7 @@
 
 #include "base/array.h"
 #include "raft/config.h"
+#include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 
@@ -348,7 +349,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     struct raft_refused_vote refusal;
     answer.answer = RAFT_ANSWER_REFUSED;
     if (!raft_shm_read_refusal(event, &refusal)) {
-        uint32_t request_term = (uint32_t)(event->trace.refusal >> 32); /* in place of the reason */
+        uint32_t request_term = raft_refusal_request_term(event->trace.refusal);
         store_answer_in_term(elections, (raft_id)event->trace.peer, request_term, &answer);
         return;
     }
