@@ -11,6 +11,7 @@
 #include "common/inactive_nodes.h"
 #include "data/history.h"
 #include "serializer/base64.h"
+#include "shm/gate.h"
 #include "spec/recipe.h"
 #include "json/bytes.h"
 
@@ -132,6 +133,14 @@ static uint32_t find_wrapper(const void *context, raft_id id, bool may_be_paused
     return 0;
 }
 
+/* Any thread may call this. */
+static struct raft_client_time read_time(const void *context)
+{
+    const struct call *call = context;
+    return (struct raft_client_time){.now_ms = raft_shm_now(call->shm) / 1000,
+                                     .is_frozen = raft_shm_is_frozen(call->shm)};
+}
+
 bool ask_has_service(const struct raft_view *view)
 {
     return raft_view_kind(view) == RAFT_KIND_EMBEDDED &&
@@ -198,6 +207,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
 
     options.context = call;
     options.keys = &keys;
+    options.read_time = read_time;
     options.heartbeat_ms = find_heartbeat_ms(call->view);
     if (options.heartbeat_ms != 0) {
         options.find_leader = find_leader;

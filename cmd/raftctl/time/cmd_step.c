@@ -23,7 +23,7 @@ static const struct option_row step_options[] = {
     {.kind = OPTION_FLAG,
      .name = "change",
      .since = 9,
-     .help = "like --message, but pass over timers that change nothing"},
+     .help = "step to the next input that changes something"},
     ONCE_OPTION('u', "until", "COND", "conditions", "step until COND is true"),
     {.kind = OPTION_END},
 };
@@ -40,7 +40,8 @@ const struct command command_step = {
                "\n"
                "`--change` steps to the next input that has an effect or hits a breakpoint. It\n"
                "skips up to 500 timers that change no state and whose messages reach no other\n"
-               "node.\n"
+               "node. It also skips client requests that change nothing, but stops when the\n"
+               "leader appends one to its log.\n"
                "\n"
                "`--all` exits with 1 if inputs are still pending after `--count` steps.\n"
                "\n"
@@ -97,18 +98,30 @@ static struct next_step find_next(struct call *call, const struct raft_target *n
     return best;
 }
 
+static bool has_items(const struct raft_json *answer, const char *key)
+{
+    return raft_json_count(raft_json_get(answer, key)) > 0;
+}
+
 static void step_node(struct call *call, raft_id id)
 {
     parked_print(call, id, parked_ask(call, id, "step"));
 }
 
-/* Processes an input of a client, or the write that it has caused. */
-static void step_client_input(struct call *call, const struct next_step *choice,
-                              struct passed *passed)
+static void print_passed(const struct call *call, const struct passed *passed)
 {
-    struct raft_json *answer = parked_ask(call, choice->id, "step");
+    if (passed->count > 0 && !call->json && !call->quiet) {
+        printf("passed %llu input%s of clients%s\n", (unsigned long long)passed->count,
+               raft_plural(passed->count), passed->text);
+    }
+}
+
+/* Adds a step to those that are passed: an input of a client, or the write that it has caused. */
+static void note_passed(const struct call *call, const struct next_step *choice,
+                        struct raft_json *answer, struct passed *passed)
+{
     const char *command = raft_json_string(raft_json_get(answer, "input"), "content", NULL);
-    bool has_changed = raft_json_count(raft_json_get(answer, "changes")) > 0;
+    bool has_changed = has_items(answer, "changes");
     passed->has_changed |= has_changed;
 
     if (call->json) {
@@ -124,8 +137,9 @@ static void step_client_input(struct call *call, const struct next_step *choice,
 }
 
 /* Processes the inputs of clients, and finds the next other input. Returns false if that input must
- * not be processed yet. */
-static bool pass_clients(struct call *call, const struct raft_target *nodes,
+ * not be processed yet. With stops_at_change, the first input that changes a node is printed as a
+ * step of its own, and ends the search. */
+static bool pass_clients(struct call *call, const struct raft_target *nodes, bool stops_at_change,
                          struct next_step *choice)
 {
     struct passed passed = {.count = 0};
@@ -133,17 +147,21 @@ static bool pass_clients(struct call *call, const struct raft_target *nodes,
 
     while (passed.count < MANY_STEPS &&
            (choice->is_client || (choice->next.kind == RAFT_GATE_OUTCOME && passed.count > 0))) {
-        step_client_input(call, choice, &passed);
+        struct raft_json *answer = parked_ask(call, choice->id, "step");
+        if (stops_at_change && has_items(answer, "changes")) {
+            print_passed(call, &passed);
+            parked_print(call, choice->id, answer);
+            return false;
+        }
+
+        note_passed(call, choice, answer, &passed);
         *choice = find_next(call, nodes);
     }
+    print_passed(call, &passed);
 
-    if (passed.count > 0 && !call->json && !call->quiet) {
-        printf("passed %llu input%s of clients%s\n", (unsigned long long)passed.count,
-               raft_plural(passed.count), passed.text);
-    }
-
-    /* Clients retry in real time, so their requests must not hold back the timers. The exception is
-     * an accepted request whose messages may be waiting at nodes that are not being stepped. */
+    /* Clients may keep sending in real time, so their requests must not hold back the timers. The
+     * exception is an accepted request whose messages may be waiting at nodes that are not being
+     * stepped. */
     bool steps_all_nodes = call->view->frozen && call->argc == 0;
     return steps_all_nodes || !passed.has_changed || is_waiting_input(choice);
 }
@@ -152,7 +170,7 @@ static bool pass_clients(struct call *call, const struct raft_target *nodes,
 static void step_message(struct call *call, const struct raft_target *nodes)
 {
     struct next_step choice;
-    if (pass_clients(call, nodes, &choice)) {
+    if (pass_clients(call, nodes, false, &choice)) {
         step_node(call, choice.id);
     }
 }
@@ -165,11 +183,6 @@ static void print_silent_steps(uint64_t *count)
                raft_plural(*count));
     }
     *count = 0;
-}
-
-static bool has_items(const struct raft_json *answer, const char *key)
-{
-    return raft_json_count(raft_json_get(answer, key)) > 0;
 }
 
 /* A message has no effect if its receiver does not run, or if the link is cut. */
@@ -208,13 +221,13 @@ static bool has_new_hit(struct call *call)
     return memcmp(before, call->view->hits, sizeof before) != 0;
 }
 
-/* Advances to the next input that is neither from a client nor a timer without an effect. */
+/* Advances to the next input that is neither a request nor a timer without an effect. */
 static void step_change(struct call *call, const struct raft_target *nodes)
 {
     uint64_t silent = 0;
     struct next_step choice;
 
-    for (int i = 0; i < MANY_STEPS && pass_clients(call, nodes, &choice); i++) {
+    for (int i = 0; i < MANY_STEPS && pass_clients(call, nodes, true, &choice); i++) {
         struct raft_json *answer = parked_ask(call, choice.id, "step");
         if (has_new_hit(call) || choice.next.kind != RAFT_GATE_TIMER ||
             has_effect(call->view, choice.id, answer)) {

@@ -316,7 +316,7 @@ static void advise(const struct top_model *model, enum raft_reason_kind kind, st
         kind == RAFT_REASON_SPLIT || kind == RAFT_REASON_VOTES || kind == RAFT_REASON_TIMEOUT;
     if (kind == RAFT_REASON_DOWN) {
         advise_start(model, why->advice, sizeof why->advice);
-    } else if ((kind == RAFT_REASON_CUT && view->faults.used != 0) ||
+    } else if ((kind == RAFT_REASON_CUT && view->faults.used != 0) || kind == RAFT_REASON_SLOW ||
                (is_election && view->faults.shaping != 0)) {
         snprintf(why->advice, sizeof why->advice, "Press H to heal the links.");
     } else if (kind == RAFT_REASON_CUT && top_model_is_frozen(model)) {
@@ -340,7 +340,8 @@ static void explain_reason(const struct top_model *model, const struct raft_reas
                            struct top_why *why)
 {
     bool is_stuck = reason->kind == RAFT_REASON_DOWN || reason->kind == RAFT_REASON_NODES ||
-                    reason->kind == RAFT_REASON_CUT;
+                    reason->kind == RAFT_REASON_CUT ||
+                    (reason->kind == RAFT_REASON_SLOW && model->view.leader == 0);
     set_text(why, is_stuck ? TOP_RED : TOP_YELLOW, reason->text, "");
     name_stale(&model->view, why);
     name_conflicts(model, why);

@@ -142,6 +142,20 @@ static enum attempt read_member(struct raft_client *client, struct client_call *
     return received == RAFT_CLIENT_CLOSED ? ATTEMPT_CLOSED : ATTEMPT_BROKEN;
 }
 
+/* Reads the members that poll() has found ready. */
+static enum attempt read_members(struct raft_client *client, struct client_call *call,
+                                 const struct pollfd *watched)
+{
+    for (uint32_t i = 0; i < client->wire.members.count; i++) {
+        enum attempt attempt =
+            watched[i].revents != 0 ? read_member(client, call, i) : ATTEMPT_SILENT;
+        if (attempt != ATTEMPT_SILENT) {
+            return attempt;
+        }
+    }
+    return ATTEMPT_SILENT;
+}
+
 /* Waits for a datagram of any member. False: none came. */
 static bool poll_members(struct raft_client *client, struct pollfd *watched, int left_ms)
 {
@@ -174,6 +188,25 @@ static void look_for_leader(struct raft_client *client, struct client_call *call
     }
 }
 
+static struct raft_client_time read_time(const struct raft_client *client)
+{
+    return client->read_time != NULL ? client->read_time(client->context)
+                                     : (struct raft_client_time){.is_frozen = false};
+}
+
+/* Postpones the end of a wait while the cluster is frozen, because its nodes cannot answer then.
+ * due_ms is the end of the wait on the cluster's clock, and end_ms on the real one. */
+static uint64_t postpone_end(const struct raft_client *client, uint64_t due_ms, uint64_t end_ms)
+{
+    const struct raft_client_time time = read_time(client);
+    if (!time.is_frozen || time.now_ms >= due_ms) {
+        return end_ms;
+    }
+
+    uint64_t postponed_ms = raft_clock_ms() + MAX(due_ms - time.now_ms, PAUSE_MAX_MS);
+    return MIN(postponed_ms, client->deadline_ms);
+}
+
 /* Waits up to call->wait_ms for a reply of any member, and doubles that time if none comes. New
  * members may be added meanwhile. An election ends the wait early. */
 static enum attempt await_reply(struct raft_client *client, struct client_call *call)
@@ -184,6 +217,8 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
     int poll_ms = looks ? (int)MIN(LOOK_MS + client->took_ms, PAUSE_MAX_MS) : ABORT_MS;
     uint64_t end_ms = raft_clock_ms() + call->wait_ms;
     end_ms = MIN(end_ms, client->deadline_ms);
+    uint64_t due_ms = read_time(client).now_ms + call->wait_ms;
+
     do { /* Even without time left: a reply or a closed port makes the outcome known. */
         int left_ms = raft_clock_left_ms(end_ms);
         if (!poll_members(client, watched, MIN(left_ms, poll_ms))) {
@@ -194,16 +229,14 @@ static enum attempt await_reply(struct raft_client *client, struct client_call *
             if (call->elected != NO_SLOT) {
                 return ATTEMPT_SILENT;
             }
-            continue; /* EINTR or a timeout: the loop checks the clock */
-        }
-
-        for (uint32_t i = 0; i < client->wire.members.count; i++) {
-            enum attempt attempt =
-                watched[i].revents != 0 ? read_member(client, call, i) : ATTEMPT_SILENT;
+        } else {
+            enum attempt attempt = read_members(client, call, watched);
             if (attempt != ATTEMPT_SILENT) {
                 return attempt;
             }
         }
+
+        end_ms = postpone_end(client, due_ms, end_ms);
     } while (raft_clock_left_ms(end_ms) > 0 && raft_clock_left_ms(client->deadline_ms) > 0);
 
     call->wait_ms = call->wait_ms * 2 < WAIT_MAX_MS ? call->wait_ms * 2 : WAIT_MAX_MS;

@@ -30,6 +30,7 @@ struct raft_client {
     struct raft_client_leader (*find_leader)(const void *context); /* as in the options */
     struct raft_client_leader found; /* the last leader that it returned */
     uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);
+    struct raft_client_time (*read_time)(const void *context);
     struct raft_service_message message; /* the last one for or from a service */
     const void *context;
     struct raft_client_wire wire;

@@ -340,6 +340,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->context = options->context;
     self->find_leader = options->find_leader;
     self->find_wrapper = options->find_wrapper;
+    self->read_time = options->read_time;
 
     if (self->find_leader != NULL) {
         self->found = self->find_leader(self->context);

@@ -9,7 +9,8 @@
  * accepted.
  *
  * A node gets about one heartbeat to answer before another one is asked, so a new leader is found
- * that soon after its election. With options.find_leader it takes a few milliseconds.
+ * that soon after its election. With options.find_leader it takes a few milliseconds. While the
+ * cluster is frozen, these waits run on its clock, so a command is not repeated until time moves.
  *
  * A command contains the newest log index that the client knew when it was made; replies update
  * this index. The cluster may remove the session of an idle client, and then cannot tell whether a
@@ -36,6 +37,12 @@ struct raft_client_leader {
     raft_term term;
 };
 
+/* A reading of the cluster's clock. */
+struct raft_client_time {
+    uint64_t now_ms;
+    bool is_frozen;
+};
+
 struct raft_client_options {
     uint64_t cluster;
     const struct raft_endpoint *endpoints;
@@ -57,6 +64,8 @@ struct raft_client_options {
     /* If set, commands go to the nodes' services (service.h), which needs is_once. It returns the
      * pid of a node's wrapper, or 0 to skip the node. */
     uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);
+    /* Reads the cluster's clock. NULL = that clock never stops. */
+    struct raft_client_time (*read_time)(const void *context);
     const void *context;
 };
 

@@ -109,11 +109,13 @@ static enum raft_fact_logs compare_logs(const struct raft_fact *fact,
         return RAFT_FACT_LOGS_UNKNOWN;
     }
 
-    /* A newer log explains only a refusal for the log, and any other log explains only a yes. */
+    /* A newer log is a reason for any refusal, and any other log explains only a yes. */
     enum raft_fact_logs logs = compare_ends(&voter->log, &candidate->log);
     bool has_newer_log = logs == RAFT_FACT_LONGER || logs == RAFT_FACT_HIGHER_TERM;
-    uint64_t explained = has_newer_log ? REFUSAL(LOG) : 0;
-    return fact->refusal == explained ? logs : RAFT_FACT_LOGS_UNKNOWN;
+    bool is_refused = fact->refusal == REFUSAL(LOG) || fact->refusal == REFUSAL(LEADER) ||
+                      fact->refusal == REFUSAL(TERM);
+    bool explains = has_newer_log ? is_refused : fact->refusal == 0;
+    return explains ? logs : RAFT_FACT_LOGS_UNKNOWN;
 }
 
 static bool is_same_answer(const struct raft_fact *before, const struct raft_fact *answer)

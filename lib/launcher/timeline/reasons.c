@@ -30,7 +30,8 @@ struct present {
 
 /* Each one writes the reason, or returns false if it does not apply. There is no leader. */
 typedef bool explain_function(const struct present *present, struct raft_reason *reason);
-static explain_function explain_unknown, explain_split, explain_candidate, explain_timeout;
+static explain_function explain_unknown, explain_winner, explain_split, explain_candidate,
+    explain_timeout;
 
 bool raft_reasons_find(const struct raft_view *view, const struct raft_elections *elections,
                        struct raft_reason *reason)
@@ -47,8 +48,9 @@ bool raft_reasons_find(const struct raft_view *view, const struct raft_elections
     }
 
     present.count = raft_elections_newest(elections, present.list);
-    return explain_unknown(&present, reason) || explain_split(&present, reason) ||
-           explain_candidate(&present, reason) || explain_timeout(&present, reason);
+    return explain_unknown(&present, reason) || explain_winner(&present, reason) ||
+           explain_split(&present, reason) || explain_candidate(&present, reason) ||
+           explain_timeout(&present, reason);
 }
 
 /* Has no message passed between the nodes? The field `sent` is of no use here: it also counts the
@@ -187,6 +189,19 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
     return true;
 }
 
+static bool explain_winner(const struct present *present, struct raft_reason *reason)
+{
+    const struct raft_view_node *claimant = raft_view_claimant(present->view);
+    if (claimant == NULL || !raft_view_has_just_won(present->view, claimant)) {
+        return false;
+    }
+
+    reason->kind = RAFT_REASON_VOTES;
+    SAY("n%u has won the election for term %" PRIu64 ".", claimant->id, claimant->node.term);
+    MORE("Its first heartbeats have not reached a majority yet.");
+    return true;
+}
+
 /* Counts the votes granted to a candidate, also those whose messages have not arrived. */
 static uint32_t count_granted(const struct raft_view *view, const struct raft_candidacy *candidacy)
 {
@@ -294,7 +309,9 @@ static bool explain_old_log(const struct present *present, const struct raft_can
     uint32_t count = 0;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         const struct raft_answered *answer = &candidacy->answers[i];
-        if (!answer->has_reason || answer->reason != RAFT_VOTE_REASON_LOG) {
+        bool is_log_behind = answer->reason == RAFT_VOTE_REASON_LOG ||
+                             raft_last_is_older(candidacy->log, answer->voter_log);
+        if (!answer->has_reason || !is_log_behind) {
             continue;
         }
 
@@ -383,7 +400,7 @@ const char *raft_reasons_step_down(uint64_t reason)
     static const char *const texts[] = {
         [RAFT_STEP_DOWN_TERM] = "It has seen a higher term.",
         [RAFT_STEP_DOWN_LEADER] = "It has heard from another leader in its term.",
-        [RAFT_STEP_DOWN_QUORUM] = "A majority no longer answers its heartbeats.",
+        [RAFT_STEP_DOWN_QUORUM] = "No majority has answered its heartbeats in time.",
         [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
         [RAFT_STEP_DOWN_REMOVED] = "It is no longer a voter.",
         [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk is not responding."};

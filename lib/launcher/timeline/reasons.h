@@ -18,11 +18,12 @@ enum { RAFT_REASONS_OWN_TIME = 64 };
 
 enum raft_reason_kind {
     RAFT_REASON_NONE,
-    RAFT_REASON_DOWN,     /* too few nodes are up */
-    RAFT_REASON_NODES,    /* too many nodes have trouble with disk or network */
-    RAFT_REASON_CUT,      /* no majority reaches each other */
-    RAFT_REASON_SPLIT,    /* the votes of a term are divided */
-    RAFT_REASON_VOTES,    /* a candidate lacks votes */
+    RAFT_REASON_DOWN,  /* too few nodes are up */
+    RAFT_REASON_NODES, /* too many nodes have trouble with disk or network */
+    RAFT_REASON_CUT,   /* no majority reaches each other */
+    RAFT_REASON_SLOW,  /* a round trip to a majority outlasts the election timeout */
+    RAFT_REASON_SPLIT, /* the votes of a term are divided */
+    RAFT_REASON_VOTES, /* a candidate lacks votes, or the voters do not know yet that it has won */
     RAFT_REASON_TIMEOUT,  /* no election timeout has ended yet */
     RAFT_REASON_STARTING, /* no node has told its state yet */
     RAFT_REASON_NODE,     /* there is a leader, but a node has trouble */

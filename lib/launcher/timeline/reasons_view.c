@@ -10,11 +10,12 @@
 #include "base/text.h"
 #include "raft/config.h"
 #include "timeline/reasons.h"
+#include "view/round_trip.h"
 
 /* Each one writes the reason, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_view *view, struct raft_reason *reason);
 static explain_function explain_lost_data, explain_down, explain_unable_majority, explain_cut,
-    explain_voters, explain_other_trouble;
+    explain_slow_links, explain_voters, explain_other_trouble;
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
@@ -22,7 +23,8 @@ bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
     return view->nodes_count > 0 &&
            (explain_lost_data(view, reason) || explain_down(view, reason) ||
             explain_unable_majority(view, reason) || explain_cut(view, reason) ||
-            explain_voters(view, reason) || explain_other_trouble(view, reason));
+            explain_slow_links(view, reason) || explain_voters(view, reason) ||
+            explain_other_trouble(view, reason));
 }
 
 bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reason)
@@ -347,4 +349,23 @@ static bool explain_cut(const struct raft_view *view, struct raft_reason *reason
     }
 
     return describe_missing_majority(view, is_one_way ? " both ways" : "", reason);
+}
+
+/* Applies also while there is a leader, because leaders come and go on such links. */
+static bool explain_slow_links(const struct raft_view *view, struct raft_reason *reason)
+{
+    raft_time round_trip = raft_round_trip_to_majority(view);
+    if (!raft_round_trip_is_too_long(view, round_trip)) {
+        return false;
+    }
+
+    reason->kind = RAFT_REASON_SLOW;
+    raft_round_trip_text(view, round_trip, reason->text, sizeof reason->text);
+    if (view->leader != 0) {
+        raft_text_format(reason->more, sizeof reason->more,
+                         "n%u leads, but the responses of a majority reach it late.", view->leader);
+    } else {
+        set_advice(reason, "The nodes respond, but too late for a leader to last.");
+    }
+    return true;
 }

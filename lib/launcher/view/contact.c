@@ -204,6 +204,24 @@ static bool follows_by_probe(const struct raft_view *view, const struct raft_vie
            !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
 }
 
+/* Returns when the leader has last had a response of the voter in its term; 0 = never. */
+static raft_time find_last_response(const struct raft_view_node *leader, raft_id voter)
+{
+    for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
+        if (leader->node.peers[i].id == voter) {
+            return leader->node.peers[i].heard;
+        }
+    }
+    return 0;
+}
+
+/* Has the voter voted for this leader in its term, and does it follow no leader? */
+static bool has_only_voted(const struct raft_view_node *leader, const struct raft_view_node *voter)
+{
+    return raft_view_is_current(voter) && voter->node.term == leader->node.term &&
+           voter->node.vote == leader->id && voter->node.leader == 0;
+}
+
 /* Returns the cluster time of the last known contact of a voter with the leader; 0 = never. */
 static raft_time find_last_contact(const struct raft_view *view,
                                    const struct raft_view_node *leader,
@@ -213,8 +231,7 @@ static raft_time find_last_contact(const struct raft_view *view,
     bool is_same_term = raft_view_is_current(voter) && voter->node.term == leader->node.term;
 
     /* A freeze may stop a new leader before its first heartbeat. Then a vote counts as contact. */
-    bool has_voted = is_same_term && voter->node.vote == leader->id && voter->node.leader == 0;
-    if (voter->id == leader->id || (view->frozen && has_voted) ||
+    if (voter->id == leader->id || (view->frozen && has_only_voted(leader, voter)) ||
         follows_by_probe(view, leader, voter)) {
         return now;
     }
@@ -222,13 +239,40 @@ static raft_time find_last_contact(const struct raft_view *view,
     /* The contact is the later one of two: when the voter has heard the leader, and when the leader
      * has heard the voter. */
     raft_time at = is_same_term && voter->node.leader == leader->id ? voter->node.heard : 0;
-    for (uint32_t i = 0; i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
-        if (leader->node.peers[i].id == voter->id && leader->node.peers[i].heard > at) {
-            at = leader->node.peers[i].heard;
-        }
-    }
+    at = MAX(at, find_last_response(leader, voter->id));
 
     return at < now ? at : now;
+}
+
+/* A voter that has responded once and then lost its leader does not wait for a first heartbeat. */
+static bool awaits_first_heartbeat(const struct raft_view *view,
+                                   const struct raft_view_node *leader,
+                                   const struct raft_view_node *voter)
+{
+    return raft_view_is_up(voter) && has_only_voted(leader, voter) &&
+           find_last_response(leader, voter->id) == 0 &&
+           !raft_faults_is_cut(&view->faults, view->now, leader->id, voter->id);
+}
+
+bool raft_view_has_just_won(const struct raft_view *view, const struct raft_view_node *node)
+{
+    if (view->leader != 0 || !raft_view_has_role(node, RAFT_ROLE_LEADER)) {
+        return false;
+    }
+
+    struct raft_reach supporters = {.members = view->config};
+    bool has_waiting = false;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *voter = &view->nodes[i];
+        raft_time contact = find_last_contact(view, node, voter);
+        bool waits = awaits_first_heartbeat(view, node, voter);
+        if (waits || (contact != 0 && view->now - contact <= view->patience)) {
+            raft_reach_enable(&supporters, voter->id);
+        }
+        has_waiting |= waits;
+    }
+
+    return has_waiting && raft_reach_has_majority(&supporters, node->id);
 }
 
 static int compare_times_descending(const void *left, const void *right)

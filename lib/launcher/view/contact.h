@@ -13,6 +13,10 @@
 raft_time raft_view_majority_heard(const struct raft_view *view,
                                    const struct raft_view_node *leader, uint32_t half);
 
+/* Has this node won an election, and are its first heartbeats still on their way to the voters? It
+ * is then not yet the leader of the view, but it is not stale. */
+bool raft_view_has_just_won(const struct raft_view *view, const struct raft_view_node *node);
+
 /* Is there evidence that this node follows the leader? */
 bool raft_view_follows(const struct raft_view_node *leader, const struct raft_view_node *node);
 

@@ -450,7 +450,7 @@ static bool is_stale_leader(const struct raft_view *view, const struct raft_view
     if (!raft_view_has_role(node, RAFT_ROLE_LEADER) || node->id == view->leader) {
         return false;
     }
-    if (raft_view_is_contested(view)) {
+    if (raft_view_is_contested(view) || raft_view_has_just_won(view, node)) {
         return false;
     }
     if (raft_view_is_polled(node) && !raft_view_is_connected(view)) {

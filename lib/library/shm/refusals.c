@@ -73,6 +73,17 @@ static void add_reason(const struct raft_refused_vote *refusal, const char *vote
         SAY("%s has lost entries that n%u may lack", voter, refusal->candidate);
         break;
     }
+
+    /* The other reasons pass, but no retry helps a candidate whose log is behind. */
+    if (refusal->reason != RAFT_VOTE_REASON_LOG && raft_refusals_is_log_behind(refusal)) {
+        SAY("; n%u's log is also behind", refusal->candidate);
+    }
+}
+
+bool raft_refusals_is_log_behind(const struct raft_refused_vote *refusal)
+{
+    return refusal->reason == RAFT_VOTE_REASON_LOG ||
+           raft_last_is_older(refusal->facts.candidate_log, refusal->facts.voter_log);
 }
 
 void raft_shm_set_vote_facts(struct raft_shm_event *event, const struct raft_vote_facts *facts)

@@ -35,6 +35,10 @@ void raft_shm_set_vote_facts(struct raft_shm_event *event, const struct raft_vot
 /* Returns false unless the event is a refused vote whose reason is known. */
 bool raft_shm_read_refusal(const struct raft_shm_event *event, struct raft_refused_vote *refusal);
 
+/* Is the candidate's log less up-to-date than the voter's, whatever the voter has refused it for?
+ */
+bool raft_refusals_is_log_behind(const struct raft_refused_vote *refusal);
+
 /* Writes the reason, in which "it" is the voter: "it heard from its leader 29 ms ago". */
 void raft_refusals_reason(const struct raft_refused_vote *refusal, char *text, size_t bytes);
 

@@ -156,22 +156,11 @@ static const char *choose_verb(const struct raft_fact *answer, bool is_one)
     return is_one ? "refuses to vote" : "refuse to vote";
 }
 
-/* Gives the most exact reason that is known for an answer. */
-static void explain_answer(const struct raft_recording *recording, bool is_one,
+/* Gives the reason that the voters have reported, if they have refused. */
+static void explain_reason(const struct raft_recording *recording, bool is_one,
                            struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    if (fact->refusal == 0 && fact->is_pre) {
-        WHY("These answers are not votes, and promise nothing.");
-        return;
-    }
-
-    /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED. */
-    if (!is_refused_for(fact, RAFT_VOTE_REASON_VOTED) && fact->logs != RAFT_FACT_LOGS_UNKNOWN) {
-        const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
-        compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
-        return;
-    }
 
     /* These details differ between voters, so they are given only for a single one. */
     if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one) {
@@ -188,6 +177,30 @@ static void explain_answer(const struct raft_recording *recording, bool is_one,
     if (fact->refusal != 0) {
         explain_refusal(fact, is_one, out);
     }
+}
+
+/* Gives the most exact reason that is known for an answer. */
+static void explain_answer(const struct raft_recording *recording, bool is_one,
+                           struct raft_describe *out)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    if (fact->refusal == 0 && fact->is_pre) {
+        WHY("These answers are not votes, and promise nothing.");
+        return;
+    }
+
+    /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED. */
+    if (is_refused_for(fact, RAFT_VOTE_REASON_VOTED) || fact->logs == RAFT_FACT_LOGS_UNKNOWN) {
+        explain_reason(recording, is_one, out);
+        return;
+    }
+
+    if (fact->refusal != 0 && !is_refused_for(fact, RAFT_VOTE_REASON_LOG)) {
+        explain_reason(recording, is_one, out);
+        WHY(" ");
+    }
+    const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
+    compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
 }
 
 /* A vote is stored before it is sent, so the trouble of a disk explains why it arrives late or

@@ -58,6 +58,7 @@ struct fixture {
     bool is_once;
     bool (*is_down)(const void *context, raft_id id);
     struct raft_client_leader (*find_leader)(const void *context);
+    struct raft_client_time (*read_time)(const void *context);
     enum raft_transport transport; /* with TCP, a node closes each connection at once */
 };
 
@@ -287,6 +288,7 @@ static inline void start(struct fixture *fixture)
         .is_once = fixture->is_once,
         .is_down = fixture->is_down,
         .find_leader = fixture->find_leader,
+        .read_time = fixture->read_time,
         .transport = fixture->transport,
         .serializer = raft_serializer_msgpack(),
     };

@@ -425,6 +425,44 @@ static void test_a_new_leader_gets_no_second_copy_if_nodes_cannot_detect_it(void
     assert_int_equal(count_asked(fixture), 1);
 }
 
+static struct raft_client_time stand_still(const void *context)
+{
+    (void)context;
+    return (struct raft_client_time){.now_ms = 7000, .is_frozen = true};
+}
+
+/* A step moves the frozen clock by a second. */
+static struct raft_client_time step_once(const void *context)
+{
+    (void)context;
+    return (struct raft_client_time){.now_ms = standing_ms < 500 ? 7000 : 8000, .is_frozen = true};
+}
+
+static void call_silent_nodes(struct fixture *fixture)
+{
+    for (raft_id id = 1; id <= 3; id++) {
+        set_script(fixture, id, (struct step){.status = SILENT});
+    }
+    call_once(fixture, 1, 0, 900);
+    assert_int_equal(fixture->answer.outcome, RAFT_CLIENT_UNKNOWN);
+}
+
+static void test_a_command_is_not_repeated_while_time_stands_still(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->read_time = stand_still;
+    call_silent_nodes(fixture);
+    assert_int_equal(count_asked(fixture), 1);
+}
+
+static void test_a_command_is_repeated_when_steps_have_moved_the_clock(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->read_time = step_once;
+    call_silent_nodes(fixture);
+    assert_int_equal(count_asked(fixture), 2);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -432,6 +470,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_the_hinted_leader_answers),
         CASE(test_not_leader_redirects),
+        CASE(test_a_command_is_not_repeated_while_time_stands_still),
+        CASE(test_a_command_is_repeated_when_steps_have_moved_the_clock),
         CASE(test_a_timeout_of_49_days_is_not_over_at_once),
         CASE(test_no_answer_means_unknown),
         CASE(test_after_a_timeout_another_node_gets_the_same_command),

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "raft/config.h"
+#include "shm/refusals.h"
 #include "shm/timers.h"
 #include "timeline/reasons.h"
 #include "unit/view_fixture.h"
@@ -125,6 +126,26 @@ static void expect_refusal(raft_id voter, const char *wanted)
     assert_non_null(answer);
     raft_reasons_refusal(&elections, last(), answer, text, sizeof text);
     assert_string_equal(text, wanted);
+}
+
+static void each_refusal_names_a_log_that_is_behind(void **state)
+{
+    (void)state;
+    char text[RAFT_REFUSED_VOTE_TEXT];
+    struct raft_refused_vote refusal = {.candidate = 2, .voter = 1, .heard = 48};
+    refusal.facts.voter_log = (struct raft_last){.index = 4, .term = 2};
+
+    for (int reason = 0; reason <= RAFT_VOTE_REASON_REPAIRING; reason++) {
+        refusal.reason = (enum raft_vote_reason)reason;
+        refusal.facts.candidate_log = (struct raft_last){.index = 9, .term = 1};
+        raft_refusals_reason(&refusal, text, sizeof text);
+        assert_non_null(strstr(text, "n2's log"));
+    }
+
+    refusal.reason = RAFT_VOTE_REASON_LEADER;
+    refusal.facts.candidate_log = refusal.facts.voter_log;
+    raft_refusals_reason(&refusal, text, sizeof text);
+    assert_null(strstr(text, "log"));
 }
 
 static void a_refusal_is_explained(void **state)
@@ -306,6 +327,7 @@ int main(void)
         TEST(a_timeout_names_the_next_one),
         TEST(a_refusal_tells_when_the_leader_was_heard),
         TEST(a_refusal_is_explained),
+        TEST(each_refusal_names_a_log_that_is_behind),
         TEST(the_first_timer_is_explained),
         TEST(a_vote_that_waits_for_a_full_disk_is_named),
         TEST(a_term_without_a_leader_is_explained),

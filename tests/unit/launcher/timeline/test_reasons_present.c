@@ -88,6 +88,63 @@ static void campaign(raft_id id)
     trace(id, RAFT_TRACE_ELECTION_STARTED, 0, 3);
 }
 
+static void delay_links_of(uint64_t slots, uint32_t delay_ms)
+{
+    struct raft_fault fault = {.kind = "link", .link.quality[RAFT_LINK_DELAY] = delay_ms * 1000};
+    for (uint32_t slot = 0; slot < 5; slot++) {
+        uint64_t others = 0x1f & ~(UINT64_C(1) << slot);
+        fault.row[slot] = (slots >> slot & 1) != 0 ? others : others & slots;
+    }
+
+    uint64_t id;
+    assert_int_equal(raft_faults_add(&view.faults, &fault, false, &id), RAFT_OK);
+}
+
+static void a_round_trip_to_a_majority_is_compared_with_the_election_timeout(void **state)
+{
+    (void)state;
+    struct raft_view_node *nodes = begin();
+    delay_links_of(0x03, 300); /* The other three are a majority. */
+    expect(RAFT_REASON_TIMEOUT, "n4 starts");
+    nodes[4].process = RAFT_SHM_PROCESS_DOWN;
+    expect(RAFT_REASON_SLOW, "round trip of 600 ms is too long for the election timeout of 500 ms");
+
+    begin();
+    delay_links_of(0x1f, 249);
+    expect(RAFT_REASON_TIMEOUT, "n4 starts");
+    delay_links_of(0x1f, 1);
+    expect(RAFT_REASON_SLOW, "round trip of 500 ms");
+
+    begin_with_leader();
+    delay_links_of(0x01, 400);
+    expect(RAFT_REASON_SLOW, "n1 leads, but");
+
+    /* The timeout of a user's program is not known. */
+    nodes = begin_with_leader();
+    delay_links_of(0x1f, 400);
+    for (uint32_t i = 0; i < 5; i++) {
+        nodes[i].node.unknown = RAFT_KNOWN_TIMER;
+    }
+    expect(RAFT_REASON_NONE, "");
+}
+
+static void a_winner_is_not_stale_before_its_first_heartbeats_arrive(void **state)
+{
+    (void)state;
+    struct raft_view_node *nodes = begin();
+    nodes[0].node.role = RAFT_ROLE_LEADER;
+    nodes[0].node.vote = nodes[1].node.vote = nodes[2].node.vote = 1;
+    expect(RAFT_REASON_VOTES, "n1 has won the election for term 3");
+    assert_false(nodes[0].stale_leader);
+
+    /* n3 has responded to it long ago, and has lost it since. */
+    nodes[0].node.peers_count = 1;
+    nodes[0].node.peers[0].id = 3;
+    nodes[0].node.peers[0].heard = 1;
+    expect(RAFT_REASON_TIMEOUT, "n4 starts");
+    assert_true(nodes[0].stale_leader);
+}
+
 static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
 {
     (void)state;
@@ -105,7 +162,7 @@ static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
            "n4 starts an election in 0 ms. n1 led term 2 until it was paused.");
     elections.leader.ending =
         (struct raft_ending){.kind = RAFT_ENDING_STEPPED_DOWN, .reason = RAFT_STEP_DOWN_QUORUM};
-    expect(RAFT_REASON_TIMEOUT, "n1 has stopped leading term 2. A majority no longer answers");
+    expect(RAFT_REASON_TIMEOUT, "n1 has stopped leading term 2. No majority has answered");
     nodes[3].node.lost = 9;
     expect(RAFT_REASON_TIMEOUT, "n2 starts");
     nodes[1].node.lost = nodes[2].node.lost = nodes[4].node.lost = 9;
@@ -284,6 +341,10 @@ static void a_learner_counts_for_no_reason(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(a_round_trip_to_a_majority_is_compared_with_the_election_timeout,
+                                  tear_down),
+        cmocka_unit_test_teardown(a_winner_is_not_stale_before_its_first_heartbeats_arrive,
+                                  tear_down),
         cmocka_unit_test_teardown(the_first_timer_is_that_of_a_voter_that_runs, tear_down),
         cmocka_unit_test_teardown(without_a_timer_no_election_is_announced, tear_down),
         cmocka_unit_test_teardown(votes_are_split_when_no_candidate_can_win, tear_down),

@@ -98,6 +98,7 @@ static void in_a_frozen_cluster_the_votes_for_a_new_leader_count(void **state)
         raft_shm_node_write(fixture.shm, id - 1, &record);
     }
     assert_int_equal(fixture_look(&fixture)->leader, 0);
+    assert_false(fixture_look(&fixture)->nodes[1].stale_leader);
     assert_true(raft_shm_freeze(fixture.shm));
     assert_int_equal(fixture_look(&fixture)->leader, 2);
     fixture_close(&fixture);
