@@ -19,9 +19,9 @@
 #include "cluster/project.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
+#include "cluster/up_tuning.h"
 #include "common/status_table.h"
 #include "spec/running.h"
-#include "spec/timing.h"
 #include "status/status_json.h"
 #include "top/top.h"
 
@@ -124,6 +124,10 @@ static const struct option_row up_options[] = {
      .name = "fast-failover",
      .help = "replace a crashed leader without waiting for the election timeout"},
     FLAG_OPTION(0, "paper", "follow Figure 2 of the Raft paper: disable pre-vote and check quorum"),
+    {.kind = OPTION_FLAG,
+     .name = "no-paper",
+     .since = 11,
+     .help = "enable pre-vote and check quorum again (default for a new cluster)"},
     FLAG_OPTION(0, "http-open", "let every user of this machine access the HTTP API"),
     FLAG_OPTION(0, "disk-faults", "enable the disk command and kill --power; slows the nodes down"),
     FLAG_OPTION(0, "frozen", "start with the cluster frozen"),
@@ -162,6 +166,10 @@ const struct command command_up = {
                "`raftctl help own-nodes`), open its own sockets (see `raftctl help servers`), or\n"
                "embed raftctl's library (see `raftctl help embed`).\n"
                "\n"
+               "A stopped cluster of built-in nodes keeps its data if you resume it with another\n"
+               "`--timing`, with `--paper` or `--no-paper`, or with these settings edited in its\n"
+               "cluster file. RAFTCTL_TIMING applies only to a new cluster.\n"
+               "\n"
                "A built-in node uses the same port number for UDP and HTTP. With\n"
                "`--transport tcp`, HTTP uses the first N ports from `--base-port`, and Raft uses\n"
                "the next N. For the other settings, see `raftctl help cluster`.\n"
@@ -188,20 +196,6 @@ static void refuse_connected(const struct call *call);
 static void make_current(const struct up *up);
 static void warn_of_data_folder(const struct call *call);
 static int print_result(struct call *call, uint64_t seq, bool was_running);
-
-/* Refuses a bad --timing before --fresh deletes anything. */
-static void check_timing(const struct call *call)
-{
-    static struct raft_spec spec;
-    char message[256];
-    const char *timing = options_text(&call->options, "timing", NULL);
-    if (timing != NULL && raft_timing_read(timing, &spec, message, sizeof message) != RAFT_OK) {
-        fatal(call, EXIT_USAGE, "%s: %s",
-              options_typed(&call->options, "timing") ? "--timing"
-                                                      : "RAFTCTL_TIMING in the environment",
-              message);
-    }
-}
 
 static void delete_cluster(struct up *up)
 {
@@ -232,7 +226,7 @@ static void delete_cluster(struct up *up)
 
 static void check_options(struct call *call)
 {
-    check_timing(call);
+    up_tuning_check(call); /* before --fresh deletes anything */
 
     const char *app = options_text(&call->options, "app", NULL);
     if (app != NULL && !raft_app_exists(app)) {

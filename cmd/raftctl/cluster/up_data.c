@@ -14,6 +14,7 @@
 
 #include "base/file.h"
 #include "cluster/remove.h"
+#include "cluster/up_tuning.h"
 #include "common/disk_faults.h"
 #include "spec/data_copy.h"
 #include "spec/program.h"
@@ -133,13 +134,17 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
         return error;
     }
 
+    if (options_given(&call->options, "no-paper")) { /* It overrides the cluster file. */
+        spec->pre_vote = spec->check_quorum = true;
+    }
+
     if (raft_spec_is_foreign(spec) && spec->election_timeout_max != 0) {
         call_warn(call, "stdio nodes and socket servers choose their own election timeouts, so the "
                         "upper end of the range has no effect");
     }
 
     if (raft_spec_kind(spec) == RAFT_KIND_STDIO) {
-        call_warn_ignored(call, "stdio nodes, which run their own elections", "paper");
+        call_warn_ignored(call, "stdio nodes, which run their own elections", "paper no-paper");
     }
 
     const char *refusal = up_refuse_names(up, spec);
@@ -212,14 +217,17 @@ static void make_cluster(struct up *up)
 
 /* -- a stored cluster ---------------------------------------------------------------------------*/
 
-/* Returns --timing as raft_timing_text() writes it; NULL if it is not given. */
+/* Returns --timing as raft_timing_text() writes it; NULL if it is not typed. */
 static const char *describe_wanted_timing(const struct options *options,
                                           char text[RAFT_TIMING_TEXT])
 {
     static struct raft_spec wanted;
-    const char *timing = options_text(options, "timing", NULL);
-    bool is_read =
-        timing != NULL && raft_timing_read(timing, &wanted, text, RAFT_TIMING_TEXT) == RAFT_OK;
+    if (!options_typed(options, "timing")) {
+        return NULL;
+    }
+
+    const char *timing = options_text(options, "timing", "");
+    bool is_read = raft_timing_read(timing, &wanted, text, RAFT_TIMING_TEXT) == RAFT_OK;
     return is_read ? raft_timing_text(&wanted, text) : timing;
 }
 
@@ -232,7 +240,8 @@ static bool is_like_stored(const struct up *up, const struct raft_spec *spec)
 }
 
 /* Compares the cluster file with the stored cluster, except for the fields that can change:
- * update_names() stores program_fields and proto, and update_fast_failover() its field. */
+ * update_names() stores program_fields and proto, update_fast_failover() its field, and
+ * up_tuning_apply() the tuning. */
 static bool file_differs(const struct up *up, const struct raft_spec *spec, char *text,
                          size_t bytes)
 {
@@ -240,6 +249,9 @@ static bool file_differs(const struct up *up, const struct raft_spec *spec, char
     memcpy(named.program_fields, up->file->spec.program_fields, sizeof named.program_fields);
     memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
     named.fast_failover = up->file->spec.fast_failover;
+    if (up_tuning_is_open(up, spec)) {
+        up_tuning_copy(&named, &up->file->spec);
+    }
     return raft_spec_file_differs(up->file, &named, text, bytes);
 }
 
@@ -288,6 +300,9 @@ static const char *find_missing_flag(const struct up *up, const struct raft_spec
     if (options_given(options, "paper") && !is_paper) {
         return "--paper disabled";
     }
+    if (options_given(options, "no-paper") && !(spec->pre_vote && spec->check_quorum)) {
+        return "pre-vote or check quorum disabled";
+    }
 
     return NULL;
 }
@@ -335,7 +350,9 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
 bool up_differs(const struct up *up, const struct raft_spec *stored)
 {
     char difference[MESSAGE_BYTES] = "";
-    return find_difference(up, stored, difference, sizeof difference);
+    struct raft_spec tuned = *stored;
+    return up_tuning_apply(up, &tuned) ||
+           find_difference(up, stored, difference, sizeof difference);
 }
 
 /* Stores an edited recipe, if it fits and nothing else differs. A token, for example, exists only
@@ -479,6 +496,14 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
 
     must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
     write_spec(call, spec);
+}
+
+static void store_tuning(const struct up *up, struct raft_spec *spec)
+{
+    if (up->file != NULL) {
+        spec->file = up->file->digest;
+    }
+    write_spec(up->call, spec);
 }
 
 /* Stores a changed command for the load. A running supervisor would write the former one back. */
@@ -653,7 +678,14 @@ void up_prepare_data(struct up *up)
     /* This is decided first, because a changed recipe updates spec.file. */
     bool is_file_new = up->file != NULL && up->file->digest != spec.file &&
                        (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
+
+    const struct raft_spec former = spec;
+    bool is_retuned = up_tuning_apply(up, &spec);
     refuse_difference(up, &spec);
+    if (is_retuned) {
+        up_tuning_require(up, &former, &spec);
+    }
+
     update_names(up, &spec, is_file_new);
     warn_of_ignored(up, &spec);
 
@@ -661,6 +693,12 @@ void up_prepare_data(struct up *up)
     update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
     update_write(up, &spec);
+
+    /* This is stored last, because the updates above compare the digest of the former file. */
+    if (is_retuned) {
+        store_tuning(up, &spec);
+    }
+    up_tuning_report(up, &spec, is_retuned);
 
     uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */

@@ -157,12 +157,12 @@ n4	n4"
   assert_output --regexp "1 node, not 3.*d.yaml.*--fresh --force deletes"
   file d.yaml 'nodes: 1' 'election_timeout_ms: 200'
   run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml"
-  assert_output --partial "has timing fast, not timing 200/20 ms, so it does not match"
+  assert_output --partial "is running with timing fast"
   file d.yaml 'nodes: [{start: {term: 5}}]'
   run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml"
   assert_output --partial "has different start states, so it does not match"
-  run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml" --timing wan
-  assert_output --partial "has timing fast, not wan (raftctl -c default up uses"
+  run -2 raftctl up -d -f "$RAFTCTL_HOME/d.yaml" --app bank
+  assert_output --partial "has app kv, not bank (raftctl -c default up uses"
   # The first way out works in the folder of the file too.
   cd "$RAFTCTL_HOME"
   mv d.yaml raftctl.yaml

@@ -57,7 +57,7 @@ teardown() { cluster_down; }
   assert_output --partial "has 3 nodes, not 5"
   assert_output --partial "--fresh"
   run -2 raftctl up --timing fast -d
-  assert_output --partial "timing lan, not fast"
+  assert_output --partial "is running with timing lan"
   run -2 raftctl up --restart crash -d
   assert_output --partial "--restart never, not crash"
   raftctl down
@@ -87,7 +87,7 @@ teardown() { cluster_down; }
   run -2 raftctl -c plain up -d --lease-reads
   assert_output --partial "has --lease-reads disabled"
   run -2 raftctl -c plain up -d --paper
-  assert_output --partial "has --paper disabled"
+  assert_output --partial "is running with timing fast, pre-vote on"
   run -2 raftctl -c plain up -d --snapshot-every 9
   assert_output --partial "has --snapshot-every 8192, not 9"
   run -0 raftctl -c plain up -d --snapshot-every 8192

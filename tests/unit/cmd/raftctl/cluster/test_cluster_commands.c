@@ -264,7 +264,7 @@ static void up_refuses_each_setting_that_differs(void **state)
                  "node; -c OTHER"},
         {"up -n 1", "has 3 nodes, not 1 "},
         {"up --transport tcp", "has transport udp, not tcp "},
-        {"up --paper", "has --paper disabled "},
+        {"up --paper --app bank", "has app kv, not bank "},
         {"up -- sh", "has built-in nodes, not sh "},
         {"up 3 -n 3", "the number of nodes is given twice"},
         {"up --folder /", "--folder requires a program to run"},

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: MIT */
+#include "cluster/up_tuning.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/units.h"
+#include "cluster/cluster_file.h"
+#include "spec/timing.h"
+
+enum { MESSAGE_BYTES = 256, TUNING_TEXT = 128 };
+enum { SUSPICIOUS_MS = 10 }; /* A shorter timeout without a unit was probably meant as seconds. */
+
+void up_tuning_check(const struct call *call)
+{
+    const struct options *options = &call->options;
+    if (options_given(options, "paper") && options_given(options, "no-paper")) {
+        fatal(call, EXIT_USAGE, "--paper and --no-paper cannot be used together");
+    }
+
+    const char *timing = options_text(options, "timing", NULL);
+    if (timing == NULL) {
+        return;
+    }
+
+    static struct raft_spec spec;
+    char message[MESSAGE_BYTES];
+    bool is_typed = options_typed(options, "timing");
+    if (raft_timing_read(timing, &spec, message, sizeof message) != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "%s: %s",
+              is_typed ? "--timing" : "RAFTCTL_TIMING in the environment", message);
+    }
+
+    uint64_t ms = spec.election_timeout / US_PER_MS;
+    bool has_unit = timing[strspn(timing, "0123456789.-/ ")] != '\0';
+    if (ms < SUSPICIOUS_MS && !has_unit) {
+        call_warn(call,
+                  "%s%s sets an election timeout of %" PRIu64 " ms, with which leaders may not "
+                  "last; for seconds, write %" PRIu64 "s",
+                  is_typed ? "--timing " : "RAFTCTL_TIMING=", timing, ms, ms);
+    }
+}
+
+bool up_tuning_is_open(const struct up *up, const struct raft_spec *stored)
+{
+    /* The file of one project must not change the cluster of another. */
+    char origin[PATH_MAX];
+    bool is_foreign = up->file != NULL && cluster_file_is_foreign(up->call, origin);
+    return raft_spec_kind(stored) == RAFT_KIND_BUILT_IN && !is_foreign;
+}
+
+static void copy_timing(struct raft_spec *to, const struct raft_spec *from)
+{
+    memcpy(to->timing, from->timing, sizeof to->timing);
+    to->election_timeout = from->election_timeout;
+    to->election_timeout_max = from->election_timeout_max;
+    to->heartbeat_interval = from->heartbeat_interval;
+}
+
+void up_tuning_copy(struct raft_spec *to, const struct raft_spec *from)
+{
+    copy_timing(to, from);
+    to->pre_vote = from->pre_vote;
+    to->check_quorum = from->check_quorum;
+}
+
+static bool has_same_timing(const struct raft_spec *one, const struct raft_spec *other)
+{
+    return one->election_timeout == other->election_timeout &&
+           one->election_timeout_max == other->election_timeout_max &&
+           one->heartbeat_interval == other->heartbeat_interval;
+}
+
+static void apply_file(const struct raft_spec_file *file, struct raft_spec *spec)
+{
+    if ((file->given & RAFT_SPEC_GIVEN_TIMING) != 0) {
+        copy_timing(spec, &file->spec);
+    }
+    if ((file->given & RAFT_SPEC_GIVEN_PRE_VOTE) != 0) {
+        spec->pre_vote = file->spec.pre_vote;
+    }
+    if ((file->given & RAFT_SPEC_GIVEN_CHECK_QUORUM) != 0) {
+        spec->check_quorum = file->spec.check_quorum;
+    }
+}
+
+static void apply_timing_option(const struct call *call, struct raft_spec *spec)
+{
+    char message[MESSAGE_BYTES];
+    const char *timing = options_text(&call->options, "timing", "");
+    must_succeed(call, raft_timing_read(timing, spec, message, sizeof message), message);
+}
+
+bool up_tuning_apply(const struct up *up, struct raft_spec *spec)
+{
+    const struct options *options = &up->call->options;
+    if (!up_tuning_is_open(up, spec)) {
+        return false;
+    }
+
+    /* An unchanged file must not undo the options of an earlier `up`. */
+    const struct raft_spec former = *spec;
+    if (up->file != NULL && up->file->digest != spec->file) {
+        apply_file(up->file, spec);
+    }
+
+    if (options_typed(options, "timing")) {
+        apply_timing_option(up->call, spec);
+    }
+    if (options_given(options, "paper") || options_given(options, "no-paper")) {
+        spec->pre_vote = spec->check_quorum = options_given(options, "no-paper");
+    }
+
+    return !has_same_timing(spec, &former) || spec->pre_vote != former.pre_vote ||
+           spec->check_quorum != former.check_quorum;
+}
+
+static const char *describe(const struct raft_spec *spec, char text[TUNING_TEXT])
+{
+    char timing[RAFT_TIMING_TEXT];
+    raft_text_format(text, TUNING_TEXT, "timing %s, pre-vote %s and check quorum %s",
+                     raft_timing_text(spec, timing), spec->pre_vote ? "on" : "off",
+                     spec->check_quorum ? "on" : "off");
+    return text;
+}
+
+void up_tuning_require(const struct up *up, const struct raft_spec *former,
+                       const struct raft_spec *wanted)
+{
+    const struct call *call = up->call;
+    char message[MESSAGE_BYTES] = "";
+    must_succeed(call, raft_spec_check(wanted, message, sizeof message), message);
+
+    char text[TUNING_TEXT];
+    if (up->runs) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s is running with %s; to change that, stop it with raftctl -c %s down, "
+              "which keeps the data, and try again",
+              call->paths.name, describe(former, text), call->paths.name);
+    }
+}
+
+void up_tuning_report(const struct up *up, const struct raft_spec *spec, bool has_changed)
+{
+    const struct call *call = up->call;
+    char text[TUNING_TEXT];
+    if (has_changed) {
+        say(call, "cluster %s keeps its data, and now has %s", call->paths.name,
+            describe(spec, text));
+    }
+
+    if (!options_given(&call->options, "timing") || options_typed(&call->options, "timing")) {
+        return;
+    }
+
+    static struct raft_spec ignored;
+    apply_timing_option(call, &ignored);
+    if (!has_same_timing(spec, &ignored)) {
+        call_warn(call,
+                  "cluster %s keeps its timing %s, because RAFTCTL_TIMING applies only to new "
+                  "clusters",
+                  call->paths.name, raft_timing_text(spec, text));
+    }
+}
