@@ -2,6 +2,8 @@
  *
  * help: prints the overview, the help of one command, or a topic.
  */
+#include "cmd_help.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,23 +165,23 @@ static void print_command(const struct command *command, bool wants_all)
 
 /* With the names of the other commands it fits a terminal of 24 lines. */
 static const char overview[] =
+    "raftctl runs Raft clusters on this machine for you to watch, break and test.\n"
     "usage: raftctl [-c NAME] COMMAND [ARGUMENT...]\n"
     "\n"
-    "  up 5                 start five nodes, and open the dashboard\n"
-    "  top                  reopen the dashboard; K kills the leader and q quits\n"
+    "  up 5                 start five nodes and the dashboard; down stops them\n"
+    "  up --like etcd       run real etcd servers instead of the built-in nodes\n"
+    "  top                  reopen the dashboard; web shows it in a browser\n"
+    "  lab                  learn Raft in a course of exercises\n"
     "  kill leader --wait   kill the leader, and time the election of the next one\n"
-    "  start down           start the nodes that are down\n"
+    "  start down           start the nodes that are down; status lists all nodes\n"
     "  timeline             show who led when, and each failover\n"
-    "  help bats            print a first test: save it, and run it with bats\n"
-    "  status               show one line per node\n"
+    "  help bats            print a first test; wait new-leader waits in a test\n"
     "  put KEY VALUE        write a value; get KEY reads it\n"
     "  partition n1         cut n1 off; heal removes all faults\n"
     "  exec app -- COMMAND  run your client under a name that faults can target\n"
-    "  wait new-leader      wait for a condition, in a test or script\n"
     "  bench failover       measure many failovers, or compare settings\n"
     "  chaos                inject faults and check Raft's invariants\n"
     "  sim -- PROGRAM       search your own Raft for bugs, in virtual time\n"
-    "  down                 stop the cluster\n"
     "\n";
 
 static bool is_in_overview(const struct command *command)
@@ -266,7 +268,7 @@ static const char time_help[] =
     "  raftctl freeze                  stop time\n"
     "  raftctl held                    list the pending inputs\n"
     "  raftctl step                    one node processes the oldest input\n"
-    "  raftctl step --change           the same, but skip timers that change nothing\n"
+    "  raftctl step --change           the same, but skip inputs that change nothing\n"
     "  raftctl step n2                 n2 processes its next input\n"
     "  raftctl step --until leader     step until a condition holds (help wait)\n"
     "  raftctl held deliver n2.7       deliver this message next; also drop, copy\n"
@@ -359,6 +361,16 @@ static void find_related_help(const char *topic, char *text, size_t bytes)
     }
 
     manual_find_sections(topic, text, bytes);
+}
+
+void help_print_orientation(const char *word)
+{
+    char sections[1024];
+    find_related_help(word, sections, sizeof sections);
+    fprintf(stderr,
+            "%s  common commands: up, down, status, top, logs, kill, start, partition, heal, put, "
+            "get\n",
+            sections);
 }
 
 /* Someone who asks about an operating system wants to know how to install raftctl on it. */

@@ -2,6 +2,8 @@
  *
  * Finds a command by its name, and suggests one for an unknown word.
  */
+#include "command_find.h"
+
 #include <string.h>
 
 #include "base/text.h"
@@ -129,12 +131,20 @@ static const struct {
 static const char *find_by_prefix(const char *name);
 static const char *find_nearest(const char *name);
 
-const char *command_nearest(const char *word)
+const char *command_synonym(const char *word)
 {
     for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++) {
         if (strcmp(synonyms[i].word, word) == 0) {
             return synonyms[i].command;
         }
+    }
+    return NULL;
+}
+
+const char *command_nearest(const char *word)
+{
+    if (command_synonym(word) != NULL) {
+        return command_synonym(word);
     }
 
     const char *command = find_by_prefix(word);

@@ -6,12 +6,13 @@
 
 #include <string.h>
 
+#include "advice/advice.h"
 #include "base/assert.h"
 #include "cluster/cluster_file.h"
 #include "cluster/project.h"
+#include "cmd_help.h"
 #include "common/ignored_options.h"
 #include "common/print.h"
-#include "option_advice.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);
@@ -75,6 +76,19 @@ static const struct command *choose_default(const struct call *call)
     end_program(EXIT_USAGE);
 }
 
+/* Ends the program with this message if there is advice, which then needs no other hint. */
+static void refuse_with_advice(const struct call *call, const char *message)
+{
+    const struct advice *advice = advice_find();
+    if (advice_is_shown() && (advice->count > 0 || advice->nearest != NULL)) {
+        fatal(call, EXIT_USAGE, "%s", message); /* The advice follows on its own lines. */
+    }
+
+    if (advice->count > 0) {
+        fatal(call, EXIT_USAGE, "%s; did you mean %s?", message, advice->lines[0]);
+    }
+}
+
 /* Reports a bad option before the command's name. If it is unknown, the user may have put an option
  * of the command there, as docker compose allows. */
 static _Noreturn void refuse_global_options(const struct call *call, int argc, char **argv,
@@ -83,6 +97,7 @@ static _Noreturn void refuse_global_options(const struct call *call, int argc, c
     for (int i = 0; i < argc && call->options.has_unknown; i++) {
         const struct command *command = command_find(argv[i]);
         if (command != NULL) {
+            refuse_with_advice(call, message);
             fatal(call, EXIT_USAGE,
                   "%s; put command options after the command: raftctl %s [options]", message,
                   command->name);
@@ -93,18 +108,15 @@ static _Noreturn void refuse_global_options(const struct call *call, int argc, c
 
 static _Noreturn void refuse_command(const struct call *call)
 {
-    static const struct raft_view no_names;
-    const char *word = call->options.argv[0];
-    const char *next = call->options.argc == 2 ? call->options.argv[1] : NULL;
+    char message[ARGUMENTS_TEXT];
+    raft_text_format(message, sizeof message, "unknown command \"%s\"", call->options.argv[0]);
+    refuse_with_advice(call, message);
 
-    /* In "leader kill" or "3 up", the command follows its argument. */
-    if (next != NULL && command_find(next) != NULL && raft_target_is_well_formed(word, &no_names)) {
-        fatal(call, EXIT_USAGE, "unknown command \"%s\"; did you mean %s %s?", word, next, word);
+    int code = complain(call, EXIT_USAGE, "%s (see raftctl help)", message);
+    if (advice_is_shown()) {
+        help_print_orientation(call->options.argv[0]);
     }
-
-    char advice[256];
-    command_describe_unknown(word, advice, sizeof advice);
-    fatal(call, EXIT_USAGE, "unknown command \"%s\"%s", word, advice);
+    end_program(code);
 }
 
 /* Reads global options, then the command's name, then its own and global options in any order. */
@@ -153,8 +165,8 @@ static void parse_command_line(struct call *call, int argc, char **argv)
         return;
     }
 
-    if (call->options.has_unknown) { /* Without advice, the message stays. */
-        (void)option_advise(call->command->name, argc - used, argv + used, message, sizeof message);
+    if (call->options.has_unknown) {
+        refuse_with_advice(call, message);
     }
 
     if (call->options.has_unknown && call->command->app != NULL) { /* It may be a key or a value. */

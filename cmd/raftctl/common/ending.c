@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "advice/advice.h"
 #include "base/quote.h"
 #include "common/command.h"
 #include "common/test_review.h"
@@ -84,6 +85,7 @@ void ending_prepare(const struct call *call, int argc, char *const *argv)
     program.call = call;
     program.argc = argc;
     program.argv = argv;
+    advice_prepare(call, argc, argv);
 }
 
 void ending_note_complaint(int code, const char *text)
@@ -118,6 +120,11 @@ static bool has_lost_reader(void)
 
 void end_program(int code)
 {
+    /* An exit code without a complaint is a result, or that of the command under `exec`. */
+    if (code != EXIT_DONE && code == complaint.code) {
+        advice_print(code, complaint.text);
+    }
+
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {
         explain_lookalike(program.argc, program.argv);
         record_mistake(code);

@@ -407,34 +407,6 @@ static bool set_value(struct option_value *value, const char *text, char *messag
     return false;
 }
 
-/* Finds the option that was probably meant by a word such as --folow=3, or returns NULL. */
-static const char *find_nearest(const struct options *options, const char *word)
-{
-    char name[32];
-    const char *nearest = NULL;
-    size_t limit = 3; /* A match must have fewer mistakes. */
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
-
-    bool is_long_enough = strlen(name) > 5; /* Short words are close to too many options. */
-    for (uint32_t i = 0; i < options->count && is_long_enough; i++) {
-        char known[32];
-        snprintf(known, sizeof known, "--%s", options->values[i].row->name);
-
-        /* --port is more likely to mean --base-port than to be a typo. */
-        if (strcmp(strrchr(known, '-'), name + 1) == 0) {
-            return options->values[i].row->name;
-        }
-
-        size_t mistakes = raft_text_mistakes(name, known);
-        if (mistakes < limit) {
-            limit = mistakes;
-            nearest = options->values[i].row->name;
-        }
-    }
-
-    return nearest;
-}
-
 /* getopt_long() returns the same result for an ambiguous abbreviation as for an unknown option. */
 static bool is_abbreviation(const struct options *options, const char *word)
 {
@@ -450,7 +422,6 @@ static bool is_abbreviation(const struct options *options, const char *word)
 static bool explain_bad_option(struct options *options, int result, const char *word, char *message,
                                size_t message_bytes)
 {
-    const char *nearest = find_nearest(options, word);
     if (result == ':') {
         const struct option_row *row = find_by_code(options, optopt)->row;
         snprintf(message, message_bytes, "--%s needs a value (%s)", row->name, row->metavar);
@@ -462,10 +433,9 @@ static bool explain_bad_option(struct options *options, int result, const char *
         snprintf(message, message_bytes, "unknown option -%c", optopt);
     } else {
         options->has_unknown = true;
-        snprintf(message, message_bytes, "%s option %.*s%s%s%s",
+        snprintf(message, message_bytes, "%s option %.*s",
                  is_abbreviation(options, word) ? "ambiguous" : "unknown", (int)strcspn(word, "="),
-                 word, nearest != NULL ? "; did you mean --" : "", nearest != NULL ? nearest : "",
-                 nearest != NULL ? "?" : "");
+                 word);
     }
     return false;
 }

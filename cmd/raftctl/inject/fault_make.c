@@ -9,11 +9,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "advice/advice.h"
 #include "common/disk_faults.h"
 #include "common/successor.h"
 #include "common/test_warnings.h"
 #include "control/control.h"
 #include "faults/split.h"
+#include "inject/effect.h"
 #include "process/sockets.h"
 #include "shm/clients.h"
 #include "spec/spec_faults.h"
@@ -38,10 +40,27 @@ void fault_read(struct call *call, struct raft_fault_line *line)
     }
 }
 
+/* An unknown word may name a future client, and call_target() says how to add one. That would be
+ * wrong advice for the "from" in "n1 from n2". */
+static void refuse_stray_word(const struct call *call, const char *text)
+{
+    if (raft_target_is_well_formed(text, call->view) || !advice_is_shown() ||
+        advice_find()->count == 0) {
+        return;
+    }
+
+    /* The exit code is that of call_target(). */
+    char why[256];
+    struct raft_target target;
+    enum raft_error error = raft_target_parse_end(text, call->view, NULL, &target, why, sizeof why);
+    fatal(call, exit_of(error), "\"%s\" is not a target (raftctl help targets)", text);
+}
+
 static bool find_slots(void *context, const char *text, uint64_t *slots)
 {
     const struct call *call = context;
     struct raft_target target;
+    refuse_stray_word(call, text);
     must(call_target(call, text, &target));
     *slots = target.clients | (target.later ? RAFT_FAULT_LATER_BIT : 0);
     for (uint32_t i = 0; i < target.count; i++) {
@@ -431,6 +450,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     if (line->kind == RAFT_FAULT_LINK) {
         print_total(call, &fault);
     }
+    effect_explain(call, line, &fault);
     return waits && !call->json ? successor_wait(call, NULL) : code;
 }
 

@@ -8,13 +8,15 @@
 #include "common/print.h"
 #include "common/run.h"
 #include "shm/event_text.h"
+#include "status/since.h"
 #include "status/status_json.h"
 
 static int run_events(struct call *call);
 
 static const struct option_row events_options[] = {
     FLAG_OPTION('f', "follow", "keep printing events as they happen"),
-    COUNT_OPTION(0, "since", "SEQ", 0, 0, "start at the event with this sequence number"),
+    TEXT_OPTION(0, "since", "SEQ|TIME", NULL,
+                "start at this sequence number, or at a time such as 5m (ago) or 14:30"),
     LIST_OPTION(0, "type", "TYPES", "event-types",
                 "show only these event types, such as role,leader"),
     PREVIOUS_OPTION,
@@ -35,10 +37,32 @@ const struct command command_events = {
                "\n"
                "Examples:\n"
                "  raftctl events --type role,leader\n"
-               "  raftctl events --since 10  # start at seq 10",
+               "  raftctl events --since 10  # start at seq 10\n"
+               "  raftctl events --since 5m  # the last five minutes",
     .options = events_options,
     .run = run_events,
 };
+
+/* Which events are printed. */
+struct selection {
+    uint64_t types;   /* a mask of bits 1 << type */
+    uint64_t seq;     /* of the first one */
+    int64_t since_us; /* wall clock; the first event at or after it resets this to 0 */
+};
+
+static void read_start(const struct call *call, struct selection *selection)
+{
+    const char *text = options_text(&call->options, "since", "1");
+    if (raft_text_number(text, &selection->seq)) {
+        return;
+    }
+
+    selection->seq = 1;
+    if (!since_read(text, since_now_us(), &selection->since_us)) {
+        fatal(call, EXIT_USAGE, "--since: expected a sequence number, " SINCE_WANTED ", got \"%s\"",
+              text);
+    }
+}
 
 /* Reads --type "role,leader" as a mask of bits 1 << type. */
 static uint64_t read_types(const struct call *call)
@@ -107,8 +131,10 @@ static void print_line(const struct call *call, const struct raft_shm_event *eve
     printf("%s\n", print_colour(paint, PLAIN));
 }
 
-static void print_events(struct call *call, uint64_t types, struct raft_archive *archive)
+static void print_events(struct call *call, struct selection *selection,
+                         struct raft_archive *archive)
 {
+    const uint64_t types = selection->types;
     struct raft_archive_item item;
     const struct raft_shm_event *event = &item.event;
     uint64_t thinned = raft_archive_thinned(archive);
@@ -120,6 +146,12 @@ static void print_events(struct call *call, uint64_t types, struct raft_archive 
         if (item.kind != RAFT_ARCHIVE_EVENT) {
             continue;
         }
+
+        /* Once started, the output has no holes, even if the wall clock is set back. */
+        if ((int64_t)(event->real / 1000) < selection->since_us) {
+            continue;
+        }
+        selection->since_us = 0;
 
         /* Unknown types share one bit, which is set only without --type. */
         uint32_t type = event->type < RAFT_SHM_EVENT_COUNT ? event->type : RAFT_SHM_EVENT_COUNT;
@@ -141,7 +173,8 @@ static void print_events(struct call *call, uint64_t types, struct raft_archive 
 }
 
 /* Ends when the cluster stops or standard output is closed. */
-static void follow_events(struct call *call, uint64_t types, struct raft_archive *archive)
+static void follow_events(struct call *call, struct selection *selection,
+                          struct raft_archive *archive)
 {
     struct exit_watcher *exit_watcher = exit_watcher_start(&call->paths);
     bool more = true;
@@ -149,7 +182,7 @@ static void follow_events(struct call *call, uint64_t types, struct raft_archive
         uint32_t bell = raft_shm_bell(call->shm); /* A change after this read ends the wait. */
         call_refresh(call);
         exit_watcher_update(exit_watcher, call->view);
-        print_events(call, types, archive);
+        print_events(call, selection, archive);
         more = fflush(stdout) == 0 && ferror(stdout) == 0 && view_runs(call->view) &&
                exit_watcher_wait(exit_watcher, call->shm, bell, UINT64_MAX);
     }
@@ -158,14 +191,16 @@ static void follow_events(struct call *call, uint64_t types, struct raft_archive
 
 static int run_events(struct call *call)
 {
-    uint64_t types = read_types(call);
+    struct selection selection = {.types = read_types(call)};
+    read_start(call, &selection);
+
     struct raft_archive_source source = run_open(call);
-    source.since = options_number(&call->options, "since", 1);
+    source.since = selection.seq;
     struct raft_archive *archive = raft_archive_open(&source);
     if (options_given(&call->options, "follow") && call->shm != NULL) {
-        follow_events(call, types, archive);
+        follow_events(call, &selection, archive);
     } else {
-        print_events(call, types, archive);
+        print_events(call, &selection, archive);
     }
     raft_archive_close(&archive);
     return EXIT_DONE;

@@ -19,6 +19,7 @@
 #include "common/exit_watcher.h"
 #include "common/print.h"
 #include "status/line_time.h"
+#include "status/since.h"
 #include "supervisor/process_log.h"
 
 static int run_logs(struct call *call);
@@ -32,6 +33,11 @@ static const struct option_row logs_options[] = {
      .metavar = "N",
      .help = "show only the last N lines per node (also: --tail)",
      .max = 1000000000},
+    {.kind = OPTION_TEXT,
+     .name = "since",
+     .since = 11,
+     .metavar = "TIME",
+     .help = "start at a time such as 5m (ago), 14:30 or 2025-01-31T14:30:05"},
     FLAG_OPTION(0, "by-time", "merge the lines of all nodes by their timestamps"),
     {.kind = OPTION_END},
 };
@@ -44,11 +50,12 @@ const struct command command_logs = {
     .details = "Prints the output of the nodes and of the supervisor (`sup`). To see Raft log\n"
                "entries, use `log` instead.\n"
                "\n"
-               "With `--by-time`, a line without a timestamp stays with the line before it.\n"
+               "For `--by-time` and `--since`, a line without a timestamp has the time of the\n"
+               "line before it. If there is no such line, `--since` omits it with a warning.\n"
                "\n"
                "Examples:\n"
                "  raftctl logs leader --tail 5\n"
-               "  raftctl logs --by-time",
+               "  raftctl logs --by-time --since 5m",
     .options = logs_options,
     .completes = "sup-and-targets",
     .completes_rest = "targets",
@@ -74,7 +81,9 @@ struct log_file {
     uint64_t lines; /* read so far */
     size_t partial; /* bytes in `line`, whose newline has not been read yet */
     char line[LINE_MAX_BYTES];
-    int64_t us; /* the last time that a line had; it holds for lines without one */
+    int64_t us;       /* the last time that a line had; it holds for lines without one */
+    int64_t since_us; /* earlier lines are omitted; the first later one resets this to 0 */
+    uint64_t undated; /* lines that were omitted because their time is unknown */
     struct kept_line *kept;
     size_t kept_count;
     size_t kept_room;
@@ -193,9 +202,17 @@ static void print_line(const struct call *call, const struct log_file *source, c
 static void take_line(const struct call *call, struct log_file *source, bool is_wanted)
 {
     bool merges = options_given(&call->options, "by-time");
-    if (merges) {
+    if (merges || source->since_us > 0) {
         (void)line_time(source->line, &source->us); /* Else the former time stays. */
     }
+
+    if (source->us < source->since_us) {
+        if (is_wanted && source->us == 0) {
+            source->undated++;
+        }
+        return;
+    }
+    source->since_us = 0;
 
     if (is_wanted && merges) {
         source->kept = raft_array_reserve(source->kept, &source->kept_room, source->kept_count + 1,
@@ -324,7 +341,7 @@ static void read_lines(const struct call *call, struct log_file *source, uint64_
 
 /* Prints what the files have at present. Without -f this includes a last line without a newline.
  * Returns the exit code. */
-static int print_all(const struct call *call, struct sources *sources)
+static int print_all(const struct call *call, struct sources *sources, int64_t since_us)
 {
     int code = EXIT_DONE;
     bool follows = options_given(&call->options, "follow");
@@ -343,6 +360,7 @@ static int print_all(const struct call *call, struct sources *sources)
             close_source(source);
         }
 
+        source->since_us = since_us;
         read_lines(call, source, first);
         if (source->file == NULL && errno != ENOENT) {
             code = complain(call, exit_of_errno(errno), "cannot read %s: %s", source->path,
@@ -350,6 +368,12 @@ static int print_all(const struct call *call, struct sources *sources)
         } else if (!follows && source->partial > 0 && source->lines >= first) {
             source->line[source->partial] = 0;
             take_line(call, source, true);
+        }
+
+        source->since_us = 0; /* Lines that are written from now on are recent enough. */
+        if (source->undated > 0) {
+            call_warn(call, "%s: --since omits %llu line%s without a timestamp", source->name,
+                      (unsigned long long)source->undated, raft_plural(source->undated));
         }
     }
 
@@ -416,11 +440,17 @@ static int follow(const struct call *call, struct sources *sources)
 
 static int run_logs(struct call *call)
 {
+    int64_t since_us = 0;
+    const char *since = options_text(&call->options, "since", NULL);
+    if (since != NULL && !since_read(since, since_now_us(), &since_us)) {
+        fatal(call, EXIT_USAGE, "--since: expected " SINCE_WANTED ", got \"%s\"", since);
+    }
+
     struct sources sources = {0};
     must(call_open(call, true));
     choose_sources(call, &sources);
 
-    int code = print_all(call, &sources);
+    int code = print_all(call, &sources, since_us);
     if (options_given(&call->options, "follow")) {
         code = follow(call, &sources);
     }

@@ -19,7 +19,7 @@ teardown() { cluster_down; }
 
 @test "typed: a command or a kind after its target is put in order" {
   run -2 raftctl leader kill
-  assert_output --partial "kill leader?"
+  assert_output --partial "raftctl kill leader"
   cluster_up 1
   run -2 raftctl partition leader isolate
   assert_output --partial "partition isolate leader"
@@ -28,12 +28,12 @@ teardown() { cluster_down; }
 @test "typed: words of other tools lead to the command" {
   suggest() { # WORD COMMAND
     run -2 raftctl "$1"
-    assert_output "raftctl: unknown command \"$1\"; did you mean $2?"
+    assert_line --index 1 --regexp "did you mean(: raftctl)? $2"
   }
   suggest unpause resume
   suggest set put
   suggest crash kill
-  suggest delete del
+  suggest unset del
   suggest describe inspect
   suggest move-leader transfer
   suggest journalctl logs
@@ -90,7 +90,7 @@ n5"
 @test "typed: what a shell cut or the program cannot take is explained" {
   cluster_up 1
   run -2 raftctl put -x 5
-  assert_output "raftctl: put: unknown option -x; if it is an argument, add -- before it: raftctl put -- KEY VALUE"
+  assert_line "raftctl: put: unknown option -x; if it is an argument, add -- before it: raftctl put -- KEY VALUE"
   run -0 raftctl put -- -x 5
   run -0 raftctl get -- -x
   assert_output 5
@@ -138,7 +138,7 @@ n5"
   run -2 raftctl -f cluster.yaml up
   assert_output "raftctl: unknown option -f; put command options after the command: raftctl up [options]"
   run -2 raftctl restart
-  assert_output "raftctl: restart: missing argument; usage: raftctl restart TARGET... (all means every node)"
+  assert_line "raftctl: restart: missing argument; usage: raftctl restart TARGET... (all means every node)"
   cluster_up 1
   run -2 raftctl -c other down --all --wipe --yes
   assert_output "raftctl: down: -c other and --all cannot be used together, because --all stops every cluster"

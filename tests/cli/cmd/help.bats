@@ -158,7 +158,7 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev
   run -2 raftctl
   assert_output --partial "usage: raftctl"
   run -2 raftctl stauts
-  assert_output "raftctl: unknown command \"stauts\"; did you mean status?"
+  assert_line "  did you mean: raftctl status"
   run -2 raftctl xyzzy
   assert_output --partial "(see raftctl help)"
   run -2 raftctl --bogus status

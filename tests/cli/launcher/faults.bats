@@ -23,7 +23,7 @@ teardown() { cluster_down; }
 
 @test "faults prints nothing without faults" {
   run -2 raftctl faults f1
-  assert_output 'raftctl: faults: unexpected argument "f1"; usage: raftctl faults'
+  assert_line 'raftctl: faults: unexpected argument "f1"; usage: raftctl faults'
   run -4 raftctl -c nosuch faults
   raftctl down
   run -3 raftctl faults

@@ -208,7 +208,7 @@ total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1")))
     local code=$1 message=$2
     shift 2
     run "-$code" raftctl link "$@"
-    assert_output "raftctl: link: $message"
+    assert_line --index 0 "raftctl: link: $message"
   }
   refuse 2 "missing argument; usage: raftctl link LINK... IMPAIRMENT=VALUE..." n1-n2
   refuse 2 "missing link; expected n1:n2, n1-n2, n2, leader:all, or all" loss=1% delay=1ms

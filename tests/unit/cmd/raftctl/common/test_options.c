@@ -131,7 +131,7 @@ static void errors_explain_the_wrong_option(void **state)
         {"--bogus=3", "option --bogus"},
         {"-c", "--cluster needs a value (NAME)"},
         {"one --cluster", "--cluster needs a value"},
-        {"--detahc", "did you mean --detach?"},
+        {"--detahc", "unknown option --detahc"},
         {"-f a --file b", "--file is given twice: \"a\" and \"b\""},
         {"--detach=3", "--detach takes no value"},
         {"--color=blue", "not one of auto|always|never"},

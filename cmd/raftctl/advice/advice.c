@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: MIT */
+#include "advice/advice.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "advice/accept.h"
+#include "advice/lookup.h"
+#include "advice/phrases.h"
+#include "advice/rewrite.h"
+#include "base/array.h"
+
+enum { COST_MAX = 8 };      /* A draft that needs more corrections is no longer what was meant. */
+enum { DRAFTS_MAX = 1000 }; /* bounds the time of a search */
+enum { NEAREST_COST_MAX = 3 }; /* for naming a command whose arguments do not fit */
+enum { EXAMPLES_MAX = 2 };
+
+/* The command line of this program, and the advice for it once it was needed. */
+static struct {
+    const struct call *call;
+    int argc;
+    char *const *argv;
+    bool is_found;
+    struct advice advice;
+} typed;
+
+/* All drafts so far, in the order in which they were made. */
+struct search {
+    struct draft *drafts;
+    size_t count;
+    size_t room;
+};
+
+void advice_prepare(const struct call *call, int argc, char *const *argv)
+{
+    typed.call = call;
+    typed.argc = argc;
+    typed.argv = argv;
+    typed.is_found = false;
+}
+
+static void add_draft(void *context, const struct draft *draft)
+{
+    struct search *search = context;
+    if (draft->is_cut || draft->count == 0 || draft->cost > COST_MAX) {
+        return;
+    }
+
+    for (size_t i = 0; i < search->count; i++) {
+        if (draft_is_same(&search->drafts[i], draft)) {
+            if (draft->cost < search->drafts[i].cost) {
+                search->drafts[i] = *draft;
+            }
+            return;
+        }
+    }
+
+    if (search->count < DRAFTS_MAX) {
+        search->drafts =
+            raft_array_reserve(search->drafts, &search->room, search->count + 1, sizeof *draft);
+        search->drafts[search->count++] = *draft;
+    }
+}
+
+static void note_other_command(void *context, const struct draft *draft)
+{
+    bool *is_found = context;
+    *is_found |= draft_command(draft) != &command_get;
+}
+
+static bool repeats_option(const struct draft *draft)
+{
+    for (int i = 0; i < draft_end(draft); i++) {
+        for (int k = 0; k < i && draft->words[i][0] == '-'; k++) {
+            if (strcmp(draft->words[i], draft->words[k]) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* "get pods" would be accepted as a request for a key, but is no better than what was typed. */
+static bool is_useful(const struct draft *draft)
+{
+    bool is_foreign = false;
+    if (draft_command(draft) == &command_get) {
+        phrases_translate(draft, &(struct draft_sink){note_other_command, &is_foreign});
+    }
+    return !is_foreign && !repeats_option(draft) && accept_draft(draft);
+}
+
+/* Takes the first accepted draft of this cost, and the other translations of the same phrase. */
+static void collect(const struct search *search, int cost, struct advice *advice)
+{
+    const struct draft *first = NULL;
+    for (size_t i = 0; i < search->count && advice->count < ADVICE_LINES_MAX; i++) {
+        const struct draft *draft = &search->drafts[i];
+        bool is_wanted = first == NULL || (first->phrase != NULL && draft->phrase == first->phrase);
+        if (draft->cost != cost || !is_wanted || !is_useful(draft)) {
+            continue;
+        }
+
+        if (first == NULL) {
+            first = draft;
+            advice->note = draft->note;
+        }
+        draft_text(draft, advice->lines[advice->count++]);
+    }
+}
+
+static void expand(struct search *search, int cost)
+{
+    const struct draft_sink sink = {add_draft, search};
+    for (size_t i = 0; i < search->count; i++) {
+        if (search->drafts[i].cost == cost) {
+            const struct draft draft = search->drafts[i]; /* The array may move. */
+            phrases_translate(&draft, &sink);
+            rewrite_draft(&draft, &sink);
+        }
+    }
+}
+
+static const struct command *find_nearest(const struct search *search)
+{
+    const struct draft *nearest = NULL;
+    for (size_t i = 0; i < search->count; i++) {
+        const struct draft *draft = &search->drafts[i];
+        bool is_near = draft->cost <= NEAREST_COST_MAX && draft_command(draft) != NULL;
+        if (is_near && (nearest == NULL || draft->cost < nearest->cost)) {
+            nearest = draft;
+        }
+    }
+    return nearest != NULL ? draft_command(nearest) : NULL;
+}
+
+static void search_advice(const struct draft *original, struct advice *advice)
+{
+    struct search search = {.count = 0};
+    add_draft(&search, original);
+
+    /* "get nodes" is a valid request for a key, but a phrase of kubectl if it fails. */
+    if (accept_draft(original)) {
+        if (draft_command(original) == &command_get || draft_command(original) == &command_del) {
+            phrases_translate(original, &(struct draft_sink){add_draft, &search});
+            collect(&search, 1, advice);
+        }
+        free(search.drafts);
+        return;
+    }
+
+    for (int cost = 1; cost <= COST_MAX && advice->count == 0; cost++) {
+        expand(&search, cost - 1);
+        collect(&search, cost, advice);
+    }
+
+    bool is_command_unknown = typed.call->command == NULL && !typed.call->options.has_unknown;
+    if (advice->count == 0 && is_command_unknown) {
+        advice->nearest = find_nearest(&search);
+    }
+    free(search.drafts);
+}
+
+static bool needs_advice(const struct call *call)
+{
+    const struct command *command = call->command;
+    if (command == NULL) {
+        return true;
+    }
+
+    /* No person types an internal command. A command of two words is hidden only in lists. */
+    if ((command->flags & COMMAND_HIDDEN) != 0 && strchr(command->name, ' ') == NULL) {
+        return false;
+    }
+
+    /* The error says to omit --json. */
+    return !call->json || (command->flags & COMMAND_NO_JSON) == 0;
+}
+
+const struct advice *advice_find(void)
+{
+    if (typed.is_found) {
+        return &typed.advice;
+    }
+
+    typed.is_found = true;
+    typed.advice = (struct advice){.count = 0};
+    if (typed.call != NULL && needs_advice(typed.call)) {
+        struct draft original;
+        draft_read(&original, typed.argc, typed.argv);
+        lookup_prepare(typed.call);
+        search_advice(&original, &typed.advice);
+    }
+    return &typed.advice;
+}
+
+bool advice_is_shown(void)
+{
+    return getenv("RAFTCTL_IN_RUN") == NULL && getenv("RAFTCTL_IN_TOP") == NULL;
+}
+
+static void print_options(const struct command *command)
+{
+    if (command->options == NULL) {
+        fprintf(stderr, "  %s has no options of its own; usage: raftctl %s%s%s\n", command->name,
+                command->name, command->usage[0] != '\0' ? " " : "", command->usage);
+        return;
+    }
+
+    fprintf(stderr, "  options of %s:", command->name);
+    for (const struct option_row *row = command->options; row->kind != OPTION_END; row++) {
+        fprintf(stderr, " --%s", row->name);
+    }
+    fputc('\n', stderr);
+}
+
+/* Prints the first examples of the command's help that use this command. */
+static void print_examples(const struct command *command)
+{
+    char start[64];
+    raft_text_format(start, sizeof start, "\n  raftctl %s", command->name);
+
+    const char *at = command->details;
+    for (int i = 0; i < EXAMPLES_MAX && at != NULL && (at = strstr(at, start)) != NULL; i++) {
+        at += strlen("\n  ");
+        fprintf(stderr, "  example: %.*s\n", (int)strcspn(at, "\n"), at);
+    }
+}
+
+/* Without a suggestion, shows what the command takes in place of the part that was wrong. */
+static void print_command_help(const struct call *call)
+{
+    const struct command *command = call->command;
+    bool is_parsed = call->argv != NULL;
+    bool has_surplus = command->args_max >= 0 && call->argc > command->args_max;
+
+    if (call->options.has_unknown) {
+        print_options(command);
+    } else if (is_parsed && (call->argc < command->args_min || has_surplus)) {
+        print_examples(command);
+    }
+}
+
+static bool is_mistake(int code)
+{
+    if (code == EXIT_FALSE) { /* A key is missing. */
+        return typed.call->command == &command_get || typed.call->command == &command_del;
+    }
+    return code == EXIT_USAGE || code == EXIT_NO_SUCH || code == EXIT_NOT_RUNNING;
+}
+
+static bool repeats(const struct advice *advice, const char *complaint)
+{
+    char line[DRAFT_TEXT + sizeof "raftctl "];
+    snprintf(line, sizeof line, "raftctl %s", advice->lines[0]);
+
+    /* A bare command at the end of the message is part of its usage, and no advice. */
+    if (strchr(advice->lines[0], ' ') == NULL) {
+        return false;
+    }
+
+    size_t bytes = strlen(line);
+    size_t length = strlen(complaint);
+    return advice->count == 1 && length >= bytes && strcmp(complaint + length - bytes, line) == 0;
+}
+
+void advice_print(int code, const char *complaint)
+{
+    if (typed.call == NULL || !advice_is_shown() || !is_mistake(code)) {
+        return;
+    }
+
+    const struct advice *advice = advice_find();
+    if (repeats(advice, complaint)) {
+        return;
+    }
+
+    if (advice->note != NULL) {
+        fprintf(stderr, "  %s\n", advice->note);
+    }
+    for (int i = 0; i < advice->count; i++) {
+        fprintf(stderr, "  %12s: raftctl %s\n", i == 0 ? "did you mean" : "or", advice->lines[i]);
+    }
+
+    const struct command *nearest = advice->nearest;
+    if (nearest != NULL) {
+        fprintf(stderr, "  did you mean %s? usage: raftctl %s%s%s\n", nearest->name, nearest->name,
+                nearest->usage[0] != '\0' ? " " : "", nearest->usage);
+    } else if (advice->count == 0 && typed.call->command != NULL) {
+        print_command_help(typed.call);
+    }
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Suggests a whole command line after one was rejected.
+ *
+ * The typed line is the first draft (draft.h). Further drafts come from translating the phrases of
+ * other tools (phrases.h) and from general corrections (rewrite.h). Each step has a cost, and
+ * several steps may follow each other. The cheapest draft that raftctl would accept (accept.h) is
+ * the suggestion. It is only printed, never run.
+ */
+#ifndef RAFTCTL_ADVICE_H
+#define RAFTCTL_ADVICE_H
+
+#include "advice/draft.h"
+
+enum { ADVICE_LINES_MAX = 3 };
+
+struct advice {
+    int count;
+    char lines[ADVICE_LINES_MAX][DRAFT_TEXT]; /* equally likely; without the program's name */
+    const char *note;                         /* explains them; NULL = nothing */
+    const struct command *nearest; /* without lines: the command that was probably meant, or NULL */
+};
+
+/* Keeps the words after the program's name, which must outlive the call. */
+void advice_prepare(const struct call *call, int argc, char *const *argv);
+
+/* Returns the advice for these words. It is empty if nothing is wrong with their form. */
+const struct advice *advice_find(void);
+
+/* Prints the advice below the error message `complaint`, unless that has given it already. */
+void advice_print(int code, const char *complaint);
+
+/* False in a script of `raftctl run` and in the dashboard, which show only the error message. */
+bool advice_is_shown(void);
+
+#endif

@@ -1,0 +1,525 @@
+/* SPDX-License-Identifier: MIT */
+#include "advice/rewrite.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "advice/accept.h"
+#include "advice/lookup.h"
+#include "command_find.h"
+
+/* The cost of a correction. A phrase of another tool costs less than any of these. */
+enum { LIKELY = 2, POSSIBLE = 3, UNLIKELY = 4 };
+
+enum { LIST_BYTES = 2048 };
+
+/* One word of a draft. */
+struct place {
+    const struct draft *draft;
+    const struct draft_sink *sink;
+    const struct command *command; /* NULL = the first word is none */
+    int at;
+    const char *word;
+    const char *next; /* NULL = the word is the last before "--" or the end */
+};
+
+/* Offers the draft in which `count` words from this place on are replaced. */
+__attribute__((format(printf, 4, 5))) static void offer(const struct place *place, int count,
+                                                        int cost, const char *format, ...)
+{
+    char text[DRAFT_TEXT];
+    va_list list;
+    va_start(list, format);
+    raft_text_vformat(text, sizeof text, format, list);
+    va_end(list);
+    draft_offer(place->sink, place->draft, place->at, count, text, cost);
+}
+
+static void offer_draft(const struct place *place, struct draft *changed, int cost)
+{
+    changed->cost += cost;
+    place->sink->take(place->sink->context, changed);
+}
+
+/* Returns the cost of taking a word for a misspelling of another; 0 = it is none. */
+static int rate_misspelling(const char *word, const char *known)
+{
+    size_t length = strlen(word);
+    size_t mistakes = raft_text_mistakes(word, known);
+    if (length < 3 || mistakes == 0) {
+        return 0;
+    }
+
+    if (mistakes == 1) {
+        return LIKELY;
+    }
+    bool is_close = mistakes == 2 && length >= 7;
+    return is_close || raft_text_starts_with(known, word) ? POSSIBLE : 0;
+}
+
+/* -- spelling -----------------------------------------------------------------------------------*/
+
+static void lower_case(const struct place *place)
+{
+    char lower[DRAFT_WORD_BYTES];
+    size_t i = 0;
+    do {
+        lower[i] = (char)tolower((unsigned char)place->word[i]);
+    } while (place->word[i++] != '\0');
+
+    /* The letter of an option means something else in the other case. */
+    if (strcmp(lower, place->word) != 0 && (lower[0] != '-' || lower[1] == '-')) {
+        offer(place, 1, 1, "%s", lower);
+    }
+}
+
+/* Replaces the first occurrence of a sign in the word, as in "n1..n3" or "kill-leader". */
+static void replace_sign(const struct place *place, const char *sign, const char *by, int cost)
+{
+    const char *found = strstr(place->word, sign);
+    if (found != NULL) {
+        offer(place, 1, cost, "%.*s%s%s", (int)(found - place->word), place->word, by,
+              found + strlen(sign));
+    }
+}
+
+/* Looks the word up in a list. In "dealy=50ms" that is the part before the "=". */
+static void correct_by_list(const struct place *place, const char *list)
+{
+    char name[DRAFT_WORD_BYTES];
+    size_t bytes = strcspn(place->word, "=");
+    snprintf(name, sizeof name, "%.*s", (int)bytes, place->word);
+
+    if (draft_is_listed(list, name)) {
+        return;
+    }
+
+    char known[DRAFT_WORD_BYTES];
+    while (draft_next_listed(&list, known)) {
+        int cost = rate_misspelling(name, known);
+        if (cost != 0) {
+            offer(place, 1, cost, "%s%s", known, place->word + bytes);
+        }
+    }
+}
+
+static void correct_argument(const struct place *place)
+{
+#define X(name, text) text "|"
+    correct_by_list(place, RAFT_TARGET_WORDS(X) RAFT_PARTITIONS(X));
+#undef X
+#define X(name, text, kind) text "|"
+    correct_by_list(place, RAFT_LINK_QUALITIES(X));
+#undef X
+    correct_by_list(place, "new-leader|no-leader|quorum|converged|stable|healthy|healed|failover");
+
+    if (place->command == &command_use || place->command == &command_down) {
+        char clusters[LIST_BYTES];
+        lookup_clusters(clusters, sizeof clusters);
+        correct_by_list(place, clusters);
+    }
+
+    const char *subcommands = place->command->completes;
+    if (subcommands != NULL && strchr(subcommands, '|') != NULL) {
+        correct_by_list(place, subcommands);
+    }
+
+    for (const struct option_row *row = place->command->options;
+         row != NULL && row->kind != OPTION_END; row++) {
+        bool has_list = row->completes != NULL && strchr(row->completes, '|') != NULL;
+        correct_by_list(place, has_list ? row->completes : row->choices);
+    }
+}
+
+/* Translates "five", "10sec", "100MS" and the like. "5 min" is two words. */
+static void correct_quantity(const struct place *place)
+{
+    static const char *const numbers[] = {"one", "two",   "three", "four", "five",
+                                          "six", "seven", "eight", "nine"};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        if (strcmp(place->word, numbers[i]) == 0 && place->command == &command_up) {
+            offer(place, 1, LIKELY, "%zu", i + 1);
+        }
+    }
+
+    static const char *const units[][2] = {{"ms", "ms|msec|millis|milliseconds"},
+                                           {"s", "s|sec|secs|second|seconds"},
+                                           {"m", "m|min|mins|minute|minutes"},
+                                           {"h", "h|hr|hour|hours"}};
+    const char *equals = strchr(place->word, '=');
+    const char *value = equals != NULL ? equals + 1 : place->word;
+    const char *unit = value + strspn(value, "0123456789.");
+    bool is_apart = unit[0] == '\0' && place->next != NULL;
+
+    for (size_t i = 0; unit != value && i < sizeof units / sizeof units[0]; i++) {
+        if (draft_is_listed(units[i][1], is_apart ? place->next : unit)) {
+            offer(place, is_apart ? 2 : 1, 1, "%.*s%s", (int)(unit - place->word), place->word,
+                  units[i][0]);
+        }
+    }
+}
+
+/* -- the command --------------------------------------------------------------------------------*/
+
+static void correct_command(const struct place *place)
+{
+    /* A synonym such as "set" is no misspelling of "get". Some synonyms list several commands. */
+    const char *synonym = command_synonym(place->word);
+    if (synonym != NULL && strchr(synonym, ',') == NULL) {
+        offer(place, 1, LIKELY, "%s", synonym);
+    }
+
+    for (uint32_t i = 0; i < commands_count && synonym == NULL; i++) {
+        int cost = rate_misspelling(place->word, commands[i]->name);
+        if (cost != 0) {
+            offer(place, 1, cost, "%s", commands[i]->name);
+        }
+    }
+
+    for (const char *sign = "-_:= "; *sign != '\0'; sign++) {
+        replace_sign(place, (const char[]){*sign, '\0'}, " ", LIKELY);
+    }
+
+    int letters = (int)strcspn(place->word, "0123456789");
+    if (letters > 0 && lookup_is_number(place->word + letters)) {
+        offer(place, 1, POSSIBLE, "%.*s %s", letters, place->word, place->word + letters);
+    }
+}
+
+/* Moves a later word to the front if it is, or may stand for, a command: "n1 kill", "shop ps". */
+static void move_to_front(const struct place *place)
+{
+    if (place->word[0] == '-' || command_nearest(place->word) == NULL) {
+        return;
+    }
+
+    /* A word that stands for a command displaces only something that is no mistyped command. */
+    const char *first = place->draft->words[0];
+    bool is_first_known = first[0] == '-' || lookup_is_cluster(first) || lookup_is_recipe(first) ||
+                          lookup_is_target(place->draft, first, false);
+
+    struct draft changed = *place->draft;
+    draft_remove(&changed, place->at, 1);
+    draft_insert(&changed, 0, place->word);
+    offer_draft(place, &changed, is_first_known ? 1 : POSSIBLE);
+}
+
+/* -- options ------------------------------------------------------------------------------------*/
+
+static void correct_option_name(const struct place *place, const struct option_row *rows)
+{
+    const char *name = place->word + strspn(place->word, "-");
+    for (const struct option_row *row = rows; row != NULL && row->kind != OPTION_END; row++) {
+        bool is_name = strcmp(name, row->name) == 0 ||
+                       (row->also != NULL && strlen(name) > 2 && strcmp(name, row->also) == 0);
+        if (is_name) { /* The word has one dash, or none. */
+            offer(place, 1, LIKELY, "--%s", row->name);
+        }
+
+        /* --port is more likely to mean --base-port than to be a misspelling. */
+        const char *last_part = strrchr(row->name, '-');
+        if (place->word[0] == '-' && last_part != NULL && strcmp(last_part + 1, name) == 0) {
+            offer(place, 1, POSSIBLE, "--%s", row->name);
+        }
+
+        int cost = place->word[0] == '-' ? rate_misspelling(name, row->name) : 0;
+        if (cost != 0 && strlen(name) > 3) {
+            offer(place, 1, cost, "--%s", row->name);
+        }
+    }
+}
+
+/* Returns whether a bare number or duration, as in "step 10", most likely belongs to this option.
+ */
+static bool takes_quantity(const struct command *command, const struct option_row *row,
+                           const char *word)
+{
+    if (command == &command_wait) {
+        return strcmp(row->name, "timeout") == 0 && lookup_is_duration(word);
+    }
+    if (lookup_is_duration(word)) {
+        return draft_is_listed("for|since|last", row->name);
+    }
+
+    const char *names = command == &command_chaos ? "for" : "nodes|lines|count|rate|port";
+    return lookup_is_number(word) && draft_is_listed(names, row->name);
+}
+
+/* Gives an argument the option whose value it is: "up etcd", "status wide", "logs 20". */
+static void name_value(const struct place *place)
+{
+    for (const struct option_row *row = place->command->options;
+         row != NULL && row->kind != OPTION_END; row++) {
+        bool is_file = strcmp(row->name, "file") == 0 && lookup_is_file(place->word) &&
+                       access(place->word, X_OK) != 0;
+        if (is_file) {
+            offer(place, 1, LIKELY, "-f %s", place->word);
+        } else if (accept_is_known_value(row, place->word) ||
+                   takes_quantity(place->command, row, place->word)) {
+            offer(place, 1, LIKELY, "--%s %s", row->name, place->word);
+        }
+    }
+}
+
+/* An option may be an argument here: "kill --leader", "link all --delay 50ms". */
+static void remove_dashes(const struct place *place)
+{
+    const char *name = place->word + strspn(place->word, "-");
+    if (strlen(name) > 1 || isdigit((unsigned char)name[0])) {
+        offer(place, 1, LIKELY, "%s", name);
+    }
+}
+
+/* -- arguments ----------------------------------------------------------------------------------*/
+
+static void drop_filler(const struct place *place)
+{
+    static const char fillers[] = "node|nodes|pod|pods|container|containers|service|server|servers|"
+                                  "member|members|instance|replicas|cluster|raft|the|a|an|to|of|on|"
+                                  "in|with|and|now|please|is|ago|true|=";
+    if (draft_is_listed(fillers, place->word)) {
+        offer(place, 1, LIKELY, "%s", "");
+    }
+}
+
+static void correct_target(const struct place *place)
+{
+    char target[DRAFT_WORD_BYTES];
+    if (lookup_respell_target(place->word, target)) {
+        offer(place, 1, LIKELY, "%s", target);
+    }
+
+    static const char *const signs[][2] = {{"<->", "-"}, {"<>", "-"}, {"..", "-"}, {"/", " "},
+                                           {"|", " "},   {";", " "},  {"+", ","},  {" ", " "},
+                                           {",", " "},   {"[", ""},   {"]", ""},   {"_", "-"}};
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+        replace_sign(place, signs[i][0], signs[i][1], LIKELY);
+    }
+}
+
+static void select_cluster(const struct place *place)
+{
+    if (place->draft->cluster[0] != '\0') {
+        return;
+    }
+    if (lookup_is_cluster(place->word)) {
+        offer(place, 1, LIKELY, "-c %s", place->word);
+        return;
+    }
+
+    /* The value of an option, or a name such as n9, is no name for a new cluster. */
+    bool is_value = place->draft->words[place->at - 1][0] == '-';
+    bool may_be_name = isalpha((unsigned char)place->word[0]) && raft_text_node(place->word) == 0;
+    if (place->command == &command_up && may_be_name && !is_value && place->draft->cost < LIKELY) {
+        struct draft changed = *place->draft;
+        draft_replace(&changed, place->at, 0, "-c");
+        changed.note =
+            "-c gives a new cluster its name; --like NAME runs another server instead of "
+            "the built-in nodes";
+        offer_draft(place, &changed, UNLIKELY + 1);
+    }
+}
+
+/* The words of a program follow "--": "up 3 ./my_raft", "sim python3 raft.py". */
+static void mark_program(const struct place *place)
+{
+    bool takes_program = place->command == &command_up || place->command == &command_sim;
+    bool is_program = draft_is_listed("python|python3|node|go|java|ruby|cargo", place->word)
+                          ? place->next != NULL
+                          : lookup_is_file(place->word) && access(place->word, X_OK) == 0;
+    if (takes_program && is_program && draft_end(place->draft) == place->draft->count) {
+        offer(place, 0, LIKELY, "--");
+    }
+}
+
+/* The commands that take NAME=VALUE get that form. The others get their option, or the value. */
+static void correct_assignment(const struct place *place)
+{
+    if (!draft_is_listed("link|disk|clock|poke|wait|assert", place->command->name)) {
+        const char *equals = strchr(place->word, '=');
+        replace_sign(place, "=", " ", LIKELY);
+        if (equals != NULL && lookup_is_number(equals + 1)) {
+            offer(place, 1, POSSIBLE, "%s", equals + 1); /* as in --scale node=5 */
+        }
+        return;
+    }
+
+    if (place->next != NULL && isalpha((unsigned char)place->word[0])) {
+        offer(place, 2, 1, "%s=%s", place->word, place->next);
+    }
+    replace_sign(place, ":", "=", LIKELY);
+    replace_sign(place, "==", "=", LIKELY);
+
+    if (place->command == &command_clock) {
+        replace_sign(place, "skew=", "offset=", LIKELY);
+        replace_sign(place, "speed=", "rate=", LIKELY);
+    }
+
+    if (place->command == &command_link) {
+        replace_sign(place, "latency=", "delay=", LIKELY);
+        replace_sign(place, "lag=", "delay=", LIKELY);
+        replace_sign(place, "drop=", "loss=", LIKELY);
+        if (strchr(place->word, '%') != NULL && strchr(place->word, '=') == NULL) {
+            offer(place, 1, LIKELY, "loss=%s", place->word);
+        }
+        if (place->at == 1 && strchr(place->word, '=') != NULL) {
+            offer(place, 0, POSSIBLE, "all");
+        }
+    }
+}
+
+/* "partition n1 n2 from n3" names two sides. */
+static void split_sides(const struct place *place)
+{
+    if (place->command != &command_partition ||
+        !draft_is_listed("from|vs|versus|against", place->word)) {
+        return;
+    }
+
+    const struct draft *draft = place->draft;
+    char sides[2][DRAFT_WORD_BYTES] = {"", ""};
+    int end = 1;
+    for (; end < draft_end(draft) && draft->words[end][0] != '-'; end++) {
+        if (end != place->at) {
+            raft_text_join(sides[end < place->at ? 0 : 1], DRAFT_WORD_BYTES, ",", "%s",
+                           draft->words[end]);
+        }
+    }
+
+    char text[DRAFT_TEXT];
+    raft_text_format(text, sizeof text, "cut %s %s", sides[0], sides[1]);
+    draft_offer(place->sink, draft, 1, end - 1, text, LIKELY);
+}
+
+static void swap_with_next(const struct place *place)
+{
+    if (place->next != NULL && place->next[0] != '-' &&
+        place->draft->words[place->at - 1][0] != '-') {
+        offer(place, 2, POSSIBLE, "%s %s", place->next, place->word);
+    }
+}
+
+/* Any word may be a key or a value, so only the division into words is corrected. */
+static void correct_data(const struct place *place)
+{
+    const struct draft *draft = place->draft;
+    if (place->command->completes != NULL && place->at == 1) { /* It has subcommands. */
+        correct_by_list(place, place->command->completes);
+    }
+
+    if (place->command != &command_put) {
+        return;
+    }
+
+    if (place->at == 1) {
+        replace_sign(place, "=", " ", LIKELY);
+    }
+    if (place->at == 2 && draft_is_listed("=|to", place->word)) {
+        offer(place, 1, LIKELY, "%s", "");
+    }
+
+    /* A value with blanks needs quotes. */
+    if (place->at == 2 && place->next != NULL && place->next[0] != '-' &&
+        draft->words[1][0] != '-') {
+        char value[2 * DRAFT_WORD_BYTES];
+        snprintf(value, sizeof value, "%s", place->word);
+        int end = place->at + 1;
+        for (; end < draft_end(draft) && draft->words[end][0] != '-'; end++) {
+            append(value, sizeof value, " %s", draft->words[end]);
+        }
+
+        struct draft changed = *draft;
+        draft_remove(&changed, place->at, end - place->at);
+        draft_insert(&changed, place->at, value);
+        offer_draft(place, &changed, POSSIBLE);
+    }
+}
+
+static void rewrite_argument(const struct place *place)
+{
+    correct_option_name(place, place->command->options);
+    correct_option_name(place, global_options);
+    select_cluster(place);
+    name_value(place);
+    mark_program(place);
+    correct_target(place);
+    correct_quantity(place);
+    correct_assignment(place);
+    split_sides(place);
+    drop_filler(place);
+    correct_argument(place);
+    lower_case(place);
+    swap_with_next(place);
+}
+
+static void rewrite_option(const struct place *place)
+{
+    correct_option_name(place, place->command->options);
+    correct_option_name(place, global_options);
+    lower_case(place);
+    if (place->command->app == NULL) {
+        remove_dashes(place);
+    }
+}
+
+static void rewrite_word(const struct place *place)
+{
+    if (place->command == NULL && place->at == 0) {
+        lower_case(place);
+        remove_dashes(place);
+        correct_command(place);
+        drop_filler(place);
+    } else if (place->command == NULL) {
+        move_to_front(place);
+    } else if (place->at == 0 || place->command == &command_help) {
+        return;
+    } else if (place->word[0] == '-') {
+        rewrite_option(place);
+    } else if (place->command->app != NULL) {
+        correct_data(place);
+    } else {
+        rewrite_argument(place);
+    }
+}
+
+static void correct_cluster(const struct draft *draft, const struct draft_sink *sink)
+{
+    if (draft->cluster[0] == '\0' || lookup_is_cluster(draft->cluster) ||
+        draft_command(draft) == &command_up) {
+        return;
+    }
+
+    /* In other benchmarks, -c is the number of clients. */
+    if (draft_command(draft) == &command_bench && lookup_is_number(draft->cluster)) {
+        struct draft changed = *draft;
+        changed.cluster[0] = '\0';
+        draft_insert(&changed, draft_end(&changed), draft->cluster);
+        draft_offer(sink, &changed, draft_end(&changed) - 1, 0, "--clients", LIKELY);
+    }
+
+    char clusters[LIST_BYTES];
+    char known[DRAFT_WORD_BYTES];
+    lookup_clusters(clusters, sizeof clusters);
+    for (const char *list = clusters; draft_next_listed(&list, known);) {
+        char option[DRAFT_TEXT];
+        int cost = rate_misspelling(draft->cluster, known);
+        raft_text_format(option, sizeof option, "-c %s", known);
+        if (cost != 0) {
+            draft_offer(sink, draft, 0, 0, option, cost);
+        }
+    }
+}
+
+void rewrite_draft(const struct draft *draft, const struct draft_sink *sink)
+{
+    struct place place = {.draft = draft, .sink = sink, .command = draft_command(draft)};
+    int end = draft_end(draft);
+    for (place.at = 0; place.at < end; place.at++) {
+        place.word = draft->words[place.at];
+        place.next = place.at + 1 < end ? draft->words[place.at + 1] : NULL;
+        rewrite_word(&place);
+    }
+
+    correct_cluster(draft, sink);
+}
