@@ -14,6 +14,7 @@
 #include "chaos/summary.h"
 #include "common/test_warnings.h"
 #include "inject/fault_make.h"
+#include "shm/notes.h"
 #include "status/status_json.h"
 
 /* Writes the command that draws the same faults. */
@@ -282,14 +283,14 @@ static void report_missed_traffic(const struct chaos *chaos, struct raft_json *n
         return;
     }
 
-    struct raft_json *missed = fault_find_missed(chaos->call);
-    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
-        const char *text = raft_json_string(missed, raft_json_key(missed, i), "");
+    struct raft_note_missed missed;
+    fault_find_missed(chaos->call, &missed);
+    for (size_t i = 0; i < missed.count; i++) {
+        const char *text = missed.reports[i].text;
         report_fact(chaos, not_checked, "not checked:", "network", text);
         append(all, sizeof all, "%s%s", i > 0 ? "\n" : "", text);
         raft_json_add_string(not_checked, "network", all);
     }
-    raft_json_free(&missed);
 }
 
 static void print_checks(const struct chaos *chaos)

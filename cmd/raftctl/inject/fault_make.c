@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "advice/advice.h"
+#include "base/text.h"
 #include "common/disk_faults.h"
 #include "common/successor.h"
 #include "common/test_warnings.h"
@@ -183,38 +184,33 @@ void fault_await_clocks(struct call *call, uint64_t slots)
     }
 }
 
-struct raft_json *fault_find_missed(const struct call *call)
+void fault_find_missed(const struct call *call, struct raft_note_missed *all)
 {
-    struct raft_json *all = raft_json_object();
+    all->count = 0;
     for (uint32_t i = 0; i < call->view->nodes_count && call->shm != NULL; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
-        struct raft_json *note = raft_view_note(call->shm, RAFT_SHM_NOTE_MISSED, node->slot);
-        const char *kind;
-        for (size_t k = 0; (kind = raft_json_key(note, k)) != NULL; k++) {
-            char text[RAFT_SHM_DETAIL + 16] = "";
-            append(text, sizeof text, "n%u: %s", node->id, raft_json_string(note, kind, ""));
-            /* An earlier text for this kind is kept. */
-            raft_json_add_string(all, kind, raft_json_string(all, kind, text));
+        struct raft_note_missed note;
+        raft_note_missed_read(call->shm, node->slot, &note);
+        for (uint32_t k = 0; k < note.count; k++) {
+            const struct raft_note_report *report = &note.reports[k];
+            char text[sizeof report->text] = "";
+            append(text, sizeof text, "n%u: %s", node->id, report->text);
+            raft_note_missed_add(all, report->obstacle, report->relay_kind, text);
         }
-        raft_json_free(&note);
     }
-    return all;
 }
 
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
 {
-    struct raft_json *missed = fault_find_missed(call);
-    const char *cause = raft_json_string(missed, RAFT_SOCKETS_OFF, NULL);
-    bool is_unwatched = cause != NULL;
-    if (is_unwatched) {
-        snprintf(why, why_bytes,
-                 "%s This was detected when the node started; to check again, run raftctl down and "
-                 "raftctl up.",
-                 cause);
-    }
-    raft_json_free(&missed);
-
-    if (is_unwatched) {
+    struct raft_note_missed missed;
+    fault_find_missed(call, &missed);
+    const char *cause = raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY);
+    if (cause != NULL) {
+        raft_text_format(
+            why, why_bytes,
+            "%s This was detected when the node started; to check again, run raftctl down and "
+            "raftctl up.",
+            cause);
         return false;
     }
 
@@ -231,11 +227,11 @@ static void check_links(const struct call *call)
         fatal(call, EXIT_REFUSED, "%s", why);
     }
 
-    struct raft_json *missed = fault_find_missed(call);
-    for (size_t i = 0; raft_json_key(missed, i) != NULL; i++) {
-        say(call, "%s", raft_json_string(missed, raft_json_key(missed, i), ""));
+    struct raft_note_missed missed;
+    fault_find_missed(call, &missed);
+    for (size_t i = 0; i < missed.count; i++) {
+        say(call, "%s", missed.reports[i].text);
     }
-    raft_json_free(&missed);
 }
 
 /* A cut of a client is easily lost by a partition that is about nodes. */

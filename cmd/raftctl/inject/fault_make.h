@@ -8,6 +8,7 @@
 
 #include "common/command.h"
 #include "faults/line.h"
+#include "notes/missed.h"
 
 /* Reads the arguments and --for. It needs no cluster. */
 void fault_read(struct call *call, struct raft_fault_line *line);
@@ -22,9 +23,9 @@ int fault_make(struct call *call, const struct raft_fault_line *line);
 /* Waits until the running nodes in these slots have the clocks that their faults give them. */
 void fault_await_clocks(struct call *call, uint64_t slots);
 
-/* A server may have traffic that faults do not reach. Returns a new object with a text for each
- * kind of such traffic: the report of the first node that has seen it. */
-struct raft_json *fault_find_missed(const struct call *call);
+/* A server may have traffic that faults do not reach. Gives one report for each
+ * kind of such traffic: that of the first node that has seen it. */
+void fault_find_missed(const struct call *call, struct raft_note_missed *all);
 
 /* Can the links of all nodes be cut? False: `why` says why not. */
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes);

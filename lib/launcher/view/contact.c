@@ -22,8 +22,8 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "notes/probed.h"
 #include "raft/config.h"
-#include "view/checks.h"
 #include "view/members.h"
 #include "view/traffic.h"
 
@@ -378,12 +378,10 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
 /* A raftnode that runs elsewhere says in its /status how it gets a vote. */
 static void read_advice(const struct raft_shm *shm, struct raft_view_node *node)
 {
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
-    const char *advice = raft_json_string(note, "cause", "");
-    if (advice[0] != 0) {
-        snprintf(node->cause.text, sizeof node->cause.text, "%s", advice);
+    struct raft_note_probed note;
+    if (raft_note_probed_read(shm, node->slot, &note) && note.cause[0] != 0) {
+        snprintf(node->cause.text, sizeof node->cause.text, "%s", note.cause);
     }
-    raft_json_free(&note);
 }
 
 static void set_cause(struct raft_view_node *node, enum raft_shm_cause_kind kind, const char *text)
@@ -393,35 +391,31 @@ static void set_cause(struct raft_view_node *node, enum raft_shm_cause_kind kind
 }
 
 /* For a server whose probe has no usable answer. */
-static void explain_silence(const struct raft_json *note, struct raft_view_node *node)
+static void explain_silence(const struct raft_note_probed *note, struct raft_view_node *node)
 {
-    const char *cause = raft_json_string(note, "cause", "");
-    const char *trouble = raft_json_string(note, "trouble", "");
-
-    if (cause[0] != 0) {
-        set_cause(node, RAFT_SHM_CAUSE_SILENT, cause);
-    } else if (trouble[0] != 0) {
-        snprintf(node->cause.text, sizeof node->cause.text, "%s; its values are stale", trouble);
+    if (note->cause[0] != 0) {
+        set_cause(node, RAFT_SHM_CAUSE_SILENT, note->cause);
+    } else if (note->trouble[0] != 0) {
+        raft_text_format(node->cause.text, sizeof node->cause.text, "%s; its values are stale",
+                         note->trouble);
     }
 }
 
 /* The cause is the first of these: the one that the note gives, the trouble of a probe, an unknown
  * leader. */
-static void explain_answer(const struct raft_json *note, struct raft_view_node *node)
+static void explain_answer(const struct raft_note_probed *note, struct raft_view_node *node)
 {
-    const char *cause = raft_json_string(note, "cause", "");
-    if (cause[0] != 0) {
-        set_cause(node, RAFT_SHM_CAUSE_TOLD, cause);
+    if (note->cause[0] != 0) {
+        set_cause(node, RAFT_SHM_CAUSE_TOLD, note->cause);
         return;
     }
 
-    const char *trouble = raft_json_string(note, "trouble", "");
-    if (trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
-        set_cause(node, RAFT_SHM_CAUSE_APART, trouble);
+    if (note->trouble[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+        set_cause(node, RAFT_SHM_CAUSE_APART, note->trouble);
         return;
     }
 
-    const char *other = raft_json_string(note, "other_leader", "");
+    const char *other = note->other_leader;
     if (other[0] != 0 && !raft_view_knows(node, RAFT_KNOWN_LEADER)) {
         char name[80];
         raft_text_escape((struct raft_span){other, strlen(other)}, name, sizeof name);
@@ -434,7 +428,6 @@ static void explain_answer(const struct raft_json *note, struct raft_view_node *
     }
 }
 
-/* The "note" is a JSON text in the status table; cmd/raftserver/probes.c writes it. */
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
     enum raft_shm_cause_kind kind = node->cause.kind;
@@ -449,15 +442,15 @@ void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node
         return;
     }
 
-    struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_PROBED, node->slot);
+    struct raft_note_probed note;
+    (void)raft_note_probed_read(shm, node->slot, &note);
     if (!raft_view_knows(node, RAFT_VIEW_VOTER_DOUBTS)) {
-        node->needed = (uint32_t)raft_json_integer(note, "needed", RAFT_NODES_MAX);
+        node->needed = note.needed;
     }
 
     if (kind == RAFT_SHM_CAUSE_SILENT) {
-        explain_silence(note, node);
+        explain_silence(&note, node);
     } else {
-        explain_answer(note, node);
+        explain_answer(&note, node);
     }
-    raft_json_free(&note);
 }

@@ -22,6 +22,7 @@
 #include <sys/param.h>
 
 #include "base/process.h"
+#include "notes/checked.h"
 #include "raft/config.h"
 #include "shm/clients.h"
 #include "view/checks.h"
@@ -43,8 +44,7 @@ static enum raft_health judge_health(const struct raft_view *view);
 static void read_causes(const struct raft_shm *shm, struct raft_view *view);
 static void expect_change_at(struct raft_view *view, raft_time at);
 
-/* Returns whether the traffic has ever shown a leader. A note is a JSON text in the status table
- * that outlasts a restart. Its key "claims" has the terms in which the node has sent an append. */
+/* Returns whether the traffic has ever shown a leader. The notes outlast a restart. */
 static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view *view)
 {
     bool has_shown = false;
@@ -53,9 +53,9 @@ static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view 
     }
 
     for (uint32_t i = 0; i < view->nodes_count && !has_shown; i++) {
-        struct raft_json *note = raft_view_note(shm, RAFT_SHM_NOTE_CHECKED, view->nodes[i].slot);
-        has_shown = raft_json_key(raft_json_get(note, "claims"), 0) != NULL;
-        raft_json_free(&note);
+        struct raft_note_checked note;
+        has_shown =
+            raft_note_checked_read(shm, view->nodes[i].slot, &note, NULL) && note.has_claims;
     }
     return has_shown;
 }

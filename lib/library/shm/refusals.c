@@ -17,6 +17,18 @@
 /* The layout of events is published. A refusal lists no members, so its facts use their space. */
 _Static_assert(sizeof(struct raft_vote_facts) <= RAFT_NODES_MAX * sizeof(raft_id), "the facts fit");
 
+static void store_facts(struct raft_shm_event *event, const struct raft_vote_facts *facts)
+{
+    memcpy(event->data.members.ids, facts, sizeof *facts);
+}
+
+static struct raft_vote_facts load_facts(const struct raft_shm_event *event)
+{
+    struct raft_vote_facts facts;
+    memcpy(&facts, event->data.members.ids, sizeof facts);
+    return facts;
+}
+
 static void add_logs(const struct raft_refused_vote *refusal, const char *voters, char *text,
                      size_t bytes)
 {
@@ -89,7 +101,7 @@ bool raft_refusals_is_log_behind(const struct raft_refused_vote *refusal)
 void raft_shm_set_vote_facts(struct raft_shm_event *event, const struct raft_vote_facts *facts)
 {
     struct raft_refused_vote refusal;
-    memcpy(event->data.members.ids, facts, sizeof *facts);
+    store_facts(event, facts);
     if (!raft_shm_read_refusal(event, &refusal)) {
         return;
     }
@@ -126,7 +138,7 @@ bool raft_shm_read_refusal(const struct raft_shm_event *event, struct raft_refus
                                    .is_pre = event->trace.is_pre != 0,
                                    .reason = (enum raft_vote_reason)raft_shm_vote_reason(event),
                                    .heard = raft_shm_leader_heard(event)};
-    memcpy(&refusal->facts, event->data.members.ids, sizeof refusal->facts);
+    refusal->facts = load_facts(event);
     return true;
 }
 
