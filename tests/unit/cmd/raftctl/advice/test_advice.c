@@ -108,6 +108,7 @@ static void a_guess_that_would_be_rejected_or_would_do_more_is_not_made(void **s
                                           {"down --dry-run", ""},
                                           {"up 3 etcd --timing never", ""},
                                           {"get colour", ""},
+                                          {"get colour --bogus blue", ""},
                                           {"rm -f n1", "kill n1"},
                                           {"frobnicate", ""},
                                           {"stash", ""},
