@@ -64,7 +64,8 @@ process_all() {
   screen_until '^:put top1 w[0-9]+ --timeout 1h  waiting for a response'
   screen_until '[1-9][0-9]* other inputs? wait'
   screen_keys .
-  screen_until 'passed [0-9]+ inputs? of clients: put top1 w[0-9]+ at n[1-3]'
+  screen_until '  n[1-3]   receives command of a client: put top1 w[0-9]+'
+  screen_keys . . # One of these steps may be the leader's own disk write.
   screen_until '  n[1-3]   receives AppendEntries from n[1-3]'
   screen_keys f
   screen_until_not ' FROZEN '
