@@ -14,8 +14,8 @@ source "$(dirname "$0")/../common.bash"
     *) echo "$name:1: does not belong at the top of the tree" ;;
     esac
   done
-  # libraft.c is built only where the library is installed.
-  list_sources '\.c' lib cmd clusters tests | grep -v '^tests/bench/throughput/libraft\.c$' | while read -r source; do
+  # libraft.c and libraft_kv.c are built only where that library is installed.
+  list_sources '\.c' lib cmd clusters tests | grep -vE '^tests/.*/libraft(_kv)?\.c$' | while read -r source; do
     grep -qF "/$source\"" "$build/compile_commands.json" || echo "$source:1: this file is not built"
   done
   headers=$(list_sources '\.h' lib cmd clusters tests)
