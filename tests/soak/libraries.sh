@@ -22,10 +22,10 @@ failed=()
 declare -A verdicts=(
   [hashicorp:695]='^UNSAFE.*(digests|state)'
   [hashicorp:696]='^NOT LIVE.*transfer in progress'
-  [hashicorp:697]='^NOT LIVE'
+  [hashicorp:697]='^NOT LIVE.*flood'
   [hashicorp:stale]='^UNSAFE.*read'
   [hashicorp:snapshot]='^UNSAFE'
-  [libraft]='^UNSAFE|^NOT LIVE.*catch up'
+  [libraft]='^UNSAFE|causes:.*later replaced'
 )
 
 # keep NAME copies the output and the stories of the last search to the results.
@@ -84,7 +84,7 @@ count_elections() {
 # A finding may be a real bug of the library, so only a search that cannot run fails this test.
 list_findings() {
   local code=0
-  "$raftctl" sim -q --seeds "1..${SEEDS:-500}" "${subject[@]}" >output 2>&1 || code=$?
+  "$raftctl" sim -q --keep-going --seeds "1..${SEEDS:-500}" "${subject[@]}" >output 2>&1 || code=$?
   grep -E '^(UNSAFE|NOT LIVE|CRASHED|No finding)' output | sed "s/^/$1: /"
   keep "$1-seeds"
   [[ $code == 0 || $code == 1[023] ]] || failed+=("seeds $1")

@@ -85,7 +85,7 @@ static void advise_on_length(const struct sim_search *search, struct raft_json *
 {
     char text[100] = "";
     append(text, sizeof text, "Search longer with %s, because some bugs need thousands of runs.",
-           options_given(&search->call->options, "seeds") ? "more --seeds" : "a longer --for");
+           options_given(&search->call->options, "seeds") ? "more --seeds" : "--for");
     add_sentence(list, text);
 }
 

@@ -129,25 +129,27 @@ static void write_transfer(struct story_writer *writer)
     raft_hunt_run_beats(writer, 1);
 }
 
-/* Several transfers time out, because their target is cut off. The leader is deposed, and must work
- * when it leads again. */
+/* Several transfers time out, because the leader has never reached their target. The leader is
+ * deposed, and must work when it leads again. */
 static void write_failed_transfers(struct story_writer *writer)
 {
     enum { TRANSFERS = 3 };
-    raft_id leader = writer->order[0];
-    raft_id target = writer->order[1];
+    raft_id former = writer->order[0];
+    raft_id leader = writer->order[1];
+    raft_id target = writer->order[2];
 
-    raft_hunt_step(writer, "partition isolate n%u", target);
+    raft_hunt_elect_without(writer, leader, target);
+    raft_hunt_write_entries(writer, leader, 1);
+    raft_hunt_run(writer, 10);
+
     for (unsigned i = 0; i < TRANSFERS; i++) {
-        raft_hunt_write_entries(writer, leader, 1);
-        raft_hunt_step(writer, "run for 10ms\ntransfer n%u n%u", leader, target);
+        raft_hunt_step(writer, "transfer n%u n%u", leader, target);
         raft_hunt_run(writer, writer->timeout_ms + writer->beat_ms);
     }
 
-    raft_hunt_step(writer, "partition isolate n%u", leader);
-    raft_hunt_run(writer, 3 * writer->timeout_ms);
+    raft_hunt_elect_without(writer, former, target);
     raft_hunt_step(writer, "heal");
-    raft_hunt_run(writer, 3 * writer->timeout_ms);
+    raft_hunt_run(writer, writer->timeout_ms);
 
     raft_hunt_step(writer, "elect n%u voters=!leader?\nheal", leader);
     raft_hunt_require(writer);

@@ -17,6 +17,7 @@ enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to
 enum standstill_kind {
     STANDSTILL_UNCLEAR,
     STANDSTILL_NEW_LEADER, /* the same, but the leader is not the first one */
+    STANDSTILL_TRANSFER,   /* the same, for a server that may have been asked for a transfer */
     STANDSTILL_FLOOD,
     STANDSTILL_CIRCLE,    /* a flood in which the leader begins its search again and again */
     STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
@@ -33,6 +34,9 @@ enum standstill_kind {
     "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
     "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "      \
     "retry after a message is lost"
+#define NO_OWN_ENTRY                                                                               \
+    "a new leader commits no entry of its own term, so a read that waits for its commit index is " \
+    "never answered"
 #define REPLACED_ENTRY                                                                             \
     "has committed an entry that was later replaced: a leader commits an entry of an older term, " \
     "or takes a follower's last index for its match index"
@@ -40,8 +44,9 @@ enum standstill_kind {
 /* One in each line, the likeliest first. */
 static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_UNCLEAR] = "",
-    [STANDSTILL_NEW_LEADER] = "a new leader commits no entry of its own term, so a read that waits "
-                              "for its commit index is never answered",
+    [STANDSTILL_NEW_LEADER] = NO_OWN_ENTRY,
+    [STANDSTILL_TRANSFER] = NO_OWN_ENTRY "\na leadership transfer that has timed out never ends, "
+                                         "so the node refuses requests whenever it leads",
     [STANDSTILL_CIRCLE] =
         "after it installs a snapshot, the follower still compares the previous entry with its "
         "stale log, so the leader sends the snapshot again\n"
@@ -183,6 +188,18 @@ static bool has_node_without_role(const struct raft_guest *guest)
     return false;
 }
 
+/* For a leader that has a majority, but does not answer. */
+static enum standstill_kind explain_unanswered(const struct raft_guest *guest)
+{
+    if (guest->sim->counts.elections <= 1) {
+        return STANDSTILL_UNCLEAR;
+    }
+
+    bool has_transfer =
+        guest->server != NULL && raft_guest_server_abilities(guest->server)->has_transfer;
+    return has_transfer ? STANDSTILL_TRANSFER : STANDSTILL_NEW_LEADER;
+}
+
 static struct standstill diagnose(const struct raft_guest *guest)
 {
     bool has_new_leader = guest->sim->counts.elections > 1;
@@ -215,8 +232,7 @@ static struct standstill diagnose(const struct raft_guest *guest)
         return (struct standstill){.kind = behind, .stuck = leader};
     }
     if (suspect == 0) {
-        return (struct standstill){
-            .kind = has_new_leader ? STANDSTILL_NEW_LEADER : STANDSTILL_UNCLEAR, .stuck = leader};
+        return (struct standstill){.kind = explain_unanswered(guest), .stuck = leader};
     }
 
     if (has_entries_to_apply(guest, leader)) {

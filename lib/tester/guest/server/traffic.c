@@ -86,10 +86,20 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     }
 }
 
+/* Such messages are not decoded, so they only prove that the run has at least one snapshot. */
+static void note_snapshot(struct raft_guest *guest, const struct raft_traffic_reading *reading)
+{
+    uint32_t *taken = &guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN];
+    if (*taken == 0 && strstr(reading->layout->name, "snap") != NULL) {
+        *taken = 1;
+    }
+}
+
 static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
                          const struct raft_traffic_message *message)
 {
     struct raft_guest_node *node = tap->node->context;
+    note_snapshot(node->guest, reading);
     if (message->meaning.type == 0 || !raft_traffic_is_sent(tap, reading)) {
         return;
     }
