@@ -32,14 +32,19 @@ static void write_request_at_resignation(struct story_writer *writer)
     raft_id old = writer->order[0];
     raft_id next = writer->order[1];
 
-    raft_hunt_step(writer, "partition isolate n%u\nrun for 3ms", old);
-    raft_hunt_elect_without(writer, next, old);
-    raft_hunt_run_beats(writer, 1);
+    /* A refusal would depose the old leader first. If its successor has been down for a while, the
+     * old leader seldom retries, and has no request on the way. */
+    if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH)) {
+        raft_hunt_step(writer, "kill n%u", next);
+        raft_hunt_run(writer, 4 * writer->timeout_ms);
+    }
 
-    /* The jitter decides which connection of the successor is first. The refusals of the other
-     * nodes come late, because they would depose the old leader too. */
-    raft_hunt_step(writer, "heal\nlink n%u>n%u jitter=%" PRIu64 "ms", next, old,
-                   writer->beat_ms / 2 + 1);
+    raft_hunt_step(writer, "partition isolate n%u\nstart all\nrun for 10ms", old);
+    raft_hunt_elect_without(writer, next, old);
+    raft_hunt_run_beats(writer, 2);
+
+    /* The jitter decides which connection of the successor is first. The other nodes come late. */
+    raft_hunt_step(writer, "heal\nlink n%u>n%u delay=10ms jitter=10ms", next, old);
     raft_hunt_step(writer, "link %s>n%u delay=%" PRIu64 "ms",
                    raft_hunt_names(writer, 2, writer->plan->nodes).text, old, 2 * writer->beat_ms);
     raft_hunt_await(writer, "resign");
