@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
 #include "view/traffic.h"
 
 enum {
@@ -338,7 +339,10 @@ int chaos_await_progress(struct chaos *chaos)
     chaos_catch_up_begin(chaos, &check);
     check.has_writes = true; /* of the clients */
     check.unknown_ms = UNKNOWN_MS;
+
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "all nodes to catch up");
     do {
+        chaos_waiting_announce(chaos, &waiting, 0);
         int code = chaos_watch(chaos);
         if (code != EXIT_DONE || chaos->child.signal != 0) {
             return code;
