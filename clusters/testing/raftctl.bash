@@ -135,20 +135,9 @@ _raftctl_show() {
   fi
 }
 
-# _raftctl_keep_cluster NAME FOLDER: copies neither the data nor the key, since CI may publish the folder.
-_raftctl_keep_cluster() {
-  local run=()
-  mkdir "$2" || return
-  cp "$CLUSTER_HOME/data/$1"/*.log "$2"
-  raftctl -c "$1" status > "$2/status.txt" 2>&1 || (($? != 3)) || run=(--previous)
-  raftctl -c "$1" events "${run[@]}" > "$2/events.txt" 2>&1
-  raftctl -c "$1" -q report "${run[@]}" "$2/report.html" > /dev/null
-}
-
 _raftctl_keep() {
-  local names name folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME##*/}
-  names=$(raftctl names clusters)
-  [[ -n $names ]] || return 0
+  local folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME##*/}
+  [[ -n $(raftctl names clusters) ]] || return 0
   title=${title%.bats}-${BATS_TEST_DESCRIPTION:-file}
   title=${title//[^A-Za-z0-9]/-}
   [[ $folder == /* ]] || folder=$_RAFTCTL_START_FOLDER/$folder
@@ -156,7 +145,7 @@ _raftctl_keep() {
     echo "cluster_down: cannot save the logs; set RAFTCTL_TEST_ARTIFACTS to a writable directory"
     return
   fi
-  for name in $names; do _raftctl_keep_cluster "$name" "$folder/$name"; done
+  raftctl review keep "$folder" || true # It has printed what is missing.
   echo "The logs and a report are in $folder"
 }
 
@@ -171,11 +160,7 @@ _raftctl_notice() {
 
 # Prints a line for each crash of a node, in the last run of each cluster.
 _raftctl_list_crashes() {
-  local name
-  for name in $(raftctl names clusters); do
-    { raftctl -c "$name" events --type process --json || raftctl -c "$name" events --type process --json --previous; } 2> /dev/null |
-      sed -nE '/"crashed":true/s/.*"node":"([^"]*)","text":"(.*)","numbers".*/cluster_down: \1 of cluster '"$name"' crashed: \2/p'
-  done
+  raftctl review crashes 2> /dev/null | sed 's/^/cluster_down: /'
 }
 
 # Is this the teardown of a failed test, or the teardown_file after one?

@@ -23,11 +23,9 @@ The fixture `session_cluster` is the same, but all tests share its home.
     RAFTCTL_TEST_TIMEOUT      the default of --timeout for all commands that wait
     RAFTCTL_TEST_ARTIFACTS    the directory for the files of failed tests (./raftctl-failures)
 """
-import json
 import os
 import re
 import secrets
-import shutil
 import signal
 import subprocess
 import time
@@ -39,7 +37,6 @@ from typing import Any
 import pytest
 
 DEFAULTS = ("RAFTCTL_CLUSTER", "RAFTCTL_TIMEOUT", "RAFTCTL_SEED", "RAFTCTL_TIMING", "RAFTCTL_APP")
-NOT_RUNNING = 3  # an exit code
 
 
 def _warn(message: str, stacklevel: int) -> None:
@@ -155,16 +152,7 @@ class Cluster:
 
     def crashes(self) -> list[str]:
         """Describes each crash of a node, in the last run of each cluster."""
-        found = []
-        for name in self.run("names", "clusters").stdout.split():
-            words = ("-c", name, "events", "--type", "process", "--json")
-            result = self.run(*words)
-            if result.returncode == NOT_RUNNING:
-                result = self.run(*words, "--previous")
-            for event in map(json.loads, result.stdout.splitlines()):
-                if event.get("crashed"):
-                    found.append(f"{event['node']} of cluster {name} crashed: {event['text']}")
-        return found
+        return self.run("review", "crashes").stdout.splitlines()
 
     def _read_recorded(self, suffix: str) -> list[str]:
         """Returns the lines of a file that raftctl has recorded for this test, each only once."""
@@ -191,17 +179,7 @@ class Cluster:
     def keep(self, folder: Path) -> None:
         """Saves the logs and a report of each cluster, but neither its data nor its key."""
         folder.mkdir(parents=True, exist_ok=True)
-        for name in self.run("names", "clusters").stdout.split():
-            kept = folder / name
-            kept.mkdir(exist_ok=True)
-            for log in Path(self.env["RAFTCTL_HOME"], "data", name).glob("*.log"):
-                shutil.copyfile(log, kept / log.name)
-            status = self.run("-c", name, "status")
-            which = ["--previous"] if status.returncode == NOT_RUNNING else []
-            events = self.run("-c", name, "events", *which)
-            for file, result in (("status.txt", status), ("events.txt", events)):
-                (kept / file).write_text(result.stdout + result.stderr, "utf-8", "surrogateescape")
-            print(self.run("-c", name, "-q", "report", *which, kept / "report.html").stderr, end="")
+        print(self.run("review", "--", "keep", folder).stderr, end="")
 
     def stop_commands(self) -> None:
         """Stops the commands that start() has started."""

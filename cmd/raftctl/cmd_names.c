@@ -14,6 +14,7 @@
 #include "lab/cmd_lab.h"
 #include "sim/workload.h"
 #include "simulate/sim_stories.h"
+#include "test/cmd_test.h"
 #include "view/fields.h"
 
 static int run_names(struct call *call);
@@ -322,6 +323,7 @@ static void complete_option(struct call *call, const struct line *line, struct t
 
     if (line->command != NULL) {
         print_options(line->command->options);
+        print_options(command_further_options(line->command));
     }
     print_options(global_options);
 }
@@ -472,8 +474,14 @@ static const struct option_row *find_in_rows(const struct option_row *rows, stru
 /* Searches the options of the command, and then the global ones. NULL = it is unknown. */
 static const struct option_row *find_row(const struct line *line, struct option_name name)
 {
-    const struct option_row *own =
-        line->command != NULL ? find_in_rows(line->command->options, name) : NULL;
+    if (line->command == NULL) {
+        return find_in_rows(global_options, name);
+    }
+
+    const struct option_row *own = find_in_rows(line->command->options, name);
+    if (own == NULL) {
+        own = find_in_rows(command_further_options(line->command), name);
+    }
     return own != NULL ? own : find_in_rows(global_options, name);
 }
 

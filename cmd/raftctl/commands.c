@@ -6,6 +6,7 @@
 #include "common/command.h"
 #include "failover/scratch.h"
 #include "inject/named_client.h"
+#include "test/cmd_test.h"
 
 const struct command *const commands[] = {
     &command_up,        &command_down,       &command_ls,          &command_use,
@@ -25,8 +26,8 @@ const struct command *const commands[] = {
     &command_assert,    &command_check,      &command_run,         &command_sim,
     &command_lab,       &command_completion, &command_version,     &command_help,
     &command_supervise, &command_names,      &command_chaos_guard, &command_port,
-    &command_exec,      &command_proxy,      &command_failover,    &command_discard,
-    &command_review,
+    &command_test,      &command_exec,       &command_proxy,       &command_failover,
+    &command_discard,   &command_review,
 };
 
 const uint32_t commands_count = sizeof commands / sizeof commands[0];

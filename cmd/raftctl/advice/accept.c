@@ -9,6 +9,7 @@
 #include "faults/line.h"
 #include "spec/timing.h"
 #include "status/since.h"
+#include "test/cmd_test.h"
 #include "view/condition.h"
 #include "view/fields.h"
 
@@ -241,6 +242,11 @@ static bool accept_up(const struct parsed *parsed)
            raft_text_number(parsed->argv[0], &nodes) && nodes > 0 && nodes <= RAFT_NODES_MAX;
 }
 
+static bool accept_test(const struct parsed *parsed)
+{
+    return parsed->options.plain <= 1 && parsed->options.plain < parsed->argc;
+}
+
 static bool accept_exec(const struct parsed *parsed)
 {
     return parsed->options.plain == 1 && parsed->argc > 1 &&
@@ -408,6 +414,7 @@ static bool accept_arguments(const struct parsed *parsed)
     } kinds[] = {
         {"up", accept_up},
         {"exec", accept_exec},
+        {"test", accept_test},
         {"sim", accept_sim},
         {"held", accept_held},
         {"heal", accept_heal},
@@ -481,6 +488,7 @@ bool accept_draft(const struct draft *draft)
     char why[MESSAGE_BYTES];
     options_add(&parsed.options, global_options);
     options_add(&parsed.options, parsed.command->options);
+    options_add(&parsed.options, command_further_options(parsed.command));
     bool is_parsed = options_parse(&parsed.options, argc, argv, false, why, sizeof why);
     parsed.argc = parsed.options.argc;
     parsed.argv = parsed.options.argv;

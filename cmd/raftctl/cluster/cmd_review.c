@@ -1,23 +1,35 @@
 /* SPDX-License-Identifier: MIT
  *
- * review (internal): records the violated invariants of all clusters (common/test_review.h). The
- * libraries in clusters/testing run it at the end of a test.
+ * review (internal): examines all clusters at the end of a test, for `raftctl test` and for the
+ * libraries in clusters/testing.
+ *
+ *     review            records the violated invariants (common/test_review.h)
+ *     review crashes    prints the crashes of nodes
+ *     review keep DIR   saves the logs and a report in an existing directory (common/test_keep.h)
  */
+#include <string.h>
+
 #include "cluster/clusters.h"
+#include "common/test_keep.h"
 #include "common/test_review.h"
 
 static int run_review(struct call *call);
 
 const struct command command_review = {
     .name = "review",
-    .summary = "record the violated invariants of a test's clusters",
-    .usage = "",
+    .summary = "examine the clusters of a test",
+    .usage = "[crashes|keep DIR]",
     .flags = COMMAND_HIDDEN | COMMAND_NO_CLUSTER,
+    .args_max = 2,
     .run = run_review,
 };
 
-static int review_cluster(struct call *call)
+/* Examines the cluster of `call`. Returns an exit code. */
+typedef int review_step(struct call *call, const char *argument);
+
+static int record_violations(struct call *call, const char *argument)
 {
+    (void)argument;
     test_review_finished_runs(call);
 
     int code = call_open(call, true);
@@ -28,8 +40,38 @@ static int review_cluster(struct call *call)
     return code;
 }
 
+static int print_crashes(struct call *call, const char *argument)
+{
+    (void)argument;
+    int code = call_open(call, true);
+    if (code == EXIT_DONE) {
+        test_review_print_crashes(call);
+    }
+    return code;
+}
+
+static int keep_files(struct call *call, const char *folder)
+{
+    return test_keep(call, folder);
+}
+
+static review_step *choose_step(const struct call *call)
+{
+    if (call->argc == 0) {
+        return record_violations;
+    }
+    if (call->argc == 1 && strcmp(call->argv[0], "crashes") == 0) {
+        return print_crashes;
+    }
+    if (call->argc == 2 && strcmp(call->argv[0], "keep") == 0) {
+        return keep_files;
+    }
+    fatal(call, EXIT_USAGE, "this command is internal to raftctl's test helpers");
+}
+
 static int run_review(struct call *call)
 {
+    review_step *step = choose_step(call);
     static struct call one; /* static because it is large */
     struct clusters clusters;
     int worst = EXIT_DONE;
@@ -39,7 +81,7 @@ static int run_review(struct call *call)
     for (uint32_t i = 0; i < clusters.count; i++) {
         int code = clusters_call(call, clusters.names[i], &one);
         if (code == EXIT_DONE) {
-            code = review_cluster(&one);
+            code = step(&one, call->argc == 2 ? call->argv[1] : NULL);
         }
         if (code != EXIT_DONE) {
             worst = code;

@@ -133,7 +133,7 @@ static void serve(struct call *call, struct raft_relay *relay, int signals)
 static int run_proxy(struct call *call)
 {
     static struct addresses addresses;
-    uint32_t slot = named_client_register(call);
+    uint32_t slot = named_client_register(call, call->argv[0]);
     find_addresses(call, &addresses);
 
     raft_shm_client_note_proxy(call->shm, slot);

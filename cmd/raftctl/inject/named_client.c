@@ -11,23 +11,24 @@
 
 enum { TIMEOUT_MS = 30000 };
 
-static const struct call *running; /* for report_missed() */
+/* For report_missed(). */
+static const struct call *running;
+static const char *running_name;
 
 static void report_missed(uint32_t kind, const char *text)
 {
     (void)kind;
-    call_warn(running, "%s: %s", running->argv[0], text);
+    call_warn(running, "%s: %s", running_name, text);
 
     /* A test does not show the output of its proxy. */
     if (running->command == &command_proxy) {
-        test_record(TEST_NOTES, "raftctl: proxy: warning: %s: %s", running->argv[0], text);
+        test_record(TEST_NOTES, "raftctl: proxy: warning: %s: %s", running_name, text);
     }
 }
 
-static void check_name(const struct call *call)
+void named_client_check_name(const struct call *call, const char *name)
 {
     enum raft_partition shape;
-    const char *name = call->argv[0];
     if (!raft_spec_is_node_name(name)) {
         fatal(call, EXIT_USAGE, "invalid client name \"%s\": expected " RAFT_SPEC_NODE_NAME_RULE,
               name);
@@ -39,20 +40,20 @@ static void check_name(const struct call *call)
 }
 
 /* Returns the slot of the client. Only a new name needs the supervisor. */
-static uint32_t find_slot(struct call *call)
+static uint32_t find_slot(struct call *call, const char *name)
 {
-    uint64_t known = raft_fault_clients_find(&call->view->clients, call->argv[0]);
+    uint64_t known = raft_fault_clients_find(&call->view->clients, name);
     if (known != 0) {
         return (uint32_t)__builtin_ctzll(known);
     }
 
-    if (raft_target_is_well_formed(call->argv[0], call->view)) {
+    if (raft_target_is_well_formed(name, call->view)) {
         fatal(call, EXIT_USAGE, "\"%s\" is the name of a node; choose a different client name",
-              call->argv[0]);
+              name);
     }
 
     struct raft_json *request = request_new(call, "client");
-    raft_json_add_string(request, "name", call->argv[0]);
+    raft_json_add_string(request, "name", name);
     int code = send_to_supervisor(call, request, TIMEOUT_MS, &call->answer);
     if (code == EXIT_USAGE) { /* The name is valid, so the verb is not known. */
         fatal(call, EXIT_REFUSED,
@@ -67,13 +68,16 @@ static uint32_t find_slot(struct call *call)
     return (uint32_t)slot;
 }
 
-uint32_t named_client_register(struct call *call)
+uint32_t named_client_register(struct call *call, const char *name)
 {
-    check_name(call);
-    if (getenv(CLIENT_VARIABLE) != NULL) {
+    named_client_check_name(call, name);
+    running_name = name;
+
+    const char *present = getenv(CLIENT_VARIABLE); /* It is empty under `test`. */
+    if (present != NULL && present[0] != '\0') {
         fatal(call, EXIT_REFUSED,
               "this process already belongs to client %s; run this command outside raftctl exec",
-              getenv(CLIENT_VARIABLE));
+              present);
     }
 
     must(call_open(call, false));
@@ -82,7 +86,7 @@ uint32_t named_client_register(struct call *call)
               "cluster %s is remote, so faults cannot be applied to its clients", call->paths.name);
     }
 
-    return find_slot(call);
+    return find_slot(call, name);
 }
 
 struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slot, int calls,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What exec and proxy share. Both take a client's name (faults/clients.h) as their first argument,
- * and then act as that client's relay (relay/relay.h). An error ends the program.
+ * What exec, test and proxy share. Each registers a client's name (faults/clients.h), and then acts
+ * as that client's relay (relay/relay.h). An error ends the program.
  */
 #ifndef RAFTCTL_INJECT_NAMED_CLIENT_H
 #define RAFTCTL_INJECT_NAMED_CLIENT_H
@@ -11,8 +11,11 @@
 
 extern const struct command command_proxy;
 
+/* Refuses a name that no cluster would accept. */
+void named_client_check_name(const struct call *call, const char *name);
+
 /* Checks the name, opens the cluster, and returns the client's slot. */
-uint32_t named_client_register(struct call *call);
+uint32_t named_client_register(struct call *call, const char *name);
 
 /* Opens the client's relay, whose reports become warnings. calls: see raft_relay_open(). */
 struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slot, int calls,

@@ -57,6 +57,9 @@ struct raft_spawn_self {
 enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
+/* The same with these descriptors as stdout and stderr. Returns the pid, or -1 with errno. */
+pid_t raft_spawn_self_into(const struct raft_spawn_self *self, int output, int errors);
+
 /* Forks a copy of this process, which is killed when the calling thread ends. Returns as fork()
  * does. *fd is an end of a pipe: the child writes, the parent reads. */
 pid_t raft_spawn_worker(int *fd);

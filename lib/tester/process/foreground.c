@@ -23,6 +23,7 @@
 
 struct guard_launch {
     struct raft_guard_options options;
+    bool sets_filter;
     pid_t guard;
     int error; /* errno of the fork */
 };
@@ -72,9 +73,13 @@ static bool start_processes(struct raft_foreground *command, struct guard_launch
                             size_t why_bytes)
 {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    command->calls = raft_sockets_watch_client(start_guard, launch, why, why_bytes);
-    if (command->calls < 0) {
-        return false;
+    if (launch->sets_filter) {
+        command->calls = raft_sockets_watch_client(start_guard, launch, why, why_bytes);
+        if (command->calls < 0) {
+            return false;
+        }
+    } else {
+        start_guard(launch);
     }
 
     command->guard = launch->guard;
@@ -91,10 +96,11 @@ static bool start_processes(struct raft_foreground *command, struct guard_launch
     return true;
 }
 
-bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
-                           size_t why_bytes)
+bool raft_foreground_start(char *const *argv, bool sets_filter, struct raft_foreground *command,
+                           char *why, size_t why_bytes)
 {
-    struct guard_launch launch = {.options = {.argv = argv, .socket = -1, .hold = {-1, -1}}};
+    struct guard_launch launch = {.options = {.argv = argv, .socket = -1, .hold = {-1, -1}},
+                                  .sets_filter = sets_filter};
     *command = (struct raft_foreground){.socket = -1, .signals = -1, .calls = -1};
 
     bool is_started = false;

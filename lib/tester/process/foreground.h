@@ -38,10 +38,10 @@ struct raft_foreground_end {
     struct raft_family_killed killed; /* the processes that it has left */
 };
 
-/* Starts argv, which ends with NULL. Signals stay blocked in this process. False: nothing was
- * started, and `why` has the reason. */
-bool raft_foreground_start(char *const *argv, struct raft_foreground *command, char *why,
-                           size_t why_bytes);
+/* Starts argv, which ends with NULL. Signals stay blocked in this process. Without sets_filter,
+ * `calls` is -1. False: nothing was started, and `why` has the reason. */
+bool raft_foreground_start(char *const *argv, bool sets_filter, struct raft_foreground *command,
+                           char *why, size_t why_bytes);
 
 /* Passes the signals on that have arrived. Call it when `socket` or `signals` is readable. */
 enum raft_foreground_state raft_foreground_follow(const struct raft_foreground *command);

@@ -43,6 +43,13 @@ bool raft_sockets_test(char *why, size_t why_bytes);
 /* The key for that reason in the note RAFT_SHM_NOTE_MISSED of a node that is not watched. */
 #define RAFT_SOCKETS_OFF "off"
 
+/* For the next two functions, `calls` may also be a line of switchboard.h. A line carries a struct
+ * raft_sockets_call in one direction, and this in the other. */
+struct raft_sockets_result {
+    uint64_t id;
+    int64_t value;
+};
+
 /* Takes a call without blocking. Returns false if none waits. */
 bool raft_sockets_next(int calls, struct raft_sockets_call *call);
 

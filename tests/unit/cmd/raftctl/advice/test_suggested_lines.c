@@ -21,6 +21,7 @@
 #include "advice/lookup.h"
 #include "base/input.h"
 #include "checkout.h"
+#include "test/cmd_test.h"
 
 enum { SOURCE_BYTES = 1 << 20 };
 
@@ -81,6 +82,7 @@ static bool has_known_options(struct draft *draft)
         struct options options = {.count = 0};
         options_add(&options, global_options);
         options_add(&options, command->options);
+        options_add(&options, command_further_options(command));
         word[strcspn(word, "%")] = '\0';
         (void)options_parse(&options, 1, &word, false, why, sizeof why);
         options_free(&options);

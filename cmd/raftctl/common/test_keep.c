@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+/* Copies the log files of a cluster, and runs the commands that describe its last run. */
+#include "common/test_keep.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "common/self_command.h"
+
+struct file_path {
+    char text[PATH_MAX];
+};
+
+static struct file_path join(const char *folder, const char *name)
+{
+    struct file_path path;
+    raft_text_format(path.text, sizeof path.text, "%s/%s", folder, name);
+    return path;
+}
+
+/* False: see errno. */
+static bool copy_file(const char *from, const char *to)
+{
+    FILE *source = fopen(from, "re");
+    if (source == NULL) {
+        return errno == ENOENT; /* A log may just have been rotated. */
+    }
+
+    FILE *copy = fopen(to, "we");
+    char piece[BUFSIZ];
+    bool is_written = copy != NULL;
+    while (is_written && !feof(source)) {
+        size_t bytes = fread(piece, 1, sizeof piece, source);
+        is_written = !ferror(source) && fwrite(piece, 1, bytes, copy) == bytes;
+    }
+
+    (void)fclose(source); /* It was only read. */
+    return copy != NULL && fclose(copy) == 0 && is_written;
+}
+
+static int copy_logs(const struct call *call, const char *folder)
+{
+    int code = EXIT_DONE;
+    DIR *data = opendir(call->paths.data);
+    for (const char *name; (name = raft_file_next(&data)) != NULL;) {
+        if (fnmatch("*.log", name, FNM_PERIOD) == 0 &&
+            !copy_file(join(call->paths.data, name).text, join(folder, name).text)) {
+            code = complain(call, exit_of_errno(errno), "cannot copy %s to %s: %s", name, folder,
+                            strerror(errno));
+        }
+    }
+    return code;
+}
+
+static int save_output(const struct call *call, const char *const *argv, const char *path)
+{
+    const struct self_command command = {.argv = argv, .output = path, .joins_errors = true};
+    return self_command_run(call, &command);
+}
+
+int test_keep(const struct call *call, const char *parent)
+{
+    const char *name = call->paths.name;
+    const struct file_path folder = join(parent, name);
+    if (mkdir(folder.text, 0777) != 0 && errno != EEXIST) {
+        return complain(call, exit_of_errno(errno), "cannot create %s: %s", folder.text,
+                        strerror(errno));
+    }
+
+    int code = copy_logs(call, folder.text);
+
+    const char *status[] = {"raftctl", "-c", name, "status", NULL};
+    int state = save_output(call, status, join(folder.text, "status.txt").text);
+    const char *run = state == EXIT_NOT_RUNNING ? "--previous" : NULL; /* NULL ends the words. */
+
+    const char *events[] = {"raftctl", "-c", name, "events", run, NULL};
+    (void)save_output(call, events, join(folder.text, "events.txt").text); /* It has the error. */
+
+    const struct file_path page = join(folder.text, "report.html");
+    const char *report[] = {"raftctl", "-c", name, "-q", "report", page.text, run, NULL};
+    int report_code = self_command_run(call, &(struct self_command){.argv = report});
+    return code != EXIT_DONE ? code : report_code;
+}

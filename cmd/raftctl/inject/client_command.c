@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: MIT */
+/* Starts the command with its socket calls intercepted, and runs the relay until it has ended. */
+#include "inject/client_command.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "inject/named_client.h"
+#include "process/switchboard.h"
+
+/* In the environment of a runner: the address of its switchboard. */
+#define SWITCHBOARD_VARIABLE "RAFTCTL_IN_TEST"
+
+enum { FLUSH_MS = 2000 };
+
+struct client_run {
+    const struct client_command *client;
+    struct raft_foreground command;
+    struct raft_switchboard *board; /* only for a runner */
+    int calls;                      /* for the relay, which takes it over; -1 = none */
+    struct raft_relay *relay;       /* NULL = nothing is intercepted */
+};
+
+/* Finds a source of socket calls that needs to be ready before the command starts, and sets the
+ * command's environment. False: see errno. */
+static bool prepare(struct client_run *run)
+{
+    const char *address = getenv(SWITCHBOARD_VARIABLE);
+    if (run->client->mode == CLIENT_UNINTERCEPTED) {
+        return true;
+    }
+
+    /* Under a runner, the filter exists already. If joining fails, a new one is tried. */
+    if (run->client->mode == CLIENT_PLAIN) {
+        run->calls = address != NULL ? raft_switchboard_join(address) : -1;
+        return setenv(CLIENT_VARIABLE, run->client->name, 1) == 0;
+    }
+
+    /* The empty name tells raftctl's commands that there is a filter, but no client. */
+    run->board = raft_switchboard_open(&run->calls);
+    return run->board != NULL && setenv(CLIENT_VARIABLE, "", 1) == 0 &&
+           setenv(SWITCHBOARD_VARIABLE, raft_switchboard_address(run->board), 1) == 0;
+}
+
+static int start(const struct call *call, struct client_run *run)
+{
+    const struct client_command *client = run->client;
+    if (!prepare(run)) {
+        return complain(call, EXIT_FALSE, "cannot prepare client %s: %s", client->name,
+                        strerror(errno));
+    }
+
+    char why[512];
+    bool sets_filter = run->board != NULL || (client->mode == CLIENT_PLAIN && run->calls < 0);
+    if (!raft_foreground_start((char *const *)(uintptr_t)client->argv, sets_filter, &run->command,
+                               why, sizeof why)) {
+        return complain(call, EXIT_REFUSED,
+                        "%s\n  raftctl proxy %s works without intercepting system calls.", why,
+                        client->name);
+    }
+
+    if (run->board != NULL) {
+        raft_switchboard_attach(run->board, run->command.calls);
+    } else if (sets_filter) {
+        run->calls = run->command.calls;
+    }
+
+    if (run->calls >= 0) {
+        run->relay = named_client_open_relay(call, client->slot, run->calls, client->drops_packets);
+    }
+    return EXIT_DONE;
+}
+
+static void pause_relay(struct raft_relay *relay)
+{
+    if (relay == NULL) {
+        raft_foreground_pause();
+        return;
+    }
+
+    raft_relay_pause(relay);
+    raft_foreground_pause();
+    raft_relay_resume(relay);
+}
+
+/* Runs the relay until the command has ended. */
+static void serve(const struct call *call, const struct client_run *run)
+{
+    enum { RELAY, BOARD, SIGNALS, GUARD, COUNT };
+    struct pollfd ready[COUNT] = {
+        [RELAY] = {.fd = run->relay != NULL ? raft_relay_fd(run->relay) : -1, .events = POLLIN},
+        [BOARD] = {.fd = run->board != NULL ? raft_switchboard_fd(run->board) : -1,
+                   .events = POLLIN},
+        [SIGNALS] = {.fd = run->command.signals, .events = POLLIN},
+        [GUARD] = {.fd = run->command.socket, .events = POLLIN}};
+    struct raft_shm_cluster cluster = {.going_down = 0};
+    enum raft_foreground_state state = RAFT_FOREGROUND_RUNS;
+    while (state != RAFT_FOREGROUND_ENDED) {
+        if (ready[BOARD].revents != 0) {
+            raft_switchboard_poll(run->board);
+        }
+        if (run->relay != NULL) {
+            (void)raft_relay_poll(run->relay); /* Its result is for servers. */
+        }
+
+        if (cluster.going_down == 0 && raft_shm_cluster_read(call->shm, &cluster) &&
+            cluster.going_down != 0 && run->relay != NULL) {
+            call_warn(call,
+                      "cluster %s is stopping; restart %s after the next up, or faults will not "
+                      "affect it",
+                      call->paths.name, run->client->name);
+        }
+
+        if (poll(ready, COUNT, -1) <= 0 || (ready[SIGNALS].revents | ready[GUARD].revents) == 0) {
+            continue;
+        }
+
+        /* After a pause the relay polls first, so the command goes on under the present faults. */
+        state = raft_foreground_follow(&run->command);
+        if (state == RAFT_FOREGROUND_PAUSED) {
+            pause_relay(run->relay);
+        }
+    }
+}
+
+/* Runs the relay until the command's last bytes have arrived, as a network would deliver them. It
+ * also waits for the end of each stream: a server may cancel a request if that comes too early. */
+static void flush_relay(const struct call *call, const char *name, struct raft_relay *relay)
+{
+    enum { RELAY, SIGNALS, COUNT };
+    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0}, NULL);
+    struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
+                                  [SIGNALS] = {.fd = signals, .events = POLLIN}};
+    uint64_t end_ms = raft_clock_ms() + FLUSH_MS;
+    bool is_delayed = false;
+
+    struct raft_relay_backlog backlog = raft_relay_flush(relay);
+    while (backlog.is_sending && raft_clock_ms() < end_ms && ready[SIGNALS].revents == 0) {
+        if (!is_delayed && backlog.bytes > 0 && backlog.delay_ms > 0) {
+            is_delayed = true;
+            end_ms += backlog.delay_ms;
+            say(call, "%s has exited; waiting up to %g s for its delayed data to arrive", name,
+                (backlog.delay_ms + FLUSH_MS) / 1000.0);
+        }
+
+        (void)poll(ready, COUNT, (int)raft_clock_left_ms(end_ms)); /* The loop checks all. */
+        backlog = raft_relay_flush(relay);
+    }
+
+    if (backlog.bytes > 0) {
+        call_warn(call, "the last data that %s sent was not delivered and is lost", name);
+    }
+    raft_file_close(&signals);
+}
+
+/* A start script ends with 0, and its user believes that the application runs. */
+static void warn_of_killed(const struct call *call, const char *program,
+                           const struct raft_foreground_end *end)
+{
+    const struct raft_family_killed *killed = &end->killed;
+    if (killed->count == 0) {
+        return;
+    }
+
+    char others[48] = "";
+    if (killed->count > 1) {
+        append(others, sizeof others, " and %u more", killed->count - 1);
+    }
+
+    /* A wrapper that a signal has ended also leaves a program that was in the foreground. */
+    const char *advice = WIFSIGNALED(end->status) ? "" : ". Run daemons in the foreground";
+    call_warn(call, "%s exited, so %s killed the processes that it left running: %s%s%s", program,
+              call->command->name, killed->name, others, advice);
+}
+
+int client_command_run(const struct call *call, const struct client_command *client,
+                       struct raft_foreground_end *end)
+{
+    struct client_run run = {.client = client, .calls = -1};
+    int code = start(call, &run);
+    if (code != EXIT_DONE) {
+        raft_file_close(&run.calls);
+        raft_switchboard_close(&run.board);
+        return code;
+    }
+
+    serve(call, &run);
+    *end = raft_foreground_finish(&run.command);
+    warn_of_killed(call, client->argv[0], end);
+
+    if (run.relay != NULL) {
+        flush_relay(call, client->name, run.relay);
+    }
+    raft_relay_close(&run.relay);
+    raft_switchboard_close(&run.board);
+    return EXIT_DONE;
+}
+
+int client_command_code(const struct call *call, const struct client_command *client,
+                        const struct raft_foreground_end *end)
+{
+    const char *program = client->argv[0];
+    if (end->start_error == ENOENT) {
+        return complain(call, EXIT_NO_COMMAND,
+                        "cannot run %s: the command or its interpreter was not found%s", program,
+                        strchr(program, '/') == NULL ? " in PATH" : "");
+    }
+    if (end->start_error != 0) {
+        return complain(call, EXIT_NOT_PERMITTED, "cannot run %s: %s", program,
+                        strerror(end->start_error));
+    }
+
+    return WIFSIGNALED(end->status) ? EXIT_SIGNAL + WTERMSIG(end->status)
+                                    : WEXITSTATUS(end->status);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Runs a user's command as a named client (named_client.h), for `exec` and `test`. This process is
+ * the command's relay (relay/relay.h): it carries the connections to the nodes, and applies their
+ * faults.
+ */
+#ifndef RAFTCTL_INJECT_CLIENT_COMMAND_H
+#define RAFTCTL_INJECT_CLIENT_COMMAND_H
+
+#include "common/command.h"
+#include "process/foreground.h"
+
+enum client_mode {
+    CLIENT_PLAIN,        /* raftctl's commands in it belong to the client too */
+    CLIENT_RUNNER,       /* they belong to no client, and can start other clients */
+    CLIENT_UNINTERCEPTED /* it is no client at all */
+};
+
+struct client_command {
+    enum client_mode mode;
+    const char *name;
+    uint32_t slot;           /* from named_client_register() */
+    const char *const *argv; /* ends with NULL */
+    bool drops_packets;
+};
+
+#define DROP_OPTION(version)                                                                       \
+    {                                                                                              \
+        .kind = OPTION_FLAG, .name = "drop", .since = version,                                     \
+        .help = "drop packets during a partition, so that keepalives and TCP timeouts fire"        \
+    }
+
+/* Runs the command until it has ended, and leaves the signals blocked. Returns an exit code after a
+ * complaint if no process could be started; *end is not set then. */
+int client_command_run(const struct call *call, const struct client_command *client,
+                       struct raft_foreground_end *end);
+
+/* Returns the exit code that a shell would report. Complains if the command could not be run. */
+int client_command_code(const struct call *call, const struct client_command *client,
+                        const struct raft_foreground_end *end);
+
+#endif

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * test: starts a cluster in a private home (home.h), runs the user's tests as a named client
+ * (inject/client_command.h), and then checks and removes the cluster (findings.h).
+ */
+#include "test/cmd_test.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "base/assert.h"
+#include "base/file.h"
+#include "common/exit_watcher.h"
+#include "common/self_command.h"
+#include "inject/client_command.h"
+#include "inject/named_client.h"
+#include "process/sockets.h"
+#include "test/findings.h"
+
+static int run_test(struct call *call);
+
+static const struct option_row test_options[] = {
+    {.kind = OPTION_TEXT,
+     .name = "client",
+     .metavar = "NAME",
+     .since = 11,
+     .help = "the name by which faults target COMMAND (default: app)"},
+    DROP_OPTION(11),
+    {.kind = OPTION_END},
+};
+
+const struct command command_test = {
+    .name = "test",
+    .group = GROUP_TOOLS,
+    .summary = "run your application's tests against a temporary cluster",
+    .usage = "[N] -- COMMAND...",
+    .details = "Starts a private cluster of N nodes, runs COMMAND as the client `app`, checks\n"
+               "the cluster and deletes it. It also accepts the options of `up`, such as\n"
+               "`--like` and `-f`. Your other clusters are never affected.\n"
+               "\n"
+               "COMMAND finds the nodes in `$RAFTCTL_ADDRESSES`, and injects faults by running\n"
+               "raftctl. Faults on `app` apply to every connection from COMMAND to a node, but\n"
+               "not to raftctl's own commands. For examples in Go and Node.js, see\n"
+               "`raftctl help testing`. To test a program that embeds a node in C, see\n"
+               "`raftctl help raftctl-test`.\n"
+               "\n"
+               "If COMMAND or a check fails, the logs and a report are saved in\n"
+               "`./raftctl-failures`. The exit code is that of COMMAND, unless it succeeds and a\n"
+               "check fails:\n"
+               "  10  An invariant was violated.\n"
+               "  11  The test may not have tested anything, as when a fault had no effect.\n"
+               "  20  A node crashed.\n"
+               "\n"
+               "Examples:\n"
+               "  raftctl test --like etcd -- go test -p 1 ./...\n"
+               "  raftctl test 5 --like nats -- npm test",
+    .options = test_options,
+    .completes = "program",
+    .completes_rest = "program",
+    .flags = COMMAND_OPTIONLESS | COMMAND_NO_CLUSTER | COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
+    .args_max = -1,
+    .run = run_test,
+};
+
+/* Parses the command line here, because its options come from two tables. */
+static void read_options(struct call *call)
+{
+    char message[256] = "";
+    struct options *options = &call->options;
+    const char **words = options->argv;
+    options_add(options, command_further_options(call->command));
+
+    bool is_valid = options_parse(options, call->argc, (char *const *)(uintptr_t)words, false,
+                                  message, sizeof message);
+    free(words);
+    if (!is_valid) {
+        fatal(call, EXIT_USAGE, "%s (raftctl help test)", message);
+    }
+
+    call->argc = options->argc;
+    call->argv = options->argv;
+    call->quiet = options_given(options, "quiet");
+    call->verbose = options_given(options, "verbose");
+}
+
+static void check_arguments(const struct call *call, const char *client)
+{
+    if (call->options.plain > 1 || call->options.plain == call->argc) {
+        fatal(call, EXIT_USAGE,
+              "expected -- and a command, as in: raftctl test --like etcd -- npm test");
+    }
+    if (options_given(&call->options, "json")) {
+        fatal(call, EXIT_USAGE, "it has no JSON output; omit --json");
+    }
+    if (options_typed(&call->options, "owner")) {
+        fatal(call, EXIT_USAGE, "the cluster always stops when COMMAND exits; omit --owner");
+    }
+    named_client_check_name(call, client);
+
+    if (options_typed(&call->options, "cluster")) {
+        call_warn(call, "-c is ignored, because a test always gets a new cluster");
+    }
+}
+
+static bool is_option_of_up(const struct option_row *row)
+{
+    for (const struct option_row *own = command_up.options; own->kind != OPTION_END; own++) {
+        if (own == row) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Runs `up` with the options that were typed. Returns its exit code. */
+static int start_cluster(const struct call *call, const struct test_home *home, int signals)
+{
+    enum { FIXED_WORDS = 7 };
+    const char *argv[FIXED_WORDS + OPTIONS_MAX] = {"raftctl", "up", "--detach"};
+    char *options[OPTIONS_MAX] = {NULL};
+    size_t count = 3;
+
+    for (uint32_t i = 0; i < call->options.count; i++) {
+        const struct option_value *value = &call->options.values[i];
+        if (!is_option_of_up(value->row) || !options_typed(&call->options, value->row->name)) {
+            continue;
+        }
+
+        int bytes = value->row->kind == OPTION_FLAG
+                        ? asprintf(&options[i], "--%s", value->row->name)
+                        : asprintf(&options[i], "--%s=%s", value->row->name, value->text);
+        ASSERT(bytes > 0);
+        argv[count++] = options[i];
+    }
+
+    if (call->quiet) {
+        argv[count++] = "--quiet";
+    }
+    if (call->options.plain == 1) {
+        argv[count++] = call->argv[0];
+    }
+
+    /* With the lifeline, the guard removes nothing while `up` is still creating it. */
+    const struct self_command up = {
+        .argv = argv, .signals = &signals, .inherited = &home->lifeline};
+    int code = self_command_run(call, &up);
+
+    for (uint32_t i = 0; i < call->options.count; i++) {
+        free(options[i]);
+    }
+    return code;
+}
+
+static int export_addresses(const struct call *call, const struct test_home *home)
+{
+    static char addresses[RAFT_NODES_MAX * 1024];
+    const char *port[] = {"raftctl", "port", NULL};
+    const struct test_path path = test_home_file(home, ".test-addresses");
+    int code = self_command_run(call, &(struct self_command){.argv = port, .output = path.text});
+
+    (void)raft_file_read(path.text, addresses, sizeof addresses); /* An error leaves it empty. */
+    addresses[strcspn(addresses, "\n")] = '\0';
+    test_home_export(call, "RAFTCTL_ADDRESSES", addresses);
+    return code;
+}
+
+/* Without interception the name is not registered, so a fault that targets it is refused. */
+static enum client_mode choose_mode(const struct call *call, const char *client)
+{
+    char why[512] = "The ports of embedded nodes are not known.";
+    if (raft_view_kind(call->view) != RAFT_KIND_EMBEDDED && raft_sockets_test(why, sizeof why)) {
+        return CLIENT_RUNNER;
+    }
+
+    call_warn(call,
+              "cannot intercept the command's connections, so faults on %s will be refused unless "
+              "the test connects through raftctl proxy %s. %s",
+              client, client, why);
+    return CLIENT_UNINTERCEPTED;
+}
+
+/* Starts the cluster and prepares the client. Returns an exit code. */
+static int set_up(struct call *call, const struct test_home *home, struct client_command *client,
+                  int signals)
+{
+    int code = start_cluster(call, home, signals);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    /* The timing is for this cluster only: a later `up` refuses one that its cluster lacks. */
+    unsetenv("RAFTCTL_TIMING");
+    must(export_addresses(call, home));
+    must(call_open(call, false));
+
+    client->mode = choose_mode(call, client->name);
+    if (client->mode == CLIENT_RUNNER) {
+        call_close(call);
+        client->slot = named_client_register(call, client->name);
+    }
+
+    if (call->verbose) {
+        say(call, "to watch the test, run: RAFTCTL_HOME=%s raftctl -c %s top", home->path,
+            call->paths.name);
+    }
+    return EXIT_DONE;
+}
+
+/* After Ctrl-C the user knows why the test has ended, and wants no files. */
+static bool is_interrupted(int code)
+{
+    return code == EXIT_SIGNAL + SIGINT;
+}
+
+/* Removes the cluster without any check. */
+static int abandon(const struct call *call, struct test_home *home, int code)
+{
+    (void)test_home_stop(call); /* Both complain, but `code` is the cause. */
+    (void)test_home_remove(call, home);
+    return code;
+}
+
+static int run_command(struct call *call, struct test_home *home,
+                       const struct client_command *client)
+{
+    struct raft_foreground_end end;
+    int code = client_command_run(call, client, &end);
+    call_close(call);
+    if (code != EXIT_DONE) {
+        return abandon(call, home, code);
+    }
+
+    code = client_command_code(call, client, &end);
+    if (end.start_error != 0 || is_interrupted(code)) {
+        return abandon(call, home, code);
+    }
+
+    int review_code = findings_review(call, home, code != EXIT_DONE);
+    int remove_code = test_home_remove(call, home);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return review_code != EXIT_DONE ? review_code : remove_code;
+}
+
+static int run_test(struct call *call)
+{
+    read_options(call);
+    if (options_given(&call->options, "help")) {
+        call->argv = &command_test.name;
+        call->argc = 1;
+        return command_help.run(call);
+    }
+    if (options_given(&call->options, "version")) {
+        return command_version.run(call);
+    }
+
+    struct client_command client = {.name = options_text(&call->options, "client", "app"),
+                                    .argv = call->argv + call->options.plain,
+                                    .drops_packets = options_given(&call->options, "drop")};
+    check_arguments(call, client.name);
+
+    /* The command must start with the mask that this process has been given. */
+    sigset_t mask;
+    sigprocmask(SIG_SETMASK, NULL, &mask);
+    int signals = catch_signals();
+
+    static struct test_home home;
+    test_home_open(call, &home);
+    int code = set_up(call, &home, &client, signals);
+    raft_file_close(&signals);
+
+    if (code == EXIT_DONE) {
+        sigprocmask(SIG_SETMASK, &mask, NULL); /* If a signal ends us now, the guard cleans up. */
+        code = run_command(call, &home, &client);
+    } else {
+        if (!is_interrupted(code) && call_exists(call)) {
+            findings_keep(call);
+        }
+        code = abandon(call, &home, code);
+    }
+
+    /* A shell stops a loop only if the signal itself has ended the process. */
+    if (is_interrupted(code)) {
+        raft_foreground_raise(SIGINT);
+    }
+    return code;
+}

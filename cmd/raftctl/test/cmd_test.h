@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * `raftctl test` accepts the options of `up` besides those in its own table.
+ */
+#ifndef RAFTCTL_TEST_CMD_TEST_H
+#define RAFTCTL_TEST_CMD_TEST_H
+
+#include "common/command.h"
+
+extern const struct command command_test;
+
+/* Returns the options that a command accepts besides those in its table, or NULL. */
+static inline const struct option_row *command_further_options(const struct command *command)
+{
+    return command == &command_test ? command_up.options : NULL;
+}
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MIT */
+/* Creates and removes the home, and prepares the environment as clusters/testing does. */
+#include "test/home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/random.h"
+#include "common/self_command.h"
+#include "supervisor/spawn.h"
+
+enum { OPEN_FOLDERS = 8, REMOVE_TRIES = 50, RETRY_MS = 100 };
+
+struct test_path test_home_file(const struct test_home *home, const char *name)
+{
+    struct test_path path;
+    raft_text_format(path.text, sizeof path.text, "%s/%s", home->path, name);
+    return path;
+}
+
+void test_home_export(const struct call *call, const char *name, const char *value)
+{
+    if (setenv(name, value, 1) != 0) {
+        fatal(call, EXIT_FALSE, "cannot set %s: %s", name, strerror(errno));
+    }
+}
+
+int test_home_stop(const struct call *call)
+{
+    /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
+    const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", NULL};
+    return self_command_run(call, &(struct self_command){.argv = down});
+}
+
+static int remove_entry(const char *path, const struct stat *about, int type, struct FTW *walk)
+{
+    (void)about;
+    (void)type;
+    (void)walk;
+    return remove(path) == 0 || errno == ENOENT ? 0 : -1;
+}
+
+/* False: see errno. */
+static bool remove_files(const struct test_home *home)
+{
+    /* A process that is just being killed may still create a file. */
+    for (int i = 0; i < REMOVE_TRIES; i++) {
+        if (nftw(home->path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0) {
+            return true;
+        }
+        if (errno != ENOTEMPTY) {
+            return errno == ENOENT;
+        }
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+    return false;
+}
+
+int test_home_remove(const struct call *call, struct test_home *home)
+{
+    int code = EXIT_DONE;
+    if (!remove_files(home)) {
+        code = complain(call, EXIT_FALSE, "cannot remove %s: %s", home->path, strerror(errno));
+    }
+
+    /* The guard is gone already if this process has had to kill all its children. */
+    if (waitpid(home->guard, NULL, WNOHANG) == 0) {
+        kill(home->guard, SIGKILL);
+        (void)waitpid(home->guard, NULL, 0);
+    }
+    raft_file_close(&home->lifeline);
+    return code;
+}
+
+static _Noreturn void run_guard(const struct call *call, const struct test_home *home)
+{
+    prctl(PR_SET_PDEATHSIG, 0); /* Unlike other workers, it must outlive its parent. */
+
+    /* A CI system kills the whole process group, and waits until the output streams are closed. */
+    setsid();
+    dup2(home->lifeline, STDIN_FILENO);
+    dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO);
+    dup2(STDOUT_FILENO, STDERR_FILENO);
+    raft_process_close(STDERR_FILENO + 1, INT_MAX);
+
+    /* The writing end of a pipe reports POLLERR when no reader is left. */
+    while (poll(&(struct pollfd){.fd = STDIN_FILENO}, 1, -1) < 0 && errno == EINTR) {
+    }
+
+    (void)test_home_stop(call); /* The clusters also stop by themselves, as their owner has gone. */
+    _exit(remove_files(home) ? EXIT_DONE : EXIT_FALSE);
+}
+
+static void start_guard(const struct call *call, struct test_home *home)
+{
+    home->guard = raft_spawn_worker(&home->lifeline);
+    if (home->guard < 0) {
+        complain(call, EXIT_FALSE, "cannot start a process: %s", strerror(errno));
+        (void)rmdir(home->path); /* It is still empty. */
+        end_program(EXIT_FALSE);
+    }
+    if (home->guard == 0) {
+        run_guard(call, home);
+    }
+}
+
+static void make_folder(const struct call *call, struct test_home *home)
+{
+    const char *parent = getenv("TMPDIR");
+    if (parent == NULL || parent[0] == '\0') {
+        parent = "/tmp";
+    }
+
+    /* The path must be absolute, because the command may change its directory. */
+    if (realpath(parent, home->path) != NULL) {
+        append(home->path, sizeof home->path, "/raftctl-test.XXXXXX");
+        if (mkdtemp(home->path) != NULL) {
+            return;
+        }
+    }
+    fatal(call, exit_of_errno(errno),
+          "cannot create a directory in %s: %s; set TMPDIR to a writable directory", parent,
+          strerror(errno));
+}
+
+/* Replaces a default of the user's shell by the variable that is meant for tests, if that is set.
+ */
+static void replace_default(const struct call *call, const char *name, const char *for_tests)
+{
+    const char *value = getenv(for_tests);
+    unsetenv(name);
+    if (value != NULL && value[0] != '\0') {
+        test_home_export(call, name, value);
+    }
+}
+
+static void export_home(struct call *call, const struct test_home *home)
+{
+    char text[32];
+    test_home_export(call, "RAFTCTL_HOME", home->path);
+    test_home_export(call, "RAFTCTL_TEST_WARNINGS", test_home_file(home, ".test-warnings").text);
+
+    raft_text_format(text, sizeof text, "%d", getpid());
+    test_home_export(call, "RAFTCTL_OWNER", text);
+
+    raft_text_format(text, sizeof text, "test-%08" PRIx32, (uint32_t)raft_random_system());
+    test_home_export(call, "RAFTCTL_CLUSTER", text);
+
+    unsetenv("RAFTCTL_SEED");
+    unsetenv("RAFTCTL_APP");
+    replace_default(call, "RAFTCTL_TIMING", "RAFTCTL_TEST_TIMING");
+    replace_default(call, "RAFTCTL_TIMEOUT", "RAFTCTL_TEST_TIMEOUT");
+}
+
+/* Makes the word `raftctl` mean this program. Adding the program's own directory to PATH would also
+ * change which node or python3 is found. */
+static void export_program(const struct call *call, const struct test_home *home)
+{
+    char program[PATH_MAX];
+    const struct test_path folder = test_home_file(home, "bin");
+    const struct test_path link = test_home_file(home, "bin/raftctl");
+    if (!raft_process_program(program, sizeof program) || mkdir(folder.text, 0700) != 0 ||
+        symlink(program, link.text) != 0) {
+        fatal(call, exit_of_errno(errno), "cannot create %s: %s", link.text, strerror(errno));
+    }
+
+    const char *former = getenv("PATH");
+    char *path = NULL;
+    int bytes = asprintf(&path, "%s:%s", folder.text, former != NULL ? former : "/usr/bin:/bin");
+    ASSERT(bytes > 0);
+    test_home_export(call, "PATH", path);
+    free(path);
+}
+
+void test_home_open(struct call *call, struct test_home *home)
+{
+    make_folder(call, home);
+
+    /* The guard must inherit this environment, or it would stop the clusters of the user. */
+    export_home(call, home);
+    start_guard(call, home);
+
+    export_program(call, home);
+    must(call_choose(call, getenv("RAFTCTL_CLUSTER")));
+}

@@ -1,0 +1,167 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# raftctl test: a private cluster, a runner as a named client, and the checks of strict mode.
+# bats file_tags=tester,needs:etcd
+load ../cli.bash
+
+setup() {
+  cluster_home && cd "$BATS_TEST_TMPDIR" && mkdir tmp || return
+  export no_proxy='*' NO_PROXY='*' TMPDIR=$PWD/tmp RAFTCTL_TEST_ARTIFACTS=$PWD/failures
+}
+
+teardown() { cluster_down; }
+
+# run_script ARGUMENT..: runs the script on stdin under raftctl test.
+run_script() {
+  cat > script.sh
+  raftctl test "$@" -- bash -e script.sh
+}
+
+# Prints the processes that have one of the private homes.
+list_private() { grep -lzs "^RAFTCTL_HOME=$TMPDIR/" /proc/[0-9]*/environ || true; }
+
+await_removal() {
+  until [[ -z $(list_private)$(ls -A "$TMPDIR") ]]; do poll_pause; done
+}
+
+@test "test gives its command a cluster, passes its output and exit code on, and keeps the logs of a failure" {
+  run -0 --separate-stderr run_script 2 --app bank << 'END'
+cd /
+[[ $RAFTCTL_ADDRESSES == "$(raftctl port)" && $RAFTCTL_ADDRESSES == *,* ]]
+raftctl bank credit 5 > /dev/null
+echo hello
+END
+  assert_output hello
+  assert [ ! -e failures ]
+
+  run -42 raftctl test 1 -- sh -c 'exit 42'
+  assert_output --partial "$PWD/failures/test-"
+  for file in n1.log events.txt report.html; do assert [ -s failures/*/*/"$file" ]; done
+  assert grep -q leader failures/*/*/status.txt
+  assert_equal "$(ls -A "$TMPDIR")" ''
+}
+
+@test "test never uses an existing cluster, whatever names it" {
+  cluster_up 1 -c shop
+  raftctl -c shop put colour blue
+  printf '%s\n' 'name: shop' 'nodes: 1' > raftctl.yaml
+
+  RAFTCTL_CLUSTER=shop run -0 run_script -c shop --fresh --force --yes << 'END'
+raftctl get colour && exit 1
+raftctl put colour green
+raftctl down --all --wipe --yes
+END
+  assert_output --partial '-c is ignored'
+  assert_equal "$(raftctl -c shop get colour)" blue
+}
+
+@test "faults reach the command of test, but not its raftctl commands or its other clients" {
+  require_pidfd_getfd
+  run -0 run_script 1 --client shop << 'END'
+ask() { "$@" curl -s -o /dev/null -m "${limit:-60}" "http://$address/health"; }
+is_cut() { [[ $(limit=0.5 ask "$@" || echo $?) == 28 ]]; }
+address=$RAFTCTL_ADDRESSES
+ask
+raftctl partition isolate shop
+is_cut
+raftctl put colour blue
+raftctl load --for 100ms
+ask raftctl exec other --
+
+mkfifo ready
+raftctl proxy third > ready &
+read -r proxied < ready
+address=$proxied ask
+kill $!
+wait
+
+raftctl partition isolate other
+is_cut raftctl exec other --
+ask
+raftctl heal
+raftctl exec other -- raftctl exec nested -- true || (($? == 5))
+END
+}
+
+@test "test fails after a fault without effect, a crash or a violation" {
+  require_pidfd_getfd
+  run -11 raftctl test 1 -- raftctl partition isolate app
+  assert_output --partial 'app has never tried to connect'
+  assert [ -s failures/*/*/report.html ]
+
+  run -20 run_script 1 --restart never << 'END'
+kill -ABRT "$(raftctl status n1 -o pid)"
+raftctl wait event 'signal 6' --after 0
+END
+  assert_output --regexp 'n1 of cluster test-[0-9a-f]+ crashed'
+
+  printf '%s\n' "run: sh -c 'echo leader 1; exec sleep 600' {port}" \
+    "probe: {file: log, role: '^([a-z]+)', term: ' (\d+)'}" > rivals.yaml
+  run -10 run_script 1 << 'END'
+raftctl -c rivals up 2 -d -f rivals.yaml -t 0.1 || true
+for node in n1 n2; do raftctl -c rivals wait state $node=leader; done
+raftctl -c rivals down
+END
+  assert_output --partial 'cluster rivals is UNSAFE'
+}
+
+@test "test removes its cluster and its command after SIGINT and after kill -9" {
+  for signal in INT KILL; do
+    rm -f started
+    env --default-signal=INT "$RAFTCTL_BIN" test 1 -- sh -c 'touch started; exec sleep 600' 3>&- &
+    until [[ -e started ]]; do kill -0 $! && poll_pause; done
+    assert [ -n "$(list_private)" ]
+    kill -s "$signal" $!
+    code=0
+    wait $! || code=$?
+    assert_equal "$(kill -l "$code")" "$signal"
+    await_removal
+  done
+  assert [ ! -e failures ]
+}
+
+@test "test removes a cluster that is still starting after SIGINT and after kill -9" {
+  printf '%s\n' "run: sh -c 'touch $PWD/started; exec sleep 600' {port}" \
+    "probe: {file: log, role: '^(leader)'}" > silent.yaml
+  for signal in INT KILL; do
+    rm -f started
+    env --default-signal=INT "$RAFTCTL_BIN" test 1 -f silent.yaml -t 10m -- touch ran 3>&- &
+    until [[ -e started ]]; do kill -0 $! && poll_pause; done
+    kill -s "$signal" $!
+    wait $! || true
+    await_removal
+  done
+  assert [ ! -e ran ]
+}
+
+@test "without interception, test says so, runs its command and refuses client faults" {
+  run -9 "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" test 1 -- \
+    sh -c 'raftctl put colour blue && { raftctl partition isolate app || exit 9; }'
+  assert_output --partial 'cannot intercept'
+}
+
+@test "test rejects a bad command line, and leaves nothing behind" {
+  run -2 raftctl test
+  run -2 raftctl test npm test
+  run -2 raftctl test --owner $$ -- true
+  run -2 raftctl test --like nothing -- true
+  run -2 raftctl test 1 --client n1 -- true
+  run -127 raftctl test 1 -- ./missing
+  await_removal
+  assert [ ! -e failures ]
+}
+
+@test "under test, a naive retry writes twice to etcd, and a correct one does not" {
+  require_pidfd_getfd
+  cat > retry.sh << END
+app() { "\${@:2}" python3 '$CHECKOUT/clusters/testing/app.py' "\$RAFTCTL_ADDRESSES" \$1; }
+raftctl partition one-way all:app
+app 'order pizza' &
+until app orders raftctl exec reader -- | grep -q pizza; do kill -0 \$!; done
+raftctl heal --reset
+wait \$!
+[[ \$(app orders) == pizza ]]
+END
+  run -0 raftctl test 1 --like etcd -- bash -e retry.sh
+  NAIVE=1 run -1 raftctl test 1 --like etcd -- bash -e retry.sh
+}
