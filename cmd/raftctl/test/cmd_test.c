@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "common/exit_watcher.h"
+#include "common/ignored_options.h"
 #include "common/self_command.h"
 #include "inject/client_command.h"
 #include "inject/named_client.h"
@@ -97,10 +98,7 @@ static void check_arguments(const struct call *call, const char *client)
         fatal(call, EXIT_USAGE, "the cluster always stops when COMMAND exits; omit --owner");
     }
     named_client_check_name(call, client);
-
-    if (options_typed(&call->options, "cluster")) {
-        call_warn(call, "-c is ignored, because a test always gets a new cluster");
-    }
+    ignored_options_note_cluster(call, "on this command, which always creates a new cluster");
 }
 
 static bool is_option_of_up(const struct option_row *row)

@@ -51,6 +51,7 @@ selects prints  kv    sim --seed 1 --time 10s
 noted   prints  kv    sim --replay one.choices
 selects prints  bank  transfer n1
 selects prints  kv    campaign follower
+noted   refused kv    test 1 -- true
 selects refused kv    exec app -- true
 selects refused kv    proxy app
 selects prints  kv    partition n1

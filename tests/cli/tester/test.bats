@@ -51,7 +51,7 @@ raftctl get colour && exit 1
 raftctl put colour green
 raftctl down --all --wipe --yes
 END
-  assert_output --partial '-c is ignored'
+  assert_output --partial -- '--cluster has no effect'
   assert_equal "$(raftctl -c shop get colour)" blue
 }
 
