@@ -240,6 +240,7 @@ const struct phrase phrases[] = {
     /* Data. */
     NOTED("watch|subscribe %word ...", "get $1 | events -f", no_watch),
     NOTED("flushall|flushdb|flush|truncate ...", "del KEY | down --wipe", no_flush),
+    NOTED("del --prefix %word ...", "get --prefix $1 --keys-only | del KEY", no_flush),
     NOTED("del --prefix|--all ...", "del KEY | down --wipe", no_flush),
     NOTED("del %word --prefix ...", "get --prefix $1 --keys-only | del KEY", no_flush),
     NOTED("setex|psetex %word %number %word", "put $1 $3", no_expiry),

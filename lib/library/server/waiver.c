@@ -57,8 +57,9 @@ static void warn_once(struct raft_server *server)
 
     const char *why = "digest has changed since a version in which it returned 0";
     if (digest == 0) {
-        why = "digest returns 0. If you have not turned it off, restore has loaded nothing: go "
-              "back to the previous version of the program";
+        why =
+            "digest returns 0. If you have not turned it off, restore may have loaded nothing: go "
+            "back to the previous version of the program";
     }
 
     waiver->warned = waiver->index;
@@ -99,10 +100,10 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
         return NULL;
     }
 
-    /* The writes of the committed entries are ahead of the backup in the log's queue. */
+    /* Acknowledged entries may lie beyond the commit index, which lags after a restart. */
     const struct raft_log_state state = {.term = status.core.term,
                                          .commit = status.core.commit,
-                                         .last = status.core.commit,
+                                         .last = status.core.last,
                                          .snapshot = status.core.snapshot};
 
     /* An earlier backup of this snapshot is replaced by one with all of its entries, and more. */

@@ -4,7 +4,7 @@
  * waiver in the file digest_waived, and warns of it.
  *
  * The app may have restored only a part of that snapshot. So before any other snapshot is stored,
- * the log's thread saves this one and the committed entries after it as unverified-INDEX.backup. If
+ * the log's thread saves this one and the entries after it as unverified-INDEX.backup. If
  * that fails, the new snapshot is dropped. The server never deletes a backup.
  */
 #ifndef RAFT_SERVER_WAIVER_H

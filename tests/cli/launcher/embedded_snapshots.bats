@@ -128,6 +128,26 @@ try_failing() {
   assert_rows a b c d e f
 }
 
+@test "embedded: the backup of the second step has the last write before the restart" {
+  serve 1
+  store_rows
+  switch zero
+  raftctl call 'put e stored'
+  raftctl call 'put f stored'
+  switch other
+  until [[ -n $(find_files 'unverified-*.backup') ]]; do poll_pause; done
+  cp "$(find_files 'unverified-*.backup')" saved
+
+  # The backup has the old digest, so this version refuses it.
+  run -1 raftctl restore saved --yes
+  assert_output --partial 'has not started'
+  refute_output --partial 'restored cluster'
+
+  build
+  raftctl restore saved --yes
+  assert_rows a b c d e f
+}
+
 @test "embedded: an unverified snapshot stays if it cannot be saved" {
   serve 1 sum
   store_rows

@@ -265,10 +265,15 @@ static int run_restore(struct call *call)
 
     swap_commit(call, &swap);
     int code = start_cluster(&up);
-    if (code == EXIT_DONE) {
-        code = await_members(call, &spec);
+    if (code != EXIT_DONE) {
+        return complain(call, code,
+                        "n%u has the restored data, but the cluster has not started; the other "
+                        "nodes are meant to be empty until it does. "
+                        "To go back to the previous data, run: raftctl -c %s restore %s",
+                        swap.node, call->paths.name, raft_quote_word(swap.kept).text);
     }
 
+    code = await_members(call, &spec);
     print_restore(call, source, &swap);
     return code;
 }
