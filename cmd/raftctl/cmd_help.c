@@ -12,6 +12,7 @@
 #include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
+#include "common/recipes.h"
 #include "failover/scratch.h"
 #include "manual.h"
 #include "pager.h"
@@ -95,10 +96,16 @@ static void print_options(const struct option_row *rows, int count)
 {
     for (int i = 0; i < count; i++, rows++) {
         char name[OPTION_COLUMNS];
-        char help[300];
+        char help[300 + RECIPES_TEXT];
         const char *metavar = rows->metavar != NULL ? rows->metavar : "";
         snprintf(name, sizeof name, "--%s %s", rows->name, metavar);
         snprintf(help, sizeof help, rows->env != NULL ? "%s [%s]" : "%s", rows->help, rows->env);
+        if (rows->completes != NULL && strcmp(rows->completes, "recipes") == 0) {
+            char names[RECIPES_TEXT];
+            recipes_list(", ", names);
+            append(help, sizeof help, "%s%s", names[0] != 0 ? ": " : "", names);
+        }
+
         printf(rows->letter != 0 ? "  -%c, " : "      ", rows->letter);
         printf("%-*s", OPTION_COLUMNS - (int)strlen("  -x, "), name);
         print_wrapped(help, OPTION_COLUMNS);

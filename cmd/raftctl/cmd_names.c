@@ -11,6 +11,7 @@
 #include "app/apps.h"
 #include "check/audit.h"
 #include "cluster/clusters.h"
+#include "common/recipes.h"
 #include "lab/cmd_lab.h"
 #include "sim/workload.h"
 #include "simulate/sim_stories.h"
@@ -193,6 +194,14 @@ static void print_checkers(struct call *call)
     }
 }
 
+static void print_recipes(struct call *call)
+{
+    char names[RECIPES_TEXT];
+    (void)call;
+    recipes_list("\n", names);
+    printf("%s\n", names);
+}
+
 static void print_stories(struct call *call)
 {
     (void)sim_stories_list(call, true); /* It does not fail for a shell. */
@@ -223,6 +232,7 @@ static const struct {
     {"folders", NULL, ":files\n"},
     {"program", NULL, ":files\n"}, /* only after -- */
     {"stories", print_stories, ":files\n"},
+    {"recipes", print_recipes, ""},
     {"exercises", lab_print_names, ""},
     {"commands", print_commands, ""},
     {"clusters", print_clusters, ""},

@@ -131,8 +131,7 @@ bool accept_is_known_value(const struct option_row *row, const char *word)
         return are_all(test, word);
     }
 
-    bool has_list = row->completes != NULL && strchr(row->completes, '|') != NULL;
-    return draft_is_listed(has_list ? row->completes : row->choices, word);
+    return draft_is_listed(lookup_values(row), word);
 }
 
 /* The parser has checked numbers, durations and choices. The command itself checks these. */

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "cluster/cluster_file.h"
+#include "common/recipes.h"
 
 enum { ASSUMED_NODES = 5, MESSAGE_BYTES = 256 };
 
@@ -123,13 +124,28 @@ bool lookup_is_cluster(const char *word)
 
 const char *lookup_recipes(void)
 {
-    static const struct option_row like = LIKE_OPTION;
-    return like.completes;
+    static char names[RECIPES_TEXT];
+    if (names[0] == '\0') {
+        recipes_list("|", names);
+    }
+    return names;
 }
 
 bool lookup_is_recipe(const char *word)
 {
     return draft_is_listed(lookup_recipes(), word);
+}
+
+const char *lookup_values(const struct option_row *row)
+{
+    if (row->completes == NULL) {
+        return row->choices;
+    }
+
+    if (strcmp(row->completes, "recipes") == 0) {
+        return lookup_recipes();
+    }
+    return strchr(row->completes, '|') != NULL ? row->completes : row->choices;
 }
 
 bool lookup_is_file(const char *word)

@@ -24,6 +24,9 @@ void lookup_clusters(char *list, size_t bytes);
 bool lookup_is_recipe(const char *word);
 const char *lookup_recipes(void); /* as a list */
 
+/* Returns the values of an option as a list; NULL = it has no fixed ones. */
+const char *lookup_values(const struct option_row *row);
+
 bool lookup_is_file(const char *word);
 
 /* Does the word select existing nodes of the draft's cluster? */

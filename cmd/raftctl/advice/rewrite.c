@@ -127,8 +127,7 @@ static void correct_argument(const struct place *place)
 
     for (const struct option_row *row = place->command->options;
          row != NULL && row->kind != OPTION_END; row++) {
-        bool has_list = row->completes != NULL && strchr(row->completes, '|') != NULL;
-        correct_by_list(place, has_list ? row->completes : row->choices);
+        correct_by_list(place, lookup_values(row));
     }
 }
 

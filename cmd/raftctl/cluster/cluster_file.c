@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "common/node_program.h"
+#include "common/recipes.h"
 #include "dialect/names.h"
 
 const char *const cluster_file_names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml", NULL};
@@ -55,14 +56,16 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     static char real_path[PATH_MAX];
     char name[96];
     char path[PATH_MAX];
-    snprintf(name, sizeof name, "../share/raftctl/recipes/%.32s.yaml", like);
+    snprintf(name, sizeof name, RECIPES_FOLDER "/%.32s.yaml", like);
 
     if (!raft_paths_is_name(like) || !find_installed(name, path, sizeof path) ||
         realpath(path, real_path) == NULL) {
+        char names[RECIPES_TEXT];
+        recipes_list(", ", names);
         fatal(call, EXIT_USAGE,
-              "no recipe \"%s\" is installed; choose etcd, consul, nats, vault or zookeeper, or "
-              "pass your own with -f FILE (see raftctl help raftctl-recipes)",
-              like);
+              "no recipe \"%s\" is installed; choose one (%s), or pass your own with -f FILE (see "
+              "raftctl help raftctl-recipes)",
+              like, names[0] != 0 ? names : "none was found");
     }
 
     return real_path;

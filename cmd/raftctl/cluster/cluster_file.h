@@ -39,9 +39,7 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX]);
 /* Refuses to `verb` such a cluster. An error is fatal. */
 void cluster_file_protect(const struct call *call, const char *verb);
 
-#define LIKE_OPTION                                                                                \
-    ONCE_OPTION(0, "like", "SERVER", "consul|etcd|nats|vault|zookeeper",                           \
-                "use an installed recipe: etcd, consul, nats, vault or zookeeper")
+#define LIKE_OPTION ONCE_OPTION(0, "like", "SERVER", "recipes", "use an installed recipe")
 
 /* Returns the path of -f, else ./raftctl.yaml; NULL = none. */
 const char *cluster_file_path(const struct call *call);

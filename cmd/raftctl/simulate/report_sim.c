@@ -88,31 +88,33 @@ static void add_explanation(struct raft_json *json, struct raft_player *player,
     raft_json_add_string(json, "causes", causes);
 
     if (raft_player_world(player)->audit->broken->subject != RAFT_CHECK_LIVENESS) {
-        sim_report_add_messages(json, raft_guest_report(guest)->verdict);
+        raft_note_add_messages(json, raft_guest_report(guest)->verdict.messages);
         return;
     }
 
     /* No message proves a lack of progress, so the last ones of the stuck node are shown. */
     struct raft_json *exchange = raft_guest_exchange(guest);
-    sim_report_add_messages(json, exchange);
+    raft_note_add_messages(json, exchange);
     raft_json_free(&exchange);
 }
 
 static void add_broken_check(struct raft_json *checks, const char *name, const char *text,
                              struct raft_player *player, const struct raft_guest *guest)
 {
-    const struct raft_json *proof = guest != NULL ? raft_guest_report(guest)->verdict : NULL;
+    static const struct raft_note_verdict none;
+    const struct raft_note_verdict *proof =
+        guest != NULL ? &raft_guest_report(guest)->verdict : &none;
     struct raft_json *json = raft_json_add_object(checks, NULL);
     raft_json_add_string(json, "name", name);
     raft_json_add_string(json, "state", "broken");
     raft_json_add_string(json, "text", text);
-    raft_json_add_string(json, "rule", raft_json_string(proof, "rule", NULL));
+    raft_json_add_string(json, "rule", proof->rule);
 
     if (guest != NULL && raft_player_finding(player) != NULL) {
         add_explanation(json, player, guest);
     } else {
         raft_json_add_string(json, "causes", "");
-        sim_report_add_messages(json, proof);
+        raft_note_add_messages(json, proof->messages);
     }
 }
 

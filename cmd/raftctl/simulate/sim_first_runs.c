@@ -171,7 +171,7 @@ static void excuse_server(const struct sim_search *search, struct sim_run *run)
                          seen);
     }
 
-    const struct raft_json *messages = raft_json_get(search->details.exchange, "messages");
+    const struct raft_json *messages = search->details.exchange;
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         append(run->text, sizeof run->text, "\n%s", raft_json_string_at(messages, i));
     }

@@ -209,12 +209,3 @@ void sim_report_add_hash(struct raft_json *json, uint64_t hash)
     (void)snprintf(text, sizeof text, "%016" PRIx64, hash);
     raft_json_add_string(json, "hash", text);
 }
-
-void sim_report_add_messages(struct raft_json *json, const struct raft_json *verdict)
-{
-    const struct raft_json *messages = raft_json_get(verdict, "messages");
-    struct raft_json *list = raft_json_add_array(json, "messages");
-    for (size_t i = 0; i < raft_json_count(messages); i++) {
-        raft_json_add_string(list, NULL, raft_json_string_at(messages, i));
-    }
-}

@@ -33,9 +33,6 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
 
 void sim_report_add_seed(struct raft_json *json, const char *key, uint64_t seed);
 void sim_report_add_hash(struct raft_json *json, uint64_t hash);
-/* Adds the list "messages" of a verdict (guest/guest.h); NULL gives an empty list. */
-void sim_report_add_messages(struct raft_json *json, const struct raft_json *verdict);
-
 /* Reads the seeds "A..B". */
 bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last);
 

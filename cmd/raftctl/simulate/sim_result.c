@@ -98,11 +98,11 @@ static const struct raft_guest_report *find_report(const struct sim_search *sear
     return has_one && !search->is_interrupted ? raft_guest_report(search->guest) : &none;
 }
 
-/* Returns the object with the messages that show the finding, or NULL. */
+/* Returns the array of the messages that show the finding, or NULL. */
 static const struct raft_json *find_proof(const struct sim_search *search)
 {
     return search->worst.verdict == SIM_NOT_LIVE ? search->details.exchange
-                                                 : find_report(search)->verdict;
+                                                 : find_report(search)->verdict.messages;
 }
 
 /* The files of a lab are those of our Persister, which syncs all that it has saved. */
@@ -151,7 +151,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
 static void print_finding(const struct sim_search *search, const struct sim_finding *finding)
 {
     const struct raft_guest_report *report = find_report(search);
-    const struct raft_json *messages = raft_json_get(find_proof(search), "messages");
+    const struct raft_json *messages = find_proof(search);
     char head[64] = "";
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
            verdicts[search->worst.verdict].word, finding->found_after);
@@ -163,7 +163,9 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     }
 
     sim_print_lines(stdout, "  lost:    ", find_losses(search), UINT32_MAX);
-    sim_print_lines(stdout, "  rule:    ", raft_json_string(report->verdict, "rule", ""), 1);
+    if (report->verdict.rule != NULL) {
+        sim_print_lines(stdout, "  rule:    ", report->verdict.rule, 1);
+    }
     sim_print_lines(stdout, "  causes:  ", search->details.causes, ERROR_LINES);
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         sim_print_lines(stdout, "  message: ", raft_json_string_at(messages, i), 1);
@@ -219,9 +221,9 @@ static struct raft_json *describe_finding(const struct sim_search *search,
 
     add_text(json, "checker", search->worst.checker);
     add_text(json, "broken", search->worst.text);
-    add_text(json, "rule", raft_json_string(report->verdict, "rule", NULL));
+    add_text(json, "rule", report->verdict.rule);
     add_text(json, "causes", search->details.causes);
-    sim_report_add_messages(json, find_proof(search));
+    raft_note_add_messages(json, find_proof(search));
     add_text(json, "stacks", search->details.stacks);
     add_text(json, "stderr", report->errors);
     add_text(json, "crashed_at", find_crashes(search));

@@ -58,17 +58,12 @@ void raft_note_add_messages(struct raft_json *json, const struct raft_json *mess
     copy_lines(raft_json_add_array(json, "messages"), messages);
 }
 
-struct raft_json *raft_note_verdict_json(const struct raft_note_verdict *verdict)
+char *raft_note_verdict_text(const struct raft_note_verdict *verdict)
 {
     struct raft_json *json = raft_note_encode(raft_json_object(), keys, verdict);
     raft_json_add_id(json, "node", 'n', verdict->node);
     raft_note_add_messages(json, verdict->messages);
-    return json;
-}
 
-char *raft_note_verdict_text(const struct raft_note_verdict *verdict)
-{
-    struct raft_json *json = raft_note_verdict_json(verdict);
     char *text = raft_json_text(json);
     raft_json_free(&json);
     return text;

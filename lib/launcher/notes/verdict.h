@@ -36,9 +36,6 @@ void raft_note_verdict_finish(struct raft_note_verdict *verdict);
  * NULL gives an empty array. */
 void raft_note_add_messages(struct raft_json *json, const struct raft_json *messages);
 
-/* Returns a new object with the keys of the note. */
-struct raft_json *raft_note_verdict_json(const struct raft_note_verdict *verdict);
-
 /* Convert to the stored text, which the caller frees, and back. "" gives no verdict. */
 char *raft_note_verdict_text(const struct raft_note_verdict *verdict);
 struct raft_note_verdict raft_note_verdict_parse(const char *text);

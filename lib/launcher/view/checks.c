@@ -32,17 +32,6 @@ void raft_view_checks_finish(struct raft_view_checks *checks)
     }
 }
 
-struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_kind kind,
-                                 uint32_t number)
-{
-    char text[RAFT_SHM_NOTE_BYTES];
-    char why[128];
-    struct raft_json *note = NULL;
-    size_t bytes = raft_shm_note_read(shm, kind, number, text);
-    return bytes > 0 && raft_json_parse(text, bytes, &note, why, sizeof why) == RAFT_OK ? note
-                                                                                        : NULL;
-}
-
 /* Adds the proof of a broken check: the AppendEntries messages that have carried the entries which
  * differ, or what the probes of two leaders have read. Built-in nodes leave no such notes. */
 static void add_messages(struct raft_json *messages, const struct raft_shm *shm,

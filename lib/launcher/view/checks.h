@@ -50,10 +50,6 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule);
 
-/* Reads a note of the status table. Returns NULL if there is none. */
-struct raft_json *raft_view_note(const struct raft_shm *shm, enum raft_shm_note_kind kind,
-                                 uint32_t number);
-
 /* Returns the fields that a check does not know. It remembers the vote of a program's former
  * process, which the record has but marks as unknown. */
 static inline uint32_t raft_view_checks_unknown(const struct raft_shm_node *node)

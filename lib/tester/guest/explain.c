@@ -67,7 +67,9 @@ void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
 {
     switch (guest->sim->audit->broken->subject) {
     case RAFT_CHECK_SAFETY:
-        raft_text_append(text, bytes, "%s", raft_json_string(guest->report.verdict, "causes", ""));
+        if (guest->report.verdict.causes != NULL) {
+            raft_text_append(text, bytes, "%s", guest->report.verdict.causes);
+        }
         break;
     case RAFT_CHECK_ANSWERS:
         explain_answers(guest, text, bytes);

@@ -214,9 +214,11 @@ void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const 
 {
     if (raft_sim_failure(guest->sim) == NULL) {
         guest->report.stop = stop;
-        guest->sim->rule =
-            raft_json_string(guest->report.verdict, "rule",
-                             stop == RAFT_GUEST_ENDED ? "a node must not exit unexpectedly" : NULL);
+        guest->sim->rule = guest->report.verdict.rule;
+        if (guest->sim->rule == NULL && stop == RAFT_GUEST_ENDED) {
+            guest->sim->rule = "a node must not exit unexpectedly";
+        }
+
         guest->check.name = check;
         raft_sim_fail(guest->sim, &guest->check, "%s", text);
     }
@@ -272,10 +274,7 @@ static void stop_with_verdict(struct raft_adapter *adapter,
 {
     struct raft_guest *guest = guest_of(adapter);
     if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
-        struct raft_note_verdict note = raft_adapter_describe(adapter, verdict, id, text, other);
-        guest->report.verdict = raft_note_verdict_json(&note);
-        raft_note_verdict_finish(&note);
-
+        guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
         raft_guest_note_rule(&guest->list[id - 1], verdict->rule);
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
                         raft_live_name(raft_adapter_rule(verdict->rule)->check), text);
@@ -373,7 +372,7 @@ static void end_world(struct raft_guest *guest)
 
     raft_adapter_parsed_clear(&guest->parsed);
     raft_live_destroy(&guest->live);
-    raft_json_free(&guest->report.verdict);
+    raft_note_verdict_finish(&guest->report.verdict);
     memset(guest->list, 0, sizeof guest->list);
 }
 
@@ -430,7 +429,7 @@ static void begin_world(void *context, struct raft_sim *sim)
 /* Adds the appends that have carried the entries which differ. */
 static void add_proof(const struct raft_guest *guest, const struct raft_live_result *result)
 {
-    struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
+    struct raft_json *messages = guest->report.verdict.messages;
     uint64_t count = guest->entry_count;
     for (uint64_t i = count > RAFT_GUEST_ENTRIES ? count - RAFT_GUEST_ENTRIES : 0; i < count; i++) {
         const struct raft_note_evidence *evidence = &guest->entries[i % RAFT_GUEST_ENTRIES];
@@ -450,9 +449,8 @@ void raft_guest_judge(struct raft_guest *guest)
     for (size_t i = 0; !guest->sim->has_forgotten && i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
-            guest->report.verdict = raft_json_object();
-            raft_json_add_string(guest->report.verdict, "rule", raft_live_meaning(checks[i]));
-            raft_json_add_string(guest->report.verdict, "causes", raft_live_causes(checks[i]));
+            guest->report.verdict = raft_note_verdict_make(
+                result.text, raft_live_meaning(checks[i]), raft_live_causes(checks[i]));
             add_proof(guest, &result);
             raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(checks[i]), result.text);
         }

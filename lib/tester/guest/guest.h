@@ -21,6 +21,7 @@
 
 #include "adapter/adapter.h"
 #include "guest/server/server.h"
+#include "notes/verdict.h"
 #include "sim/guest.h"
 #include "virtual/virtual.h"
 
@@ -59,13 +60,11 @@ enum raft_guest_stop {
 /* What the newest world has shown. */
 struct raft_guest_report {
     enum raft_guest_stop stop;
-    /* BROKEN: as of raft_adapter_describe(); only "rule", "causes" and "messages" after a
-     * comparison of nodes. */
-    struct raft_json *verdict;
-    uint32_t rule;                 /* 1 + its enum raft_program_rule; 0 = there is no verdict */
-    char errors[RAFT_GUEST_TEXT];  /* ENDED: stderr of the program's last turn */
-    char stacks[RAFT_GUEST_TEXT];  /* of a program that spins or hangs, one in each line */
-    char notices[RAFT_GUEST_TEXT]; /* lines about output that was not understood */
+    struct raft_note_verdict verdict; /* of BROKEN; otherwise all zeros */
+    uint32_t rule;                    /* 1 + its enum raft_program_rule; 0 = there is no verdict */
+    char errors[RAFT_GUEST_TEXT];     /* ENDED: stderr of the program's last turn */
+    char stacks[RAFT_GUEST_TEXT];     /* of a program that spins or hangs, one in each line */
+    char notices[RAFT_GUEST_TEXT];    /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
     char losses[RAFT_GUEST_TEXT];  /* a line for each of the last power cuts that took data */
     char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
@@ -94,7 +93,7 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
  * causes.
  */
 void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes);
-/* For a cluster without progress: returns an object whose "messages" are the last ones between the
+/* For a cluster without progress: returns an array of the last messages between the
  * leader and the node that stays behind, and for servers their recent errors or what their probes
  * have read. The caller frees it. */
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest);

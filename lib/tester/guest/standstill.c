@@ -248,15 +248,14 @@ const char *raft_guest_standstill_causes(const struct raft_guest *guest)
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
 {
-    struct raft_json *proof = raft_json_object();
-    struct raft_json *messages = raft_json_add_array(proof, "messages");
+    struct raft_json *messages = raft_json_array();
     if (guest->servers != NULL) {
         raft_guest_servers_add_evidence(guest, messages);
     }
 
     raft_id leader = raft_sim_leader(guest->sim);
     if (leader == 0) {
-        return proof;
+        return messages;
     }
 
     raft_id behind = guest->sim->suspect;
@@ -266,7 +265,7 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
     if (behind != 0 && behind != leader) {
         raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind, messages);
     }
-    return proof;
+    return messages;
 }
 
 /* Appends "n3 runs, last seen as leader in term 3, log up to 10, applied 8, silent for 12 s". */

@@ -40,9 +40,6 @@ int raft_sockets_watch_script(void (*start)(void *context), void (*serve)(void *
 /* Tries whether raft_sockets_watch() works here. */
 bool raft_sockets_test(char *why, size_t why_bytes);
 
-/* The key for that reason in the note RAFT_SHM_NOTE_MISSED of a node that is not watched. */
-#define RAFT_SOCKETS_OFF "off"
-
 /* For the next two functions, `calls` may also be a line of switchboard.h. A line carries a struct
  * raft_sockets_call in one direction, and this in the other. */
 struct raft_sockets_result {

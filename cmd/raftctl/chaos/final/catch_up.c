@@ -14,6 +14,7 @@
 
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
+#include "notes/program.h"
 #include "view/traffic.h"
 
 enum {
@@ -26,10 +27,7 @@ static bool read_position(const struct chaos *chaos, const struct raft_view_node
                           enum chaos_measure measure, raft_index *position)
 {
     if (measure == CHAOS_BY_REPORT) {
-        struct raft_json *note =
-            raft_view_note(chaos->call->shm, RAFT_SHM_NOTE_PROGRESS, node->slot);
-        *position = (raft_index)raft_json_integer(note, "index", 0);
-        raft_json_free(&note);
+        *position = (raft_index)raft_note_progress_read(chaos->call->shm, node->slot);
         return true;
     }
 

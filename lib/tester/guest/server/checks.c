@@ -44,13 +44,9 @@ void raft_guest_report_finding(struct raft_guest_node *node,
     }
 
     raft_guest_note_rule(node, finding->rule);
-    guest->report.verdict = raft_json_object();
-    raft_json_add_string(guest->report.verdict, "rule", rule->rule);
-    raft_json_add_string(guest->report.verdict, "causes", causes);
-
-    struct raft_json *messages = raft_json_add_array(guest->report.verdict, "messages");
+    guest->report.verdict = raft_note_verdict_make(finding->text, rule->rule, causes);
     for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
-        raft_json_add_string(messages, NULL, finding->lines[i]);
+        raft_json_add_string(guest->report.verdict.messages, NULL, finding->lines[i]);
     }
 
     raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(rule->check), finding->text);

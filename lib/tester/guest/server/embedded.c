@@ -53,17 +53,16 @@ static void accuse_app(struct raft_guest_node *node, struct raft_span report, bo
         return;
     }
 
-    /* A second line would name a command for a running cluster. */
-    const char *causes = raft_live_app_causes(is_after_restore);
-    guest->report.verdict = raft_json_object();
-    raft_json_add_string(guest->report.verdict, "rule",
-                         "all nodes have the same state after the same commands");
-    raft_json_add_bytes(guest->report.verdict, "causes", causes, strcspn(causes, "\n"));
-    (void)raft_json_add_array(guest->report.verdict, "messages"); /* None is decoded. */
-
     char text[512];
     raft_text_format(text, sizeof text, "n%u reports: ", node->adapter.id);
     raft_text_escape(report, text + strlen(text), sizeof text - strlen(text));
+
+    /* A second line of causes would name a command for a running cluster. */
+    struct raft_note_verdict *verdict = &guest->report.verdict;
+    *verdict = raft_note_verdict_make(text, "all nodes have the same state after the same commands",
+                                      raft_live_app_causes(is_after_restore));
+    verdict->causes[strcspn(verdict->causes, "\n")] = '\0';
+
     raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(RAFT_LIVE_STATE_MACHINE), text);
 }
 

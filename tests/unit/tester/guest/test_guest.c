@@ -91,8 +91,7 @@ static void two_leaders_of_a_term_are_found_only_within_one_world(void **state)
     assert_true(raft_guest_report(guest)->has_leader && !raft_guest_is_silent(guest));
     assert_string_equal(play(ASK("n2")), "");
     expect_failure(ASK("n2") ASK("n1"), RAFT_GUEST_BROKEN, "n2 and n1 both lead term 1");
-    assert_int_equal(raft_json_count(raft_json_get(raft_guest_report(guest)->verdict, "messages")),
-                     2);
+    assert_int_equal(raft_json_count(raft_guest_report(guest)->verdict.messages), 2);
     assert_string_equal(play(ASK("n2") "wipe n3\n" ASK("n1")), "");
 }
 

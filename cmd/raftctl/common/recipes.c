@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/* Lists the installed recipes. */
+#include "common/recipes.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "common/node_program.h"
+#include "spec/paths.h"
+
+void recipes_list(const char *joint, char text[RECIPES_TEXT])
+{
+    char folder[PATH_MAX];
+    struct dirent **entries = NULL;
+    int count = find_installed(RECIPES_FOLDER, folder, sizeof folder)
+                    ? scandir(folder, &entries, NULL, alphasort)
+                    : -1;
+
+    text[0] = '\0';
+    for (int i = 0; i < count; i++) {
+        char *name = entries[i]->d_name;
+        char *suffix = strrchr(name, '.');
+        if (suffix != NULL && strcmp(suffix, ".yaml") == 0) {
+            *suffix = '\0';
+            if (raft_paths_is_name(name)) {
+                raft_text_join(text, RECIPES_TEXT, joint, "%s", name);
+            }
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The recipes of --like. Each is a file NAME.yaml in a folder that is installed with the programs.
+ */
+#ifndef RAFTCTL_RECIPES_H
+#define RAFTCTL_RECIPES_H
+
+#include <stddef.h>
+
+#define RECIPES_FOLDER "../share/raftctl/recipes" /* for find_installed() */
+
+enum { RECIPES_TEXT = 1024 };
+
+/* Writes their names in alphabetical order, with `joint` between them. "" = none is installed. */
+void recipes_list(const char *joint, char text[RECIPES_TEXT]);
+
+#endif
