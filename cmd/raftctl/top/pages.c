@@ -69,7 +69,7 @@ static void add_scenes(struct top_pen *pen)
         {"split vote", "Press f and K. Type :campaign followers; step --all"},
         {"", "Then press e."},
         {"stale candidate", "Select a follower. Press i, w, f, i and v. Type :step --all"},
-        {"", "Then press e."},
+        {"", "Then press e. With --paper, its log is the only reason."},
         {"two leaders", "Select the leader and press p. Wait for a new leader."},
         {"", "Press f and p. With --paper, just press i on the leader."},
         {"diverged log", "Select the leader. Press f, i, w and f, and watch the logs."},

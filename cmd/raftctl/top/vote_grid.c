@@ -49,11 +49,11 @@ static const struct {
     [BALLOT_DISK_FULL] = {TOP_RED, {"yes, but disk full", "disk full", "full", "full", "y"}},
     [BALLOT_NO] = {TOP_YELLOW, {"no", "no", "no", "no", "n"}},
     [BALLOT_VOTED] = {TOP_YELLOW, {"no: voted", "for", "for", "no", "n"}},
-    [BALLOT_LOG] = {TOP_YELLOW, {"no: newer log", "newer log", "no:log", "no", "n"}},
-    [BALLOT_TERM] = {TOP_YELLOW, {"no: newer term", "newer term", "no:term", "no", "n"}},
-    [BALLOT_HAS_LEADER] = {TOP_YELLOW, {"no: has leader", "has leader", "no:lead", "no", "n"}},
-    [BALLOT_IS_LEADER] = {TOP_YELLOW, {"no: is leader", "is leader", "no:lead", "no", "n"}},
-    [BALLOT_REPAIRING] = {TOP_YELLOW, {"no: repairing", "repairing", "no:disk", "no", "n"}},
+    [BALLOT_LOG] = {TOP_YELLOW, {"no: newer log", "no: log", "no:log", "no", "n"}},
+    [BALLOT_TERM] = {TOP_YELLOW, {"no: newer term", "no: term", "no:term", "no", "n"}},
+    [BALLOT_HAS_LEADER] = {TOP_YELLOW, {"no: has leader", "no: leader", "no:lead", "no", "n"}},
+    [BALLOT_IS_LEADER] = {TOP_YELLOW, {"no: is leader", "no: leads", "no:lead", "no", "n"}},
+    [BALLOT_REPAIRING] = {TOP_YELLOW, {"no: repairing", "no: repair", "no:disk", "no", "n"}},
 };
 
 struct vote_cell {

@@ -111,7 +111,7 @@ play_scenes() {
   screen_until "> $node +pre-vote"
   screen_until '--paper'
   expect_fixed_places
-  expect_votes "\\| $node .* newer log"
+  expect_votes "\\| $node .* no: (newer )?log"
 
   begin_scene leader
   press p pause

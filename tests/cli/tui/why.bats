@@ -82,7 +82,7 @@ END
   "$raftctl" campaign follower
   screen_until "refuses n[1-3].s pre-vote for term $((term + 1)): it "
   screen_keys e
-  screen_until '^. n[1-3] .* is leader '
+  screen_until '^. n[1-3] .* no: (is leader|leads) '
   screen_keys Escape
   screen_until 'Logs'
   [[ $("$raftctl" events | grep ' n1 ' | grep -m 1 -E 'stepped down|stopped campaigning') == *campaigning* ]]
