@@ -105,7 +105,9 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
     }
 
     raft_text_append(text, bytes, "and no leader is seen");
-    if (last != 0) {
+
+    /* A probe shows roles, and no appends. */
+    if (last != 0 && (sim->guest == NULL || !sim->guest->is_probed)) {
         raft_text_append(text, bytes, " (n%u last sent append_entries %.1f s ago)", last,
                          (double)(sim->now - raft_sim_process(sim, last)->appended) / 1e6);
     }

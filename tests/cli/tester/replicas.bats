@@ -55,6 +55,20 @@ play() {
   play 0 "$ROLES, applied: '\"leader\".*\"applied\": (\\d+)'" stuck
 }
 
+@test "sim: a node that has shut down its Raft is called neither a follower nor a leader" {
+  story 'verify' 'elect n1' 'heal' 'verify all' 'snapshot n2' 'run for 50ms' 'verify all'
+  play 12 "$ROLES, $STATE" fragile
+  assert_output --partial 'n2 does not catch up'
+  assert_output --partial 'has shut down its Raft'
+  refute_output --partial 'a follower does not apply'
+
+  story 'verify' 'elect n1' 'heal' 'verify all' 'snapshot n1' 'snapshot n2' 'run for 50ms' 'verify'
+  play 12 "$ROLES, $STATE" fragile
+  assert_output --partial 'and no leader is seen'
+  assert_output --partial 'has shut down its Raft'
+  refute_output --partial 'last sent append_entries'
+}
+
 @test "sim: digests reveal a snapshot that omits data" {
   story 'verify' 'elect n1' 'heal' 'ask n1 write key=2' 'verify all' 'snapshot n2' 'run for 50ms' 'restart n2' 'verify all'
   for rules in "$STATE" "$ROLES, $STATE"; do

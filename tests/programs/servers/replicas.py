@@ -8,6 +8,7 @@ A client sends one line to PORT. The flaws are:
     torn       every third status has the digest of an earlier state (a flaw of the probe only)
     gullible   a candidate counts refusals as votes
     hasty      a candidate that has applied the key "hurry" waits for no vote
+    fragile    a snapshot shuts down the node's Raft, but the node still answers its clients
     founder    the first node is the only voter, which is correct Raft
 """
 import hashlib
@@ -31,6 +32,16 @@ class Store(raft.Node):
         if os.path.exists("snapshot.json"):
             with open("snapshot.json") as file:
                 self.applied, self.values = json.load(file)
+
+    def receive(self, message):
+        if self.role != "unavailable":
+            super().receive(message)
+
+    def on_timer(self):
+        if self.role != "unavailable":
+            super().on_timer()
+        else:
+            self.deadline = time.monotonic() + 60
 
     def is_majority(self, count):
         is_hasty = FLAW == "hasty" and self.role == "candidate" and "hurry" in self.values
@@ -74,6 +85,8 @@ class Store(raft.Node):
                            "digest": digest[:12]})
 
     def snapshot(self):
+        if FLAW == "fragile":
+            self.role = "unavailable"
         with open("snapshot.new", "w") as file:
             json.dump([self.applied, {} if FLAW == "forgetful" else self.values], file)
         os.replace("snapshot.new", "snapshot.json")

@@ -151,6 +151,8 @@ raft_time raft_guest_steps_due(const struct raft_guest_node *node);
 void raft_guest_steps_run(struct raft_guest_node *node);
 void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line);
 void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_node_status *status);
+/* Returns whether the latest probe has shown a term, but none of the roles of Raft. */
+bool raft_guest_has_left_raft(const struct raft_guest_host *host);
 
 /* traffic.c and etcd.c each set the four functions for taps. */
 void raft_guest_traffic_tap(struct raft_carrier_host *host);

@@ -93,6 +93,11 @@ bool raft_guest_lags_in_applying(const struct raft_guest *guest, raft_id id)
         return false;
     }
 
+    /* A node that has shut down its Raft is no follower. */
+    if (raft_guest_has_left_raft(&guest->servers->hosts[id - 1])) {
+        return false;
+    }
+
     /* If the traffic shows that the node lacks entries, that is the cause. */
     raft_id leader = raft_sim_leader(guest->sim);
     if (leader == 0 || raft_guest_servers_stored(guest, leader, id) <

@@ -140,6 +140,11 @@ void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_no
     }
 }
 
+bool raft_guest_has_left_raft(const struct raft_guest_host *host)
+{
+    return (host->poller.told.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == RAFT_KNOWN_ROLE;
+}
+
 /* is_prompt: the probe has read the state at this very moment. */
 static void take_reading(struct raft_guest_node *node, bool is_prompt)
 {
@@ -258,7 +263,7 @@ void raft_guest_steps_run(struct raft_guest_node *node)
     }
 
     /* A story takes a leader's appends as the sign that it still leads. Probes see none. */
-    if (host->poller.told.core.role == RAFT_ROLE_LEADER) {
+    if (host->poller.told.core.role == RAFT_ROLE_LEADER && !raft_guest_has_left_raft(host)) {
         node->process->appended = node->guest->sim->now;
     }
 
