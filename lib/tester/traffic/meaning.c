@@ -175,8 +175,8 @@ static bool is_field_of_append(const struct raft_traffic_reading *reading,
 static const char senders[] =
     "leader leaderid leaderaddr* leadername leaderport leaderurl leaderip from fromid src "
     "srcid "
-    "source sourceid sender senderid node nodeid serverid addr address candidate candidateid "
-    "candidatename candidateaddr* candid";
+    "source sourceid sender senderid senderaddr* node nodeid serverid addr address candidate "
+    "candidateid candidatename candidateaddr* candid";
 static const char others[] = "to toid dst dstid dest destid destination target targetid "
                              "receiver receiverid followerid peerid msgid messageid *requestid "
                              "reqid rpcid seq timestamp *transfer*";

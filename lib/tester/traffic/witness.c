@@ -64,6 +64,7 @@ struct raft_traffic_witness {
     bool has_unknown_voters;
     bool has_led;       /* in this process */
     raft_term led;      /* the newest such term */
+    raft_term doubted;  /* the newest term of an ignored append that was reported */
     raft_term highest;  /* in any message so far, except pre-votes */
     uint64_t sampled;   /* hash of the origin of the last append whose marks were compared */
     raft_time share_at; /* when a commit index may be shared again */
@@ -565,6 +566,46 @@ static void claim_term(struct raft_traffic_witness *witness)
     }
 }
 
+/* The state ignores a vague append of a node that has not campaigned, because a follower may send
+ * one. If it has all other fields of a leader's append, only a name may be unknown, and the node
+ * may be a second leader. */
+static void doubt_ignored_append(struct raft_traffic_witness *witness, raft_time now)
+{
+    const struct raft_traffic_message *message = witness->message;
+    const struct raft_message *meaning = &message->meaning;
+    uint32_t fields = BIT(PREV_LOG_INDEX) | BIT(ENTRIES) | BIT(LEADER_COMMIT);
+    bool has_result = witness->reading->layout->places[RAFT_PROGRAM_SUCCESS] >= 0;
+    if (!message->is_vague || has_result || (message->missing & fields) != BIT(PREV_LOG_INDEX)) {
+        return;
+    }
+
+    /* An append of a term that the node has led is merely late. */
+    if (meaning->term <= witness->doubted ||
+        raft_traffic_find_claim(witness->record, meaning->term) != NULL) {
+        return;
+    }
+
+    /* A follower may forward entries to its leader. */
+    struct raft_node_status status = {0};
+    raft_traffic_status(witness->options.state, now, &status);
+    if (status.core.leader == meaning->to) {
+        return;
+    }
+
+    struct raft_traffic_finding finding = {
+        .rule = RULE(ONE_LEADER),
+        .term = meaning->term,
+        .lines = {quote(witness)},
+        .doubt = "no previous index is recognized in that message, so a follower may send it; if "
+                 "it has one, add --fields prev_log_index=NAME"};
+    raft_text_format(finding.text, sizeof finding.text,
+                     "n%u seems to send an append in term %llu without having won it",
+                     meaning->from, (ull)meaning->term);
+
+    witness->doubted = meaning->term;
+    report(witness, &finding);
+}
+
 /* Whether the append that is sent commits an entry which the node has written in this term. */
 static bool commits_own_entry(const struct raft_traffic_witness *witness)
 {
@@ -722,6 +763,8 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
     } else if (type == RAFT_MESSAGE_APPEND) {
         note_received_entries(witness);
         note_commit(witness, false, now);
+    } else if (type == 0 && is_sent) {
+        doubt_ignored_append(witness, now);
     }
 
     note_term(witness);

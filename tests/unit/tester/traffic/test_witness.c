@@ -236,6 +236,27 @@ static void a_leader_lacks_its_votes(void **state)
     CHECK(rows);
 }
 
+static void an_append_without_a_known_previous_index_is_doubted(void **state)
+{
+#define ODD(term, more) " {'type':'append_entries','term':" #term ",'seen':0,'entries':[1]," \
+    "'leader_commit':0" more "};"
+#define LEADS "1>2" ASK(5, 0, "") "2>1" VOTE(5, true) "1>2" ODD(5, "") "2>1" ACK(5, true)
+    static const struct row rows[] = {
+        {LEADS, ""},
+        {LEADS "2>3" ODD(5, ""), "doubt: n2 seems to send an append in term 5"},
+        /* A follower forwards entries, echoes them, or sends a bare heartbeat. */
+        {LEADS "2>1" ODD(5, ""), ""},
+        {LEADS "2>3" ODD(5, ",'success':true"), ""},
+        {LEADS "2>3 {'type':'heartbeat','term':5};", ""},
+        /* The append of a former leader has waited in a buffer. */
+        {LEADS "1>2" ASK(6, 0, "") "1>3" ODD(5, ""), ""},
+        /* The address of the sender names no group. */
+        {"1>2" ASK(5, 0, "") "2>1" VOTE(5, true) "1>2" LOG(5, 0, 0, "", 0, ",'sender_address':'a'")
+         "3>2" LOG(5, 0, 0, "", 0, ",'sender_address':'c'"), "n1 and n3 both lead term 5"}};
+    (void)state;
+    CHECK(rows);
+}
+
 static void a_leader_lacks_committed_entries(void **state)
 {
 #define COMMITS WINS(1, 2, 5, 0) "1>2" LOG(5, 4, 5, "", 4, "") "2>1" ACK(5, true)
@@ -294,6 +315,7 @@ int main(void)
         cmocka_unit_test(a_term_goes_back),
         cmocka_unit_test(a_node_votes_twice),
         cmocka_unit_test(a_leader_lacks_its_votes),
+        cmocka_unit_test(an_append_without_a_known_previous_index_is_doubted),
         cmocka_unit_test(a_leader_lacks_committed_entries),
         cmocka_unit_test(a_former_leader_accepts_what_does_not_fit),
     };
