@@ -19,6 +19,9 @@
 
 enum { FIRST_ID = 65 }; /* as in Go's own streams */
 
+/* The kinds of the types that implement gob.GobEncoder and encoding.BinaryMarshaler. */
+enum { OWN_GOB = RAFT_GOB_MAP + 1, OWN_BINARY };
+
 struct gob_encoder {
     struct raft_buffer *stream;
     struct gob_definition {
@@ -105,14 +108,17 @@ static void add_definition(struct raft_buffer *stream, int64_t id,
                            const struct gob_definition *type)
 {
     static const char *const names[] = {
-        [RAFT_GOB_SLICE] = "list", [RAFT_GOB_STRUCT] = "object", [RAFT_GOB_MAP] = "map"};
+        [RAFT_GOB_SLICE] = "list", [RAFT_GOB_STRUCT] = "object", [RAFT_GOB_MAP] = "map",
+        [OWN_GOB] = "gob", [OWN_BINARY] = "binary"};
     struct raft_buffer message = {0};
 
     add_int(&message, -id);
     add_uint(&message, type->kind);
     add_uint(&message, 1);
     add_named(&message, names[type->kind], id); /* Go shows the name in its errors. */
-    raft_buffer_add(&message, type->parts.data, type->parts.bytes);
+    if (type->parts.bytes > 0) {
+        raft_buffer_add(&message, type->parts.data, type->parts.bytes);
+    }
     add_uint(&message, 0);
     add_uint(&message, 0);
 
@@ -126,7 +132,7 @@ static int64_t find_type(struct gob_encoder *encoder, uint64_t kind, struct raft
     for (uint32_t i = 0; i < encoder->count; i++) {
         const struct gob_definition *type = &encoder->types[i];
         if (type->kind == kind && type->parts.bytes == parts.bytes &&
-            memcmp(type->parts.data, parts.data, parts.bytes) == 0) {
+            (parts.bytes == 0 || memcmp(type->parts.data, parts.data, parts.bytes) == 0)) {
             free(parts.data);
             return FIRST_ID + i;
         }
@@ -167,15 +173,20 @@ static int64_t put_float(struct gob_encoder *encoder, struct raft_buffer *out,
 }
 
 /* A string can hold the numbers above INT64_MAX, which the JSON parser refuses. */
-static int64_t put_uint(struct gob_encoder *encoder, struct raft_buffer *out,
-                        const struct raft_json *value)
+static bool read_uint(const struct raft_json *value, uint64_t *number)
 {
     const char *string = raft_json_as_string(value);
     char *digits = string != NULL ? raft_strdup(string) : raft_json_text(value);
-    uint64_t number = 0;
-    bool is_valid = raft_text_number(digits, &number);
+    bool is_valid = raft_text_number(digits, number);
     free(digits);
-    if (!is_valid) {
+    return is_valid;
+}
+
+static int64_t put_uint(struct gob_encoder *encoder, struct raft_buffer *out,
+                        const struct raft_json *value)
+{
+    uint64_t number = 0;
+    if (!read_uint(value, &number)) {
         return refuse(encoder, "uint requires an integer from 0 to 2^64 - 1");
     }
 
@@ -224,6 +235,68 @@ static int64_t put_literal(struct raft_buffer *out, const struct raft_json *valu
 
     free(text);
     return is_bool ? RAFT_GOB_BOOL : RAFT_GOB_INT;
+}
+
+/* -- types that encode themselves -------------------------------------------------------------- */
+
+static int64_t put_own(struct gob_encoder *encoder, struct raft_buffer *out,
+                       const struct raft_json *value, uint64_t kind)
+{
+    const struct raft_json *base64 = raft_json_get(value, "base64");
+    if (raft_json_as_string(value) != NULL) {
+        add_string(out, raft_json_as_string(value));
+    } else if (base64 == NULL || raft_json_key(value, 1) != NULL) {
+        return refuse(encoder, "binary and gob require a string, or {\"base64\": \"...\"}");
+    } else if (put_base64(encoder, out, base64) == 0) {
+        return 0;
+    }
+
+    return find_type(encoder, kind, (struct raft_buffer){0});
+}
+
+static int64_t put_binary(struct gob_encoder *encoder, struct raft_buffer *out,
+                          const struct raft_json *value)
+{
+    return put_own(encoder, out, value, OWN_BINARY);
+}
+
+static int64_t put_gob(struct gob_encoder *encoder, struct raft_buffer *out,
+                       const struct raft_json *value)
+{
+    return put_own(encoder, out, value, OWN_GOB);
+}
+
+/* Writes 00000000-0000-4000-8000-000000000000 plus a number: a valid UUID of version 4. */
+static int64_t put_uuid(struct gob_encoder *encoder, struct raft_buffer *out,
+                        const struct raft_json *value)
+{
+    uint64_t number = 0;
+    if (!read_uint(value, &number) || number >> 62 != 0) {
+        return refuse(encoder, "uuid requires an integer from 0 to 2^62 - 1, such as "
+                               "{request_number}");
+    }
+
+    uint8_t bytes[16] = {[6] = 0x40};
+    (void)raft_bytes_put(bytes + 8, number | UINT64_C(1) << 63, 8);
+    add_bytes(out, bytes, sizeof bytes);
+    return find_type(encoder, OWN_BINARY, (struct raft_buffer){0});
+}
+
+/* time.Time encodes the version 1, the seconds since the year 1, the nanoseconds, and the offset of
+ * its zone in minutes, or -1 for UTC. */
+static int64_t put_time(struct gob_encoder *encoder, struct raft_buffer *out,
+                        const struct raft_json *value)
+{
+    const uint64_t seconds_before_1970 = UINT64_C(62135596800);
+    uint64_t seconds = 0;
+    if (!read_uint(value, &seconds) || seconds > INT64_MAX - seconds_before_1970) {
+        return refuse(encoder, "time requires the seconds since 1970, as an integer");
+    }
+
+    uint8_t bytes[15] = {1, [13] = 0xff, 0xff};
+    (void)raft_bytes_put(bytes + 1, seconds + seconds_before_1970, 8);
+    add_bytes(out, bytes, sizeof bytes);
+    return find_type(encoder, OWN_GOB, (struct raft_buffer){0});
 }
 
 /* -- containers -------------------------------------------------------------------------------- */
@@ -339,7 +412,8 @@ static bool put_field(struct gob_encoder *encoder, struct raft_buffer *out,
     /* Go would silently ignore such a field. A letter outside ASCII may be a capital. */
     if (!isupper((unsigned char)name[0]) && (unsigned char)name[0] < 0x80) {
         return refuse(encoder, "expected the capitalized name of a Go field, or one of the type "
-                               "marks uint, float, bytes, base64, map and interface") != 0;
+                               "marks uint, float, bytes, base64, map, interface, uuid, time, "
+"binary and gob") != 0;
     }
 
     add_uint(out, 1);
@@ -388,7 +462,7 @@ static int64_t put_object(struct gob_encoder *encoder, struct raft_buffer *out,
                  {"float", put_float},
                  {"bytes", put_bytes},
                  {"base64", put_base64},
-                 {"map", put_map}};
+                 {"map", put_map}, {"uuid", put_uuid}, {"time", put_time}, {"binary", put_binary}, {"gob", put_gob}};
 
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         const struct raft_json *value = raft_json_get(object, marks[i].name);

@@ -9,6 +9,7 @@
  *
  *     {"uint": 7}          {"bytes": "text"}        {"map": {"a": 1}}
  *     {"float": 7}         {"base64": "AAE="}       {"interface": VALUE, "type": "main.Op"}
+ *     {"uuid": 7}          {"time": 7}              {"binary": BYTES}   {"gob": BYTES}
  *
  * The decoder writes bytes, and types that encode themselves, in base64. It writes a string where
  * JSON readers have no number: for integers above INT64_MAX, "NaN", "Infinity" and "-Infinity". A

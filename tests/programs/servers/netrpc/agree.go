@@ -14,12 +14,15 @@ import (
 	"fmt"
 	"log"
 	"math"
+	"math/big"
 	"math/rand"
+	"net/url"
 	"os"
 	"os/exec"
 	"reflect"
 	"strconv"
 	"strings"
+	"time"
 )
 
 type object = map[string]any
@@ -236,6 +239,39 @@ func checkEncoder(convert func(string) string) {
 	}
 }
 
+// uuid decodes itself as the types of the common UUID packages do.
+type uuid [16]byte
+
+func (u *uuid) UnmarshalBinary(data []byte) error {
+	if len(data) != len(u) {
+		return fmt.Errorf("a UUID of %d bytes", len(data))
+	}
+	copy(u[:], data)
+	return nil
+}
+
+func checkOwnEncodings(convert func(string) string) {
+	answer := convert(`encode {"Ids": [{"uuid": 1}, {"uuid": "4660"}], "At": {"time": 1700000000},` +
+		`"Link": {"binary": "a://b/c"}, "Big": {"gob": {"base64": "AgEA"}}, "Last": 7}`)
+	stream, err := base64.StdEncoding.DecodeString(answer)
+	check(err)
+
+	var got struct {
+		Ids  []uuid
+		At   time.Time
+		Link *url.URL
+		Big  *big.Int
+		Last int
+	}
+	check(gob.NewDecoder(bytes.NewReader(stream)).Decode(&got))
+
+	text := fmt.Sprintf("%x %v %v %v %v", got.Ids, got.At, got.Link, got.Big, got.Last)
+	if text != "[00000000000040008000000000000001 00000000000040008000000000001234] "+
+		"2023-11-14 22:13:20 +0000 UTC a://b/c 256 7" {
+		log.Fatal("types that encode themselves were decoded as ", text)
+	}
+}
+
 func checkDecoder(convert func(string) string) {
 	value := drawValue(drawType(3, true), 2, true)
 	var stream bytes.Buffer
@@ -279,6 +315,7 @@ func main() {
 		return strings.TrimSuffix(answer, "\n")
 	}
 
+	checkOwnEncodings(convert)
 	for i := 0; i < count; i++ {
 		checkEncoder(convert)
 		checkDecoder(convert)
