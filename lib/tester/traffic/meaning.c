@@ -259,7 +259,14 @@ void raft_traffic_quote(const struct raft_traffic_reading *reading,
     const struct raft_program_keys *keys = &reading->keys;
     const char *path = reading->value->path;
     const char *comma = "";
-    raft_text_format(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s{", path, path[0] != 0 ? " " : "");
+
+    /* The path of an HTTP response is its status after a slash (http1.h). */
+    if (reading->value->part == RAFT_TRAFFIC_RETURN &&
+        raft_program_matches("/[1-5][0-9][0-9]", path)) {
+        raft_text_format(text, RAFT_TRAFFIC_TEXT_BYTES, "HTTP %s {", path + 1);
+    } else {
+        raft_text_format(text, RAFT_TRAFFIC_TEXT_BYTES, "%s%s{", path, path[0] != 0 ? " " : "");
+    }
 
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
         const struct raft_json *json = raft_json_get(key->object, key->name);

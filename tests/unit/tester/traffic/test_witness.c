@@ -309,6 +309,23 @@ static void a_former_leader_accepts_what_does_not_fit(void **state)
 }
 /* clang-format on */
 
+static void an_http_response_is_quoted_with_its_status(void **state)
+{
+    static const struct raft_program_names names;
+    static struct raft_traffic_layouts layouts;
+    struct raft_traffic_value value = {
+        .part = RAFT_TRAFFIC_RETURN, .path = "/200", .body = raft_json_object()};
+    struct raft_traffic_reading reading;
+    char text[RAFT_TRAFFIC_TEXT_BYTES];
+    (void)state;
+
+    raft_json_add_count(value.body, "term", 1);
+    raft_traffic_list_keys(&reading, &value, &names, &layouts);
+    raft_traffic_quote(&reading, text);
+    assert_string_equal(text, "HTTP 200 {term: 1}");
+    raft_json_free(&value.body);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -318,6 +335,7 @@ int main(void)
         cmocka_unit_test(an_append_without_a_known_previous_index_is_doubted),
         cmocka_unit_test(a_leader_lacks_committed_entries),
         cmocka_unit_test(a_former_leader_accepts_what_does_not_fit),
+        cmocka_unit_test(an_http_response_is_quoted_with_its_status),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
