@@ -107,9 +107,11 @@ static void add_named(struct raft_buffer *out, const char *name, int64_t id)
 static void add_definition(struct raft_buffer *stream, int64_t id,
                            const struct gob_definition *type)
 {
-    static const char *const names[] = {
-        [RAFT_GOB_SLICE] = "list", [RAFT_GOB_STRUCT] = "object", [RAFT_GOB_MAP] = "map",
-        [OWN_GOB] = "gob", [OWN_BINARY] = "binary"};
+    static const char *const names[] = {[RAFT_GOB_SLICE] = "list",
+                                        [RAFT_GOB_STRUCT] = "object",
+                                        [RAFT_GOB_MAP] = "map",
+                                        [OWN_GOB] = "gob",
+                                        [OWN_BINARY] = "binary"};
     struct raft_buffer message = {0};
 
     add_int(&message, -id);
@@ -413,7 +415,7 @@ static bool put_field(struct gob_encoder *encoder, struct raft_buffer *out,
     if (!isupper((unsigned char)name[0]) && (unsigned char)name[0] < 0x80) {
         return refuse(encoder, "expected the capitalized name of a Go field, or one of the type "
                                "marks uint, float, bytes, base64, map, interface, uuid, time, "
-"binary and gob") != 0;
+                               "binary and gob") != 0;
     }
 
     add_uint(out, 1);
@@ -458,11 +460,9 @@ static int64_t put_object(struct gob_encoder *encoder, struct raft_buffer *out,
     static const struct {
         const char *name;
         int64_t (*put)(struct gob_encoder *, struct raft_buffer *, const struct raft_json *);
-    } marks[] = {{"uint", put_uint},
-                 {"float", put_float},
-                 {"bytes", put_bytes},
-                 {"base64", put_base64},
-                 {"map", put_map}, {"uuid", put_uuid}, {"time", put_time}, {"binary", put_binary}, {"gob", put_gob}};
+    } marks[] = {{"uint", put_uint},     {"float", put_float},   {"bytes", put_bytes},
+                 {"base64", put_base64}, {"map", put_map},       {"uuid", put_uuid},
+                 {"time", put_time},     {"binary", put_binary}, {"gob", put_gob}};
 
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         const struct raft_json *value = raft_json_get(object, marks[i].name);
