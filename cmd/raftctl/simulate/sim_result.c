@@ -13,6 +13,7 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
+#include "spec/recipe.h"
 
 enum { ERROR_LINES = 30 };
 
@@ -45,6 +46,15 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     const char *fields = options_text(&search->call->options, "fields", NULL);
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
+
+    const char *word = search->spec == NULL ? raft_recipe_find_node_word(search->words) : NULL;
+    if (word != NULL) {
+        (void)fprintf(stderr,
+                      "  hint: {%s} was not replaced, because the command is treated as a stdio "
+                      "node. For a socket server, use {port}, or add --each '{host}:{port}' (see "
+                      "raftctl help servers)\n",
+                      word);
+    }
 
     /* Its nodes would compete for the same ports in real time too. */
     if (search->lacks_placeholders) {

@@ -52,6 +52,26 @@ search() {
   assert_equal "$count" 11
 }
 
+@test "sim: a placeholder in the command of a stdio node gets a hint" {
+  run -1 raftctl sim --seeds 1..1 -- /bin/sh -c 'exit 3' {index}
+  assert_output --partial '{index} was not replaced'
+}
+
+@test "sim: nodes with ports of their own are pointed to files and nodes" {
+  search 0 --each '127.0.0.1:{port}'
+  grep -q '^#   files: ' my-recipe.yaml
+  grep -q '^#   nodes: ' my-recipe.yaml
+
+  cat > fixed.yaml << 'END'
+run: /usr/bin/python3 my.py 127.0.0.1:500{id} {peers}
+each: '127.0.0.1:500{id}'
+put: {http: 'PUT {port}/{key}', body: '{value}', ok: '200'}
+get: {http: 'GET {port}/{key}', value: '(.*)', missing: '404'}
+END
+  run raftctl sim --nodes 3 --seeds 1..1 --for 600 -f fixed.yaml
+  assert_output --regexp 'connection was refused.* files:.* nodes:'
+}
+
 @test "sim: a server whose leader was not seen gets the outline of a probe" {
   cat > my.py << 'END'
 import socket, sys

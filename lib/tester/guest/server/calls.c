@@ -336,6 +336,21 @@ static struct raft_guest_call *find_call(const struct raft_guest_host *host,
     return call;
 }
 
+/* Nodes that find each other on other ports than the assigned ones have their addresses from
+ * elsewhere. That explains a refusal, unless a call has ever been accepted. */
+static const char *explain_refusal(const struct raft_guest *guest)
+{
+    const struct raft_guest_servers *servers = guest->servers;
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && !servers->has_accepted; i++) {
+        const struct raft_traffic_record *record = &servers->hosts[i].record;
+        if (record->claims_count > 0 && record->claims[0].has_free_port) {
+            return "the connection was refused, and the nodes use ports of their own; generate "
+                   "their address file with files:, or list their ports in nodes:";
+        }
+    }
+    return "the connection was refused";
+}
+
 void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame *frame,
                            struct raft_span data)
 {
@@ -355,6 +370,7 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
 
     if (frame->kind == RAFT_FRAME_ACCEPT) {
         call->is_accepted = true;
+        node->guest->servers->has_accepted = true;
     } else if (frame->kind == RAFT_FRAME_DATA && raft_probe_rpc_is_open(&call->request.rpc)) {
         take_rpc_data(call, data);
     } else if (frame->kind == RAFT_FRAME_DATA) {
@@ -363,7 +379,7 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
         close_and_finish(call, is_whole_at_end(call) ? NULL : "the server closed the connection");
     } else if (frame->kind == RAFT_FRAME_RESET) {
         finish(call,
-               call->is_accepted ? "the server reset the connection" : "the connection was refused",
+               call->is_accepted ? "the server reset the connection" : explain_refusal(node->guest),
                call->is_accepted);
     }
 }

@@ -93,6 +93,7 @@ struct raft_guest_servers {
     uint64_t count; /* gives ids to calls, datagrams and etcd's messages */
     bool has_claim; /* a leader was seen with its term */
     bool is_set_up;
+    bool has_accepted;  /* the connection of a step */
     bool has_messages;  /* of Raft were decoded from the traffic */
     bool needs_applied; /* the probes for RAFT_GUEST_FOR_CATCH_UP run */
     struct raft_probe_state states[RAFT_GUEST_STATES]; /* the first of each applied index */
