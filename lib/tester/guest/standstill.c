@@ -23,6 +23,7 @@ enum standstill_kind {
     STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
     STANDSTILL_HANG,      /* a node has fallen silent */
     STANDSTILL_BLOCKED,   /* the same for a socket server */
+    STANDSTILL_HALF_MADE, /* a restarted socket server has sent nothing in any of its lives */
     STANDSTILL_NO_LEADER,
     STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
     STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
@@ -65,6 +66,10 @@ static const char *const causes[STANDSTILL_KINDS] = {
         "blocks when the peer stops reading\n"
         "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
         "a connection that has ended is not opened again",
+    [STANDSTILL_HALF_MADE] =
+        "a crash has interrupted the node's first start, and it takes the files of that start for "
+        "a finished bootstrap, so it knows no members\n"
+        "after a restart, the node waits without a time limit for a peer, a lock or a file",
     [STANDSTILL_NO_LEADER] =
         "the election timeout is not randomised again, or a refused vote request resets it\n"
         "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "
@@ -188,6 +193,17 @@ static bool has_node_without_role(const struct raft_guest *guest)
     return false;
 }
 
+static enum standstill_kind explain_silence(const struct raft_guest_node *node)
+{
+    if (node->guest->server == NULL) {
+        return STANDSTILL_HANG;
+    }
+
+    bool is_half_made =
+        node->process->lives > 1 && !node->adapter.has_sent && raft_guest_has_file(node->guest);
+    return is_half_made ? STANDSTILL_HALF_MADE : STANDSTILL_BLOCKED;
+}
+
 /* For a leader that has a majority, but does not answer. */
 static enum standstill_kind explain_unanswered(const struct raft_guest *guest)
 {
@@ -217,8 +233,8 @@ static struct standstill diagnose(const struct raft_guest *guest)
     /* A node that hangs can also be why there is no leader, or why it stays behind. */
     raft_id silent = find_silent(guest);
     if (silent != 0) {
-        return (struct standstill){
-            .kind = guest->server != NULL ? STANDSTILL_BLOCKED : STANDSTILL_HANG, .stuck = silent};
+        return (struct standstill){.kind = explain_silence(&guest->list[silent - 1]),
+                                   .stuck = silent};
     }
 
     raft_id leader = raft_sim_leader(guest->sim);
@@ -317,7 +333,8 @@ void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
     uint32_t stacks = raft_guest_read_stacks(&guest->list[standstill.stuck - 1]);
 
     /* If its only thread still sends, it does not hang. */
-    bool is_silent = standstill.kind == STANDSTILL_HANG || standstill.kind == STANDSTILL_BLOCKED;
+    bool is_silent = standstill.kind == STANDSTILL_HANG || standstill.kind == STANDSTILL_BLOCKED ||
+                     standstill.kind == STANDSTILL_HALF_MADE;
     if (stacks == 1 && !is_silent) {
         guest->report.stacks[0] = '\0';
     }

@@ -69,6 +69,18 @@ play() {
   refute_output --partial 'last sent append_entries'
 }
 
+@test "sim: an interrupted bootstrap is a cause only for a node that has never sent a message" {
+  story 'restart all --before sync' 'run for 100ms' 'verify'
+  play 12 "$ROLES" halfmade
+  assert_output --partial "a crash has interrupted the node's first start"
+
+  story 'verify all' 'restart all' 'verify all' 'snapshot n1' 'snapshot n2' 'snapshot n3' 'run for 50ms' 'verify'
+  play 0 "$ROLES" halfmade
+  play 12 "$STATE" fragile
+  assert_output --partial 'a deadlock'
+  refute_output --partial 'first start'
+}
+
 @test "sim: digests reveal a snapshot that omits data" {
   story 'verify' 'elect n1' 'heal' 'ask n1 write key=2' 'verify all' 'snapshot n2' 'run for 50ms' 'restart n2' 'verify all'
   for rules in "$STATE" "$ROLES, $STATE"; do

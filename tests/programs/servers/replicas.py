@@ -9,6 +9,7 @@ A client sends one line to PORT. The flaws are:
     gullible   a candidate counts refusals as votes
     hasty      a candidate that has applied the key "hurry" waits for no vote
     fragile    a snapshot shuts down the node's Raft, but the node still answers its clients
+    halfmade   a node whose first start was interrupted never campaigns
     founder    the first node is the only voter, which is correct Raft
 """
 import hashlib
@@ -27,6 +28,7 @@ FLAW = sys.argv[4] if len(sys.argv) > 4 else ""
 class Store(raft.Node):
     def __init__(self, udp, peers):
         self.has_restarted = os.path.exists("state.json")
+        self.is_member = FLAW != "halfmade" or bootstrap()
         super().__init__(udp, peers)
         self.applied, self.values, self.clients, self.statuses = 0, {}, {}, 0
         if os.path.exists("snapshot.json"):
@@ -38,7 +40,7 @@ class Store(raft.Node):
             super().receive(message)
 
     def on_timer(self):
-        if self.role != "unavailable":
+        if self.role != "unavailable" and self.is_member:
             super().on_timer()
         else:
             self.deadline = time.monotonic() + 60
@@ -106,6 +108,16 @@ class Store(raft.Node):
             self.clients[len(self.log), self.term] = client
             self.log.append({"term": self.term, **dict(zip(("key", "value"), words))})
             self.save()
+
+
+def bootstrap():
+    """Writes two files, but takes the first as the sign of both. Returns whether the second exists."""
+    if not os.path.exists("term"):
+        for name in ("term", "members"):
+            with open(name, "wb", buffering=0) as file:
+                file.write(b"1")
+                os.fsync(file.fileno())
+    return os.path.exists("members")
 
 
 def respond(client, text):
