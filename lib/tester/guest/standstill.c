@@ -119,6 +119,27 @@ static raft_id find_silent(const struct raft_guest *guest)
     return found;
 }
 
+/* Returns the silent node that was last seen to lead the highest term; 0 = there is none. */
+static raft_id find_silent_leader(const struct raft_guest *guest)
+{
+    raft_id found = 0;
+    raft_term highest = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        const struct raft_guest_node *node = &guest->list[id - 1];
+        if (measure_silence(node) == 0) {
+            continue;
+        }
+
+        struct raft_node_status status;
+        raft_node_status(&node->adapter.base, &status);
+        if (status.core.role == RAFT_ROLE_LEADER && status.core.term > highest) {
+            highest = status.core.term;
+            found = id;
+        }
+    }
+    return found;
+}
+
 /* Was its newest reply to an append a refusal? Without any acceptance, replies may be misread. */
 static bool is_refusing(const struct raft_guest *guest, raft_id id)
 {
@@ -326,6 +347,13 @@ void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
 
     if (standstill.stuck == 0) {
         return;
+    }
+
+    /* The first node to fall silent may only be waiting for a leader that hangs. */
+    raft_id leader = find_silent_leader(guest);
+    if (leader != 0 && leader != standstill.stuck) {
+        raft_virtual_quit(guest->cluster, leader - 1);
+        (void)raft_guest_read_stacks(&guest->list[leader - 1]); /* Any number of them helps. */
     }
 
     /* The runtime prints the stacks of its threads when it is told to quit. */

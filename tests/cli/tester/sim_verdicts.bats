@@ -116,6 +116,16 @@ play() {
   assert_line --regexp '^  stack:   n. become_candidate my.py:[0-9]+ < on_timer '
 }
 
+@test "sim: a leader that hangs shows its stacks, although a follower fell silent first" {
+  sed -e 's/^    def on_append_entries(.*/&\n        __import__("threading").Event().wait()/' \
+    -e 's/^    def replicate(.*/&\n        self.beats = getattr(self, "beats", 0) + 1\n        __import__("threading").Event().wait(None if self.beats > 5 else 0)/' \
+    "$root/clusters/own/socket_raft.py" > my.py
+  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  play 12 3 'elect n1' 'run for 10s' verify
+  assert_line --regexp '^  stack:   n1 replicate my.py'
+  assert_line --regexp '^  stack:   n[23] on_append_entries my.py'
+}
+
 @test "sim: the proof has the snapshot that has cut a log" {
   plant snapshot_drops_suffix
   play 10 3 'elect n1' 'cut n3>n1' 'ask n1 write count=14' 'run for 250ms' 'elect n3'
