@@ -90,6 +90,7 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
+    crashes->has_cut_first_start |= !node->adapter.has_sent;
 
     node->process->killed = true;
     raft_sim_process_die(node->process);

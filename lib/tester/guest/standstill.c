@@ -25,6 +25,7 @@ enum standstill_kind {
     STANDSTILL_BLOCKED,   /* the same for a socket server */
     STANDSTILL_HALF_MADE, /* a restarted socket server has sent nothing in any of its lives */
     STANDSTILL_NO_LEADER,
+    STANDSTILL_NO_VOTERS,      /* the same, after a crash in the first start of a socket server */
     STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
     STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
     STANDSTILL_NOT_REPAIRED,   /* the same, after a change of the leader */
@@ -35,6 +36,14 @@ enum standstill_kind {
     "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
     "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "      \
     "retry after a message is lost"
+#define NO_LEADER                                                                                  \
+    "the election timeout is not randomised again, or a refused vote request resets it\n"          \
+    "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "      \
+    "term is wrong\n"                                                                              \
+    "a deposed leader does not restart its election timer, so it never campaigns"
+#define UNFINISHED_BOOTSTRAP                                                                       \
+    "a crash has interrupted a node's first start, and it takes the files of that start for a "    \
+    "finished bootstrap, so it knows no members"
 #define NO_OWN_ENTRY                                                                               \
     "a new leader commits no entry of its own term, so a read that waits for its commit index is " \
     "never answered"
@@ -66,15 +75,10 @@ static const char *const causes[STANDSTILL_KINDS] = {
         "blocks when the peer stops reading\n"
         "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
         "a connection that has ended is not opened again",
-    [STANDSTILL_HALF_MADE] =
-        "a crash has interrupted the node's first start, and it takes the files of that start for "
-        "a finished bootstrap, so it knows no members\n"
-        "after a restart, the node waits without a time limit for a peer, a lock or a file",
-    [STANDSTILL_NO_LEADER] =
-        "the election timeout is not randomised again, or a refused vote request resets it\n"
-        "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "
-        "term is wrong\n"
-        "a deposed leader does not restart its election timer, so it never campaigns",
+    [STANDSTILL_HALF_MADE] = UNFINISHED_BOOTSTRAP
+    "\nafter a restart, the node waits without a time limit for a peer, a lock or a file",
+    [STANDSTILL_NO_LEADER] = NO_LEADER,
+    [STANDSTILL_NO_VOTERS] = UNFINISHED_BOOTSTRAP "\n" NO_LEADER,
     [STANDSTILL_NOT_APPLIED] =
         "a follower does not take its commit index from leaderCommit\na follower does not apply or "
         "report committed entries, or the thread that applies them is never woken",
@@ -225,6 +229,16 @@ static enum standstill_kind explain_silence(const struct raft_guest_node *node)
     return is_half_made ? STANDSTILL_HALF_MADE : STANDSTILL_BLOCKED;
 }
 
+static enum standstill_kind explain_missing_leader(const struct raft_guest *guest)
+{
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && guest->server != NULL; i++) {
+        if (guest->list[i].crashes.has_cut_first_start) {
+            return STANDSTILL_NO_VOTERS;
+        }
+    }
+    return STANDSTILL_NO_LEADER;
+}
+
 /* For a leader that has a majority, but does not answer. */
 static enum standstill_kind explain_unanswered(const struct raft_guest *guest)
 {
@@ -260,7 +274,7 @@ static struct standstill diagnose(const struct raft_guest *guest)
 
     raft_id leader = raft_sim_leader(guest->sim);
     if (leader == 0) {
-        return (struct standstill){.kind = STANDSTILL_NO_LEADER};
+        return (struct standstill){.kind = explain_missing_leader(guest)};
     }
 
     /* The leader has not answered. One of its threads may hang while another one still sends. */

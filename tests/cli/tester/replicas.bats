@@ -69,10 +69,12 @@ play() {
   refute_output --partial 'last sent append_entries'
 }
 
-@test "sim: an interrupted bootstrap is a cause only for a node that has never sent a message" {
-  story 'restart all --before sync' 'run for 100ms' 'verify'
-  play 12 "$ROLES" halfmade
-  assert_output --partial "a crash has interrupted the node's first start"
+@test "sim: an interrupted bootstrap is a cause only after a crash before the first message" {
+  for nodes in all n1,n2; do
+    story "restart $nodes --before sync" 'run for 100ms' 'verify'
+    play 12 "$ROLES" halfmade
+    assert_output --partial "a crash has interrupted a node's first start"
+  done
 
   story 'verify all' 'restart all' 'verify all' 'snapshot n1' 'snapshot n2' 'snapshot n3' 'run for 50ms' 'verify'
   play 0 "$ROLES" halfmade

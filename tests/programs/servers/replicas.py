@@ -9,7 +9,7 @@ A client sends one line to PORT. The flaws are:
     gullible   a candidate counts refusals as votes
     hasty      a candidate that has applied the key "hurry" waits for no vote
     fragile    a snapshot shuts down the node's Raft, but the node still answers its clients
-    halfmade   a node whose first start was interrupted never campaigns
+    halfmade   a node whose first start was interrupted neither campaigns nor votes
     founder    the first node is the only voter, which is correct Raft
 """
 import hashlib
@@ -57,6 +57,12 @@ class Store(raft.Node):
             self.count_votes()
         else:
             self.become("follower")
+
+    def on_request_vote(self, peer, message):
+        if self.is_member:
+            super().on_request_vote(peer, message)
+        else:
+            self.send(peer, "request_vote_reply", vote_granted=False)
 
     def on_request_vote_reply(self, peer, message):
         message["vote_granted"] |= FLAW == "gullible"
