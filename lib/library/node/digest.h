@@ -13,6 +13,9 @@
  * - The host keeps the waiver across restarts, and a peer gets it together with the snapshot. With
  *   it, any digest is accepted, and the node replaces the snapshot at once.
  * - The host saves a backup before it replaces a waived snapshot (server/waiver.h).
+ *
+ * A snapshot that was taken with the digest 0 cannot be checked at all. It gets such a backup too,
+ * if the app has a digest by the time that it is replaced.
  */
 #ifndef RAFT_NODE_DIGEST_H
 #define RAFT_NODE_DIGEST_H
@@ -37,6 +40,9 @@ struct raft_mismatch raft_node_digest_mismatch(const struct raft_node *base);
 
 /* Returns the index of a snapshot whose digest is waived, until it is replaced; 0 = none. */
 raft_index raft_node_digest_waived(const struct raft_node *base);
+
+/* Returns whether the stored snapshot must be saved before another one replaces it. */
+bool raft_node_digest_needs_backup(const struct raft_node *base);
 
 /* Returns the digest that the app had when its check was waived. False: no check has been waived in
  * this process, for example because the snapshot is still being loaded. */

@@ -85,7 +85,7 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
 {
     struct raft_server *server = context;
     struct raft_server_waiver *waiver = &server->waiver;
-    if (!server->has_callbacks || raft_node_digest_waived(server->node) == 0) {
+    if (!server->has_callbacks || !raft_node_digest_needs_backup(server->node)) {
         return NULL;
     }
 

@@ -3,9 +3,10 @@
  * Looks after a snapshot whose digest check was waived (node/digest.h). The server remembers the
  * waiver in the file digest_waived, and warns of it.
  *
- * The app may have restored only a part of that snapshot. So before any other snapshot is stored,
- * the log's thread saves this one and the entries after it as unverified-INDEX.backup. If
- * that fails, the new snapshot is dropped. The server never deletes a backup.
+ * The app may have restored only a part of that snapshot, or of one without a digest. So before any
+ * other snapshot is stored, the log's thread saves this one and the entries after it as
+ * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never deletes a
+ * backup.
  */
 #ifndef RAFT_SERVER_WAIVER_H
 #define RAFT_SERVER_WAIVER_H

@@ -148,6 +148,22 @@ try_failing() {
   assert_rows a b c d e f
 }
 
+@test "embedded: a snapshot without a digest is saved if the second step may have lost its rows" {
+  serve 1 zero
+  store_rows
+  switch other forgetful
+  raftctl call 'put e stored'
+  raftctl snapshot n1
+  cp "$(find_files 'unverified-*.backup')" saved
+
+  # This version restores exactly what the snapshot holds, so no backup is needed.
+  build other
+  raftctl restore saved --yes
+  assert_rows a b c d e
+  raftctl snapshot n1
+  assert_equal "$(find "$(raftctl path)/n1" -name '*.backup')" ''
+}
+
 @test "embedded: an unverified snapshot stays if it cannot be saved" {
   serve 1 sum
   store_rows

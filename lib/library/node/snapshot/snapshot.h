@@ -97,6 +97,7 @@ void raft_node_load_end(struct raft_native *node, struct raft_node_load *load);
 struct raft_node_verify {
     struct raft_mismatch mismatch; /* the node has no state, and must end */
     raft_index waived;
+    raft_index unchecked;  /* it has no digest, and nothing else has confirmed its restore */
     raft_index zero_since; /* the digest must stay 0, as it was after this snapshot's restore */
     bool is_unverified;    /* the last check was waived */
     uint64_t digest;       /* of the app at that check */

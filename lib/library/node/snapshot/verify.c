@@ -7,6 +7,7 @@
 /* How a new snapshot of the restored state compares with the one that was restored. */
 enum round_trip { UNKNOWN, SAME, EMPTY };
 
+static bool is_left_unchecked(struct raft_native *node, const struct raft_image *image);
 static bool waive_zero(struct raft_native *node, const struct raft_image *image);
 static enum round_trip try_round_trip(struct raft_native *node, struct raft_span restored);
 static void note_waived(struct raft_native *node, raft_index index, uint64_t digest);
@@ -24,6 +25,7 @@ bool raft_node_verify_state(struct raft_native *node, const struct raft_image *i
     verify->zero_since = 0;
     verify->is_unverified = false;
     if (image->digest == 0) {
+        verify->unchecked = is_left_unchecked(node, image) ? image->index : 0;
         return true;
     }
 
@@ -60,6 +62,16 @@ bool raft_node_verify_applied(struct raft_native *node)
 
     note_mismatch(node, (struct raft_mismatch){.index = index, .is_empty = true});
     return false;
+}
+
+static bool is_left_unchecked(struct raft_native *node, const struct raft_image *image)
+{
+    if (!node->digests_app_only || node->app_index >= image->index) {
+        return false;
+    }
+
+    /* An empty state often has the digest 0. Its image is small, so a round trip is cheap. */
+    return image->app.bytes > RAFT_NODE_SLICE_BYTES || try_round_trip(node, image->app) != SAME;
 }
 
 static bool waive_zero(struct raft_native *node, const struct raft_image *image)
@@ -147,6 +159,18 @@ raft_index raft_node_digest_waived(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
     return node->verify.waived >= node->stored.index ? node->verify.waived : 0;
+}
+
+bool raft_node_digest_needs_backup(const struct raft_node *base)
+{
+    const struct raft_native *node = raft_native_of(base);
+    if (raft_node_digest_waived(base) != 0) {
+        return true;
+    }
+
+    /* An app whose digest is always 0 would otherwise get a backup after each restart. */
+    bool is_unchecked = node->verify.unchecked != 0 && node->verify.unchecked == node->stored.index;
+    return is_unchecked && raft_node_verify_digest(node) != 0;
 }
 
 bool raft_node_digest_unverified(const struct raft_node *base, uint64_t *digest)
