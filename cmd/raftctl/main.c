@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "advice/advice.h"
 #include "base/assert.h"
 #include "base/standard_fds.h"
 #include "command_line.h"
@@ -20,7 +21,7 @@ int main(int argc, char **argv)
     raft_standard_fds_open();
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
-    ending_prepare(&call, argc - 1, argv + 1);
+    ending_prepare(&call, argc - 1, argv + 1, &advice_advisor);
 
     /* Removes the owner's bits from the umask: new files must be usable by this user. */
     umask(umask(077) & 077);

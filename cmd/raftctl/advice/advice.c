@@ -25,7 +25,7 @@ static struct {
 } typed;
 
 /* All drafts so far, in the order in which they were made. */
-struct search {
+struct draft_search {
     struct draft *drafts;
     size_t count;
     size_t room;
@@ -41,7 +41,7 @@ void advice_prepare(const struct call *call, int argc, char *const *argv)
 
 static void add_draft(void *context, const struct draft *draft)
 {
-    struct search *search = context;
+    struct draft_search *search = context;
     if (draft->is_cut || draft->count == 0 || draft->cost > COST_MAX) {
         return;
     }
@@ -91,7 +91,7 @@ static bool is_useful(const struct draft *draft)
 }
 
 /* Takes the first accepted draft of this cost, and the other translations of the same phrase. */
-static void collect(const struct search *search, int cost, struct advice *advice)
+static void collect(const struct draft_search *search, int cost, struct advice *advice)
 {
     const struct draft *first = NULL;
     for (size_t i = 0; i < search->count && advice->count < ADVICE_LINES_MAX; i++) {
@@ -109,7 +109,7 @@ static void collect(const struct search *search, int cost, struct advice *advice
     }
 }
 
-static void expand(struct search *search, int cost)
+static void expand(struct draft_search *search, int cost)
 {
     const struct draft_sink sink = {add_draft, search};
     for (size_t i = 0; i < search->count; i++) {
@@ -121,7 +121,7 @@ static void expand(struct search *search, int cost)
     }
 }
 
-static const struct command *find_nearest(const struct search *search)
+static const struct command *find_nearest(const struct draft_search *search)
 {
     const struct draft *nearest = NULL;
     for (size_t i = 0; i < search->count; i++) {
@@ -136,7 +136,7 @@ static const struct command *find_nearest(const struct search *search)
 
 static void search_advice(const struct draft *original, struct advice *advice)
 {
-    struct search search = {.count = 0};
+    struct draft_search search = {.count = 0};
     add_draft(&search, original);
 
     /* "get nodes" is a valid request for a key, but a phrase of kubectl if it fails. */
@@ -290,3 +290,11 @@ void advice_print(int code, const char *complaint)
         print_command_help(typed.call);
     }
 }
+
+static bool has_suggestion(void)
+{
+    return advice_is_shown() && advice_find()->count > 0;
+}
+
+const struct advisor advice_advisor = {
+    .prepare = advice_prepare, .print = advice_print, .has_suggestion = has_suggestion};

@@ -33,4 +33,7 @@ void advice_print(int code, const char *complaint);
 /* False in a script of `raftctl run` and in the dashboard, which show only the error message. */
 bool advice_is_shown(void);
 
+/* These functions, for ending_prepare(). */
+extern const struct advisor advice_advisor;
+
 #endif

@@ -62,7 +62,7 @@ static int rate_misspelling(const char *word, const char *known)
 
 static void lower_case(const struct place *place)
 {
-    char lower[DRAFT_WORD_BYTES];
+    char lower[DRAFT_WORD_BYTES] = "";
     size_t i = 0;
     do {
         lower[i] = (char)tolower((unsigned char)place->word[i]);

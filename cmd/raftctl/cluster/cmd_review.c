@@ -9,9 +9,12 @@
  */
 #include <string.h>
 
+#include "archive/segments.h"
 #include "cluster/clusters.h"
+#include "common/run.h"
 #include "common/test_keep.h"
 #include "common/test_review.h"
+#include "status/status_json.h"
 
 static int run_review(struct call *call);
 
@@ -23,6 +26,38 @@ const struct command command_review = {
     .args_max = 2,
     .run = run_review,
 };
+
+static void print_if_crash(const struct call *call, const struct raft_shm_event *event)
+{
+    struct raft_json *json = status_json_event(event);
+    if (raft_json_bool(json, "crashed", false)) {
+        printf("n%u of cluster %s crashed: ", event->node, call->paths.name);
+        raft_text_print(stdout, raft_json_string(json, "text", ""));
+        putchar('\n');
+    }
+    raft_json_free(&json);
+}
+
+/* Also works outside a test. The cluster must be open, unless it has no table. */
+static void print_crashes_of_run(const struct call *call)
+{
+    struct raft_archive_source source = run_present(call);
+    if (call->shm == NULL) {
+        source.run = raft_archive_find_previous(call->paths.data, NULL);
+    }
+    if (call->shm == NULL && source.run == 0) {
+        return;
+    }
+
+    struct raft_archive *archive = raft_archive_open(&source);
+    struct raft_archive_item item;
+    while (raft_archive_next(archive, &item)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT && item.event.type == RAFT_SHM_EVENT_PROCESS) {
+            print_if_crash(call, &item.event);
+        }
+    }
+    raft_archive_close(&archive);
+}
 
 /* Examines the cluster of `call`. Returns an exit code. */
 typedef int review_step(struct call *call, const char *argument);
@@ -45,7 +80,7 @@ static int print_crashes(struct call *call, const char *argument)
     (void)argument;
     int code = call_open(call, true);
     if (code == EXIT_DONE) {
-        test_review_print_crashes(call);
+        print_crashes_of_run(call);
     }
     return code;
 }

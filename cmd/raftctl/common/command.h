@@ -117,8 +117,19 @@ void command_describe_unknown(const char *word, char *text, size_t bytes);
 
 /* -- the end of the program (ending.c) -- */
 
+/* Suggests a command line after an error. It knows all commands, so it lies above this folder. */
+struct advisor {
+    void (*prepare)(const struct call *call, int argc, char *const *argv);
+    void (*print)(int code, const char *complaint);
+    bool (*has_suggestion)(void);
+};
+
 /* Keeps the call and the words of the command line for end_program(). */
-void ending_prepare(const struct call *call, int argc, char *const *argv);
+void ending_prepare(const struct call *call, int argc, char *const *argv,
+                    const struct advisor *advisor);
+
+/* Returns whether a usage error would be followed by a suggested command line. */
+bool ending_has_suggestion(void);
 
 /* Keeps the latest error message, which end_program() may record for a test. */
 void ending_note_complaint(int code, const char *text);

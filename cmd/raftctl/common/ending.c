@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "advice/advice.h"
 #include "base/quote.h"
 #include "common/command.h"
 #include "common/test_review.h"
@@ -17,6 +16,7 @@ static struct {
     const struct call *call;
     int argc;
     char *const *argv;
+    const struct advisor *advisor; /* NULL before ending_prepare() */
 } program;
 
 /* The latest error, from ending_note_complaint(). */
@@ -80,12 +80,19 @@ static void explain_client_fault(const struct command *command, int argc, char *
     }
 }
 
-void ending_prepare(const struct call *call, int argc, char *const *argv)
+void ending_prepare(const struct call *call, int argc, char *const *argv,
+                    const struct advisor *advisor)
 {
     program.call = call;
     program.argc = argc;
     program.argv = argv;
-    advice_prepare(call, argc, argv);
+    program.advisor = advisor;
+    advisor->prepare(call, argc, argv);
+}
+
+bool ending_has_suggestion(void)
+{
+    return program.advisor != NULL && program.advisor->has_suggestion();
 }
 
 void ending_note_complaint(int code, const char *text)
@@ -121,8 +128,8 @@ static bool has_lost_reader(void)
 void end_program(int code)
 {
     /* An exit code without a complaint is a result, or that of the command under `exec`. */
-    if (code != EXIT_DONE && code == complaint.code) {
-        advice_print(code, complaint.text);
+    if (code != EXIT_DONE && code == complaint.code && program.advisor != NULL) {
+        program.advisor->print(code, complaint.text);
     }
 
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {

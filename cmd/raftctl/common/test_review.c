@@ -11,7 +11,6 @@
 #include "common/run.h"
 #include "common/test_warnings.h"
 #include "shm/run.h"
-#include "status/status_json.h"
 #include "view/idle_faults.h"
 
 struct step_name {
@@ -119,35 +118,4 @@ void test_review_present_run(const struct call *call)
         review_result(call, raft_shm_run(call->shm), check, &result);
     }
     raft_view_checks_finish(&checks);
-}
-
-static void print_if_crash(const struct call *call, const struct raft_shm_event *event)
-{
-    struct raft_json *json = status_json_event(event);
-    if (raft_json_bool(json, "crashed", false)) {
-        printf("n%u of cluster %s crashed: ", event->node, call->paths.name);
-        raft_text_print(stdout, raft_json_string(json, "text", ""));
-        putchar('\n');
-    }
-    raft_json_free(&json);
-}
-
-void test_review_print_crashes(const struct call *call)
-{
-    struct raft_archive_source source = run_present(call);
-    if (call->shm == NULL) {
-        source.run = raft_archive_find_previous(call->paths.data, NULL);
-    }
-    if (call->shm == NULL && source.run == 0) {
-        return;
-    }
-
-    struct raft_archive *archive = raft_archive_open(&source);
-    struct raft_archive_item item;
-    while (raft_archive_next(archive, &item)) {
-        if (item.kind == RAFT_ARCHIVE_EVENT && item.event.type == RAFT_SHM_EVENT_PROCESS) {
-            print_if_crash(call, &item.event);
-        }
-    }
-    raft_archive_close(&archive);
 }

@@ -23,8 +23,4 @@ void test_review_present_run(const struct call *call);
 /* Records the breakpoints and partitions of that run that seem to have had no effect. */
 void test_review_effects(const struct call *call);
 
-/* Prints a line for each crash of a node in the last run of the call's cluster, also outside a
- * test. The cluster must be open, unless it has no table. */
-void test_review_print_crashes(const struct call *call);
-
 #endif

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "advice/advice.h"
 #include "base/text.h"
 #include "common/disk_faults.h"
 #include "common/successor.h"
@@ -45,8 +44,7 @@ void fault_read(struct call *call, struct raft_fault_line *line)
  * wrong advice for the "from" in "n1 from n2". */
 static void refuse_stray_word(const struct call *call, const char *text)
 {
-    if (raft_target_is_well_formed(text, call->view) || !advice_is_shown() ||
-        advice_find()->count == 0) {
+    if (raft_target_is_well_formed(text, call->view) || !ending_has_suggestion()) {
         return;
     }
 

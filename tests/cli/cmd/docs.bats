@@ -150,7 +150,7 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "page: raftctl-time(7)" {
-  LUCKY='colour blue|finished write|in +AppendEntries' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
+  LUCKY='colour blue|finished disk|in +AppendEntries' run_page raftctl-time.7 's/ --top$//' # The put may come after the step.
   assert_line --regexp '^n3 +0  1 2$'
   assert_line --partial "refuses to vote for n1: it has voted for"
   assert_line "  log truncated: entry 2 removed"

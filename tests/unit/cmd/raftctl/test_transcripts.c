@@ -31,6 +31,7 @@
 
 #include <cmocka.h>
 
+#include "advice/advice.h"
 #include "base/input.h"
 #include "checkout.h"
 #include "command_line.h"
@@ -207,7 +208,7 @@ static _Noreturn void run_command(void)
     while (take_line('#') != NULL || take_change()) {
     }
     split(take_line('$'), &words);
-    ending_prepare(&call, (int)words.count, words.words);
+    ending_prepare(&call, (int)words.count, words.words, &advice_advisor);
     redirect_streams();
     on_exit(end_child, NULL);
     if (strcmp(words.words[0], "await") != 0) {

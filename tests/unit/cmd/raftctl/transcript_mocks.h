@@ -14,8 +14,10 @@
 #include "app/apps.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "checkout.h"
 #include "common/exit_watcher.h"
 #include "common/node_program.h"
+#include "common/recipes.h"
 #include "common/script_child.h"
 #include "control/control.h"
 #include "data/ask.h"
@@ -221,8 +223,8 @@ static inline void note_words(char *const *argv)
 /* `lab` finds its exercises in the current folder, which is transcripts/. */
 bool find_installed(const char *name, char *path, size_t bytes)
 {
-    (void)name;
-    return snprintf(path, bytes, ".") > 0;
+    bool is_recipes = strcmp(name, RECIPES_FOLDER) == 0;
+    return snprintf(path, bytes, "%s", is_recipes ? CHECKOUT "/clusters/recipes" : ".") > 0;
 }
 
 int run_raftnode(const struct call *call, char *const *argv, const char *what,
