@@ -26,6 +26,9 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
     if (!has_requests && abilities->skips_requests) {
         add_sentence(list, "Replace the recipe's steps that cannot run in virtual time, or test "
                            "the log with raftctl chaos, because no client wrote.");
+    } else if (!has_requests && abilities->lacks_only_get) {
+        add_sentence(list, "Add a get to the recipe, because sim sends its put only if it can read "
+                           "the values back; raftctl chaos runs a put alone.");
     } else if (!has_requests) {
         add_sentence(list, "Pass a recipe with put and get to -f, because no client wrote, and "
                            "most bugs of the log need writes.");

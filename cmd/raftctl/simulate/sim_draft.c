@@ -155,6 +155,11 @@ static void save_recipe(const struct sim_search *search, const struct sim_outlin
 
 static void print_steps(const struct sim_search *search, const struct sim_outline *outline)
 {
+    if (sim_abilities(search)->lacks_only_get) {
+        printf("\nThe recipe's put was not used. To test the log, add a get, and search again.\n");
+        return;
+    }
+
     const char *path = options_text(&search->call->options, "file", "");
     char *recipe = read_start(path);
     bool has_outline = strstr(recipe, "\n# put: ") != NULL || strstr(recipe, "\n# get: ") != NULL;

@@ -34,6 +34,10 @@ search() {
 
   run -0 raftctl sim -f my-recipe-2.yaml --seeds 1..1 --for 600
   assert_line --regexp '^To test the log, .*my-recipe-2.yaml'
+
+  echo "put: {http: 'PUT {port}/{key}', body: '{value}', ok: '200'}" >> my-recipe-2.yaml
+  run -0 raftctl sim -f my-recipe-2.yaml --seeds 1..1 --for 600
+  assert_line --regexp 'put was not used.*add a get'
 }
 
 @test "sim: a finding saves a recipe too, and each of its outlines is valid" {

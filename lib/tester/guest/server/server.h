@@ -36,6 +36,7 @@ struct raft_guest_abilities {
     bool has_applied;    /* a probe that runs has this rule */
     bool has_digest;     /* the same */
     bool skips_requests; /* no_requests is about a step that the recipe has */
+    bool lacks_only_get; /* the recipe has a put, which is not used without a get */
     bool has_stale_reads;
     bool is_embedded; /* its Raft is ours (embedded.h) */
     bool has_setup;   /* the steps of `setup` and `after_start` run, and there are some */
