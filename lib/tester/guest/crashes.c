@@ -90,7 +90,8 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
-    crashes->has_cut_first_start |= !node->adapter.has_sent;
+    crashes->has_cut_first_start |=
+        !node->adapter.has_sent || node->guest->sim->counts.elections == 0;
 
     node->process->killed = true;
     raft_sim_process_die(node->process);

@@ -19,7 +19,7 @@ struct raft_guest_crashes {
     struct raft_sim_file_crash planned[RAFT_FILE_CALL_END];
     struct raft_sim_file_crash due; /* the newest one that was reached .. */
     uint64_t due_life;              /* .. in this life; 0 = none */
-    bool has_cut_first_start;       /* one came before the node had sent any message */
+    bool has_cut_first_start;       /* one came before its first message, or before any election */
 };
 
 struct raft_guest_node {

@@ -23,7 +23,7 @@ enum standstill_kind {
     STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
     STANDSTILL_HANG,      /* a node has fallen silent */
     STANDSTILL_BLOCKED,   /* the same for a socket server */
-    STANDSTILL_HALF_MADE, /* a restarted socket server has sent nothing in any of its lives */
+    STANDSTILL_HALF_MADE, /* the same, after a crash in its first start */
     STANDSTILL_NO_LEADER,
     STANDSTILL_NO_VOTERS,      /* the same, after a crash in the first start of a socket server */
     STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
@@ -36,6 +36,11 @@ enum standstill_kind {
     "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
     "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "      \
     "retry after a message is lost"
+#define BLOCKED                                                                                    \
+    "the node waits for one peer without a time limit, in connect, send or receive: a send "       \
+    "blocks when the peer stops reading\n"                                                         \
+    "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"           \
+    "a connection that has ended is not opened again"
 #define NO_LEADER                                                                                  \
     "the election timeout is not randomised again, or a refused vote request resets it\n"          \
     "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "      \
@@ -70,13 +75,8 @@ static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_HANG] =
         "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
         "the thread or timer for elections and heartbeats has exited, or was never started",
-    [STANDSTILL_BLOCKED] =
-        "the node waits for one peer without a time limit, in connect, send or receive: a send "
-        "blocks when the peer stops reading\n"
-        "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
-        "a connection that has ended is not opened again",
-    [STANDSTILL_HALF_MADE] = UNFINISHED_BOOTSTRAP
-    "\nafter a restart, the node waits without a time limit for a peer, a lock or a file",
+    [STANDSTILL_BLOCKED] = BLOCKED,
+    [STANDSTILL_HALF_MADE] = UNFINISHED_BOOTSTRAP "\n" BLOCKED,
     [STANDSTILL_NO_LEADER] = NO_LEADER,
     [STANDSTILL_NO_VOTERS] = UNFINISHED_BOOTSTRAP "\n" NO_LEADER,
     [STANDSTILL_NOT_APPLIED] =
@@ -224,9 +224,7 @@ static enum standstill_kind explain_silence(const struct raft_guest_node *node)
         return STANDSTILL_HANG;
     }
 
-    bool is_half_made =
-        node->process->lives > 1 && !node->adapter.has_sent && raft_guest_has_file(node->guest);
-    return is_half_made ? STANDSTILL_HALF_MADE : STANDSTILL_BLOCKED;
+    return node->crashes.has_cut_first_start ? STANDSTILL_HALF_MADE : STANDSTILL_BLOCKED;
 }
 
 static enum standstill_kind explain_missing_leader(const struct raft_guest *guest)

@@ -69,12 +69,17 @@ play() {
   refute_output --partial 'last sent append_entries'
 }
 
-@test "sim: an interrupted bootstrap is a cause only after a crash before the first message" {
+@test "sim: an interrupted bootstrap is a cause only after an early crash" {
   for nodes in all n1,n2; do
     story "restart $nodes --before sync" 'run for 100ms' 'verify'
     play 12 "$ROLES" halfmade
     assert_output --partial "a crash has interrupted a node's first start"
   done
+
+  # etcd connects to its peers before it has stored its members.
+  story 'restart all --before sync' 'run for 100ms' 'verify'
+  play 12 "$ROLES" greeting
+  assert_output --partial "a crash has interrupted a node's first start"
 
   story 'verify all' 'restart all' 'verify all' 'snapshot n1' 'snapshot n2' 'snapshot n3' 'run for 50ms' 'verify'
   play 0 "$ROLES" halfmade

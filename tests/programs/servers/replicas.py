@@ -10,6 +10,7 @@ A client sends one line to PORT. The flaws are:
     hasty      a candidate that has applied the key "hurry" waits for no vote
     fragile    a snapshot shuts down the node's Raft, but the node still answers its clients
     halfmade   a node whose first start was interrupted neither campaigns nor votes
+    greeting   the same, but it sends each peer an empty datagram before its bootstrap
     founder    the first node is the only voter, which is correct Raft
 """
 import hashlib
@@ -28,7 +29,10 @@ FLAW = sys.argv[4] if len(sys.argv) > 4 else ""
 class Store(raft.Node):
     def __init__(self, udp, peers):
         self.has_restarted = os.path.exists("state.json")
-        self.is_member = FLAW != "halfmade" or bootstrap()
+        if FLAW == "greeting":
+            for peer in peers:
+                udp.sendto(b"", raft.parse_address(peer))
+        self.is_member = FLAW not in ("halfmade", "greeting") or bootstrap()
         super().__init__(udp, peers)
         self.applied, self.values, self.clients, self.statuses = 0, {}, {}, 0
         if os.path.exists("snapshot.json"):
@@ -141,8 +145,8 @@ def main():
     node = Store(udp, sys.argv[3].split(","))
     while True:
         ready = select.select([udp, listener], [], [], max(0, node.deadline - time.monotonic()))[0]
-        if udp in ready:
-            node.receive(json.loads(udp.recv(65536)))
+        if udp in ready and (datagram := udp.recv(65536)):
+            node.receive(json.loads(datagram))
         if listener in ready:
             node.serve(listener.accept()[0])
         if time.monotonic() >= node.deadline:
