@@ -12,7 +12,7 @@
 #define CRASHES_FILE ".test-crashes"
 
 /* The gravest kind comes first. */
-static const struct kind {
+static const struct finding_kind {
     const char *file; /* in the home */
     int code;
     const char *reason;
@@ -27,9 +27,9 @@ static const struct kind {
 enum { KINDS_COUNT = sizeof kinds / sizeof kinds[0] };
 
 /* Returns the gravest kind that was found and fails the test, or NULL. */
-static const struct kind *find_failure(const struct test_home *home)
+static const struct finding_kind *find_failure(const struct test_home *home)
 {
-    for (const struct kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
+    for (const struct finding_kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
         struct stat about;
         bool has_lines =
             stat(test_home_file(home, kind->file).text, &about) == 0 && about.st_size > 0;
@@ -123,12 +123,12 @@ int findings_review(const struct call *call, const struct test_home *home, bool 
 
     /* `down` warns of faults that expired or were never healed, if they missed their client. */
     int code = test_home_stop(call);
-    const struct kind *failure = find_failure(home);
+    const struct finding_kind *failure = find_failure(home);
     if (!is_kept && (failure != NULL || code != EXIT_DONE)) {
         findings_keep(call);
     }
 
-    for (const struct kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
+    for (const struct finding_kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
         print_lines(test_home_file(home, kind->file).text);
     }
 

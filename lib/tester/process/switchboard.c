@@ -21,8 +21,8 @@
 
 enum { EVENTS_MAX = 64, CALLS_MAX = 64, ADDRESS_BYTES = 40 };
 
-struct line {
-    struct line *next;
+struct switchboard_line {
+    struct switchboard_line *next;
     pid_t owner; /* It gets the calls of the descendants of this process. */
     int fd;
 };
@@ -32,7 +32,7 @@ struct raft_switchboard {
     int epoll; /* The data of an event is a line, or one of the next two fields. */
     int listener;
     int calls;
-    struct line *lines;
+    struct switchboard_line *lines;
 };
 
 static struct sockaddr_un make_name(const char *address)
@@ -51,15 +51,15 @@ static void watch(const struct raft_switchboard *board, int fd, void *data)
 
 static void add_line(struct raft_switchboard *board, pid_t owner, int fd)
 {
-    struct line *line = raft_malloc(sizeof *line);
-    *line = (struct line){.next = board->lines, .owner = owner, .fd = fd};
+    struct switchboard_line *line = raft_malloc(sizeof *line);
+    *line = (struct switchboard_line){.next = board->lines, .owner = owner, .fd = fd};
     board->lines = line;
     watch(board, fd, line);
 }
 
-static void remove_line(struct raft_switchboard *board, struct line *line)
+static void remove_line(struct raft_switchboard *board, struct switchboard_line *line)
 {
-    struct line **at = &board->lines;
+    struct switchboard_line **at = &board->lines;
     while (*at != line) {
         at = &(*at)->next;
     }
@@ -131,10 +131,10 @@ int raft_switchboard_fd(const struct raft_switchboard *board)
 }
 
 /* Returns the line of this process or of its nearest ancestor that has one, or NULL. */
-static struct line *find_line(const struct raft_switchboard *board, pid_t pid)
+static struct switchboard_line *find_line(const struct raft_switchboard *board, pid_t pid)
 {
     for (; pid > 0; pid = raft_process_parent(pid)) {
-        for (struct line *line = board->lines; line != NULL; line = line->next) {
+        for (struct switchboard_line *line = board->lines; line != NULL; line = line->next) {
             if (line->owner == pid) {
                 return line;
             }
@@ -171,7 +171,7 @@ static void accept_line(struct raft_switchboard *board)
 
 static void route_call(const struct raft_switchboard *board, const struct raft_sockets_call *call)
 {
-    const struct line *line = find_line(board, call->thread);
+    const struct switchboard_line *line = find_line(board, call->thread);
 
     /* A relay that has joined cannot answer its own call. The requests of our commands and the
      * connections of a proxy do not belong to the client of the main line. */
@@ -195,7 +195,7 @@ static void route_calls(const struct raft_switchboard *board)
     }
 }
 
-static void return_results(struct raft_switchboard *board, struct line *line)
+static void return_results(struct raft_switchboard *board, struct switchboard_line *line)
 {
     struct raft_sockets_result result;
     ssize_t got;
