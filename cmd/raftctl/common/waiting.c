@@ -431,6 +431,12 @@ static bool awaits_vote(const struct waiting *waiting, const struct raft_view *v
     return waiting->needs_vote && node != NULL && raft_condition_awaits_vote(view, node);
 }
 
+static bool awaits_voters(const struct waiting *waiting, const struct raft_view *view)
+{
+    bool is_settled = view->config_committed && !view->joint;
+    return waiting->voters != 0 && (!is_settled || view->voters < waiting->voters);
+}
+
 /* Has everything happened that the caller waits for beside the condition? */
 static bool is_ready(const struct wait_run *run)
 {
@@ -440,6 +446,10 @@ static bool is_ready(const struct wait_run *run)
     }
 
     if (awaits_vote(waiting, run->call->view)) {
+        return false;
+    }
+
+    if (awaits_voters(waiting, run->call->view)) {
         return false;
     }
 

@@ -29,6 +29,7 @@ struct waiting {
     raft_id node;     /* for is_awaited; the wait ends if this node ends; 0 = none */
     raft_index index; /* for is_awaited */
     bool needs_vote;  /* also waits until `node` has its vote */
+    uint32_t voters;  /* also waits until a committed configuration has this many; 0 = any */
     const char *late; /* what to print after the timeout; NULL = that the condition is not true */
 };
 

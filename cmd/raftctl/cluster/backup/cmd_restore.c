@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/file.h"
 #include "base/quote.h"
 #include "cluster/backup/backup.h"
@@ -166,36 +165,20 @@ static int start_cluster(struct up *up)
     return code;
 }
 
-static bool has_voters(const struct raft_view *view, uint32_t count)
-{
-    return view->voters >= count && !view->joint && view->config_committed;
-}
-
 /* Until the other voters have joined, one disk has the only copy of new writes. */
 static int await_members(struct call *call, const struct raft_spec *spec)
 {
-    uint64_t deadline = raft_clock_ms() + call_timeout(call, JOIN_MS);
-    struct waiting waiting = {.late = "the data is restored, but not all nodes have received it "
+    struct waiting waiting = {.timeout_ms = call_timeout(call, JOIN_MS),
+                              .late = "the data is restored, but not all nodes have received it "
                                       "yet; follow their progress with raftctl status"};
-    uint32_t voters = 0;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         enum raft_spec_member member = spec->nodes[i].member;
         if (member != RAFT_SPEC_LEARNER && member != RAFT_SPEC_GONE) {
-            voters++;
+            waiting.voters++;
         }
     }
 
-    /* The leader promotes each node with an entry, so every commit may be the last one needed. */
     int code = call_open(call, false);
-    while (code == EXIT_DONE && !has_voters(call->view, voters)) {
-        char condition[48];
-        snprintf(condition, sizeof condition, "commit>%llu",
-                 (unsigned long long)call->view->commit);
-        waiting.timeout_ms = (uint64_t)raft_clock_left_ms(deadline);
-        code = waiting_for(call, &waiting, condition);
-    }
-
-    waiting.timeout_ms = (uint64_t)raft_clock_left_ms(deadline);
     return code == EXIT_DONE ? waiting_for(call, &waiting, "converged") : code;
 }
 
